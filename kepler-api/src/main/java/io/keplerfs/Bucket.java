@@ -171,6 +171,28 @@ public interface Bucket {
         return joinAsync(to, List.of(Piece.of(name(), from)), options);
     }
 
+    /**
+     * Makes any number of server-side copies in this bucket, up to 128 at a time, so that they share requests and fsyncs. It is no
+     * transaction: each is a {@link #join} of one piece, and succeeds or fails by itself. Only copies to the same key run in their order.
+     *
+     * <p>A remote client sends a batch in one request if it copies whole files of one bucket, with one durability and timeout, and
+     * with no other option than a version id, {@code ifMatch} or {@code ifAbsent}.
+     *
+     * @return one result for each copy, in the same order. <b>Look at their failures</b>, because they are not thrown
+     * @throws IndeterminateException if the thread is interrupted. The copies that are on their way go on, and no others begin
+     */
+    default List<CopyResult> copyBatch(List<Copy> copies) throws KeplerException {
+        return Waiting.forBatches(
+                Waiting.withoutCallbackExecutor(this).copyBatchAsync(copies),
+                "a bulk copy to " + name() + " was interrupted. Some of its files may be written");
+    }
+
+    /** Async twin of {@link #copyBatch}. If its future is cancelled, no further copies begin. */
+    default CompletableFuture<List<CopyResult>> copyBatchAsync(List<Copy> copies) {
+        return Batches.run(
+                copies, Copy::key, batch -> Batches.sendEach(batch, Copy::key, one -> one.sendTo(this)), Runnable::run);
+    }
+
     /** Renames a file, with {@link PutOptions#defaults()}. It replaces a file that has the new key. */
     default FileInfo move(String from, String to) throws KeplerException {
         return move(from, to, PutOptions.defaults());
@@ -416,22 +438,18 @@ public interface Bucket {
      * @throws IndeterminateException if the thread is interrupted. The deletions that are on their way go on, and no others begin
      */
     default List<DeleteResult> deleteBatch(List<Deletion> deletions) throws KeplerException {
-        CompletableFuture<List<DeleteResult>> call =
-                Waiting.withoutCallbackExecutor(this).deleteBatchAsync(deletions);
-        try {
-            return Waiting.forResult(call);
-        } catch (UnavailableException interrupted) {
-            call.cancel(false);
-            throw new IndeterminateException(
-                    "a bulk delete in " + name() + " was interrupted. Some of its files may be deleted",
-                    VersionId.NONE,
-                    interrupted);
-        }
+        return Waiting.forBatches(
+                Waiting.withoutCallbackExecutor(this).deleteBatchAsync(deletions),
+                "a bulk delete in " + name() + " was interrupted. Some of its files may be deleted");
     }
 
     /** Async twin of {@link #deleteBatch}. If its future is cancelled, no further deletions begin. */
     default CompletableFuture<List<DeleteResult>> deleteBatchAsync(List<Deletion> deletions) {
-        return Batches.run(deletions, Deletion::key, batch -> Deletion.sendAll(batch, this), Runnable::run);
+        return Batches.run(
+                deletions,
+                Deletion::key,
+                batch -> Batches.sendEach(batch, Deletion::key, one -> one.sendTo(this)),
+                Runnable::run);
     }
 
     /**

@@ -4,10 +4,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.values.VersionId;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -52,21 +48,5 @@ public record Deletion(String key, Optional<VersionId> version, DeleteOptions op
         return sent.exceptionallyCompose(thrown -> Waiting.unwrap(thrown) instanceof KeplerException failure
                 ? completedFuture(DeleteResult.failed(this, failure))
                 : failedFuture(thrown));
-    }
-
-    /** Sends all at once, but those of one key one after the other. */
-    static CompletableFuture<List<DeleteResult>> sendAll(List<Deletion> batch, Bucket bucket) {
-        Map<String, CompletableFuture<DeleteResult>> lastOfKey = new HashMap<>();
-        List<CompletableFuture<DeleteResult>> results = new ArrayList<>();
-        for (Deletion deletion : batch) {
-            results.add(lastOfKey.compute(
-                    deletion.key,
-                    (key, before) -> before == null
-                            ? deletion.sendTo(bucket)
-                            : before.thenCompose(ended -> deletion.sendTo(bucket))));
-        }
-        return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
-                .thenApply(
-                        ended -> results.stream().map(CompletableFuture::join).toList());
     }
 }

@@ -126,4 +126,14 @@ public final class Waiting {
         }
         throw new IllegalStateException("a call ended with an undocumented failure: " + cause, cause);
     }
+
+    /** Waits for a bulk call. After an interrupt no further batch begins. */
+    static <T> T forBatches(CompletableFuture<T> call, String ifInterrupted) throws KeplerException {
+        try {
+            return forResult(call);
+        } catch (UnavailableException interrupted) {
+            call.cancel(false);
+            throw new IndeterminateException(ifInterrupted, VersionId.NONE, interrupted);
+        }
+    }
 }

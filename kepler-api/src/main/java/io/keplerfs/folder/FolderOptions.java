@@ -119,9 +119,9 @@ public final class FolderOptions {
     }
 
     /**
-     * Sets how many files are on their way at a time. Deletes go in batches, and each batch counts as one.
+     * Sets how many files are on their way at a time. Outside a restore, each batch of deletes counts as one.
      *
-     * @param files 1 to {@value #MAX_PARALLELISM}. The default is {@value #DEFAULT_PARALLELISM}, and 64 for a restore
+     * @param files 1 to {@value #MAX_PARALLELISM}. The default is {@value #DEFAULT_PARALLELISM}, and 256 for a restore
      */
     public FolderOptions withParallelism(int files) {
         if (files < 1 || files > MAX_PARALLELISM) {

@@ -7,13 +7,9 @@ import io.keplerfs.Hold;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
-import io.keplerfs.Piece;
-import io.keplerfs.PreconditionFailedException;
-import io.keplerfs.PutOptions;
 import io.keplerfs.folder.FileResult.Action;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +26,7 @@ final class FolderRestore {
     private final Instant time;
     private final CopyAccess access;
     private final HistoryGaps gaps;
+    private final RestoreWrites writes;
 
     /**
      * What the history of one key says.
@@ -63,7 +60,14 @@ final class FolderRestore {
     }
 
     /** @param path the prefix of the source, or that without its slash */
-    FolderRestore(FolderRun run, Folder source, String path, Instant time, CopyAccess access, HistoryGaps gaps) {
+    FolderRestore(
+            FolderRun run,
+            Folder source,
+            String path,
+            Instant time,
+            CopyAccess access,
+            HistoryGaps gaps,
+            RestoreWrites writes) {
         this.run = run;
         this.options = run.options();
         this.source = source;
@@ -71,6 +75,7 @@ final class FolderRestore {
         this.time = time;
         this.access = access;
         this.gaps = gaps;
+        this.writes = writes;
     }
 
     /** A mistyped path must not pass for one that needs no restore. */
@@ -95,31 +100,32 @@ final class FolderRestore {
     }
 
     void inPlace() throws IOException {
-        submitAll(
-                source,
-                true,
-                past -> past.newest().marker() ? null : past.newest().file());
+        submitAll(true, past -> past.newest().marker() ? null : past.newest().file());
     }
 
-    void intoEmpty(Folder target) throws IOException {
-        submitAll(target, true, past -> null);
+    void intoEmpty() throws IOException {
+        submitAll(true, past -> null);
     }
 
     void into(Folder target, boolean keepsVersions) throws IOException {
         StoredFiles files = new StoredFiles(target, NameFilter.ALL);
         submitAll(
-                target,
                 keepsVersions,
                 past -> past.key().startsWith(target.prefix())
                         ? files.find(past.name())
                         : target.bucket().find(past.key()).orElse(null));
     }
 
-    private void submitAll(Folder target, boolean keepsVersions, Present present) throws IOException {
+    private void submitAll(boolean keepsVersions, Present present) throws IOException {
         forEachKey(past -> {
             FileInfo current = present.of(past);
-            run.submit(past.name(), past.sizeBytes(), sent -> restore(past, target, current, keepsVersions));
+            try {
+                restore(past, current, keepsVersions);
+            } catch (IOException failure) {
+                end(past, FileResult.failed(past.name(), failure));
+            }
         });
+        writes.flush();
         Optional<String> vanished = gaps.ofVanishedKeys(source.prefix());
         if (vanished.isPresent() && !isOneFile()) {
             run.awaitIdle();
@@ -161,8 +167,7 @@ final class FolderRestore {
         }
     }
 
-    private FileResult restore(Past past, Folder target, @Nullable FileInfo current, boolean keepsVersions)
-            throws IOException {
+    private void restore(Past past, @Nullable FileInfo current, boolean keepsVersions) throws IOException {
         FileVersion then = past.then();
         FileInfo wanted = then == null || then.marker() ? null : then.file();
         Optional<String> gap = gaps.ofKey(then, past.next());
@@ -171,45 +176,27 @@ final class FolderRestore {
         } else if (then == null
                 && !options.deletes()
                 && (current != null || !past.newest().marker())) {
-            return FileResult.skipped(
-                    past.name(),
-                    "it has only versions that are newer than " + time
-                            + (current == null ? "" : ". --delete-newer deletes it"));
+            String reason = "it has only versions that are newer than " + time
+                    + (current == null ? "" : ". --delete-newer deletes it");
+            end(past, FileResult.skipped(past.name(), reason));
         } else if (current == null ? wanted == null : wanted != null && isSame(wanted, current)) {
-            return FileResult.of(past.name(), Action.UNCHANGED, past.sizeBytes());
+            end(past, FileResult.of(past.name(), Action.UNCHANGED, past.sizeBytes()));
         } else if (current != null && options.putOptions().onlyIfAbsent()) {
-            return FileResult.skipped(past.name(), "the target exists");
+            end(past, FileResult.targetExists(past.name()));
         } else if (current != null && !keepsVersions) {
             throw new InvalidRequestException(
                     "the bucket " + current.bucket()
                             + " has another file with this key, and keeps no versions. Delete that file, or turn versioning on");
-        }
-        try {
-            if (wanted != null) {
-                copy(wanted, target, current);
-                return FileResult.of(past.name(), Action.TRANSFERRED, wanted.sizeBytes());
-            }
-            FileInfo extra = Objects.requireNonNull(current);
-            if (!options.dryRun()) {
-                run.guards().claimDelete();
-                target.bucket().delete(extra.key(), options.deleteOptions().withIfMatch(extra.etag()));
-            }
-            return FileResult.of(past.name(), Action.DELETED, extra.sizeBytes());
-        } catch (PreconditionFailedException changed) {
-            throw new IOException("somebody has written or deleted it meanwhile, and that stays", changed);
+        } else if (wanted != null) {
+            writes.copy(past.name(), wanted, current);
+        } else {
+            writes.delete(past.name(), Objects.requireNonNull(current));
         }
     }
 
-    private void copy(FileInfo wanted, Folder target, @Nullable FileInfo current) throws KeplerException {
-        PutOptions given = options.putOptions();
-        PutOptions conditional = current == null ? given.withIfAbsent() : given.withIfMatch(current.etag());
-        if (!options.dryRun()) {
-            target.bucket()
-                    .join(
-                            wanted.key(),
-                            List.of(Piece.of(wanted)),
-                            conditional.withVersion(CopyIds.forCopyOf(wanted.version())));
-        }
+    private void end(Past past, FileResult result) {
+        run.record(result);
+        run.advance(1, past.sizeBytes());
     }
 
     /** Notes can change without a new version. */

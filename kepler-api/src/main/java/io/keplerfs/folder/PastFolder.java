@@ -30,7 +30,10 @@ public final class PastFolder {
     private static final BucketSettings OF_NEW_BUCKET = BucketSettings.DEFAULTS.withVersioning(Versioning.ON);
 
     /** A restore sends no content, so its speed depends on how many keys share a round trip and an fsync. */
-    private static final int PARALLELISM = 64;
+    private static final int PARALLELISM = 256;
+
+    /** The files on their way are spread over so many requests. */
+    private static final int MOST_BATCHES = 8;
 
     private final KeplerCluster cluster;
     private final Folder folder;
@@ -82,26 +85,30 @@ public final class PastFolder {
     public FolderReport restoreInto(String bucket, FolderOptions options) throws IOException {
         Folder target = Folder.of(cluster.bucket(bucket), path);
         boolean inPlace = bucket.equals(folder.bucket().name());
-        FolderOptions wide = options.withDefaultParallelism(PARALLELISM);
-        return FolderRun.execute("restore " + this + (inPlace ? "" : " into " + bucket), wide, run -> {
-            BucketInfo source = cluster.bucketInfo(folder.bucket().name());
-            requireVersions(source, inPlace);
-            Optional<BucketInfo> present = inPlace ? Optional.of(source) : find(bucket);
-            BucketSettings settings = present.map(BucketInfo::settings).orElse(OF_NEW_BUCKET);
-            CopyAccess access = CopyAccess.between(source.name(), source.settings(), bucket, settings);
-            FolderRestore restore = new FolderRestore(run, folder, path, time, access, new HistoryGaps(source, time));
-            restore.requireHistory();
-            if (inPlace) {
-                restore.inPlace();
-            } else if (present.isPresent()) {
-                restore.into(target, settings.versioning() == Versioning.ON);
-            } else {
-                if (!options.dryRun()) {
-                    cluster.createBucket(bucket, OF_NEW_BUCKET);
-                }
-                restore.intoEmpty(target);
-            }
-        });
+        int files = options.withDefaultParallelism(PARALLELISM).parallelism();
+        int batches = Math.min(files, MOST_BATCHES);
+        return FolderRun.execute(
+                "restore " + this + (inPlace ? "" : " into " + bucket), options.withParallelism(batches), run -> {
+                    BucketInfo source = cluster.bucketInfo(folder.bucket().name());
+                    requireVersions(source, inPlace);
+                    Optional<BucketInfo> present = inPlace ? Optional.of(source) : find(bucket);
+                    BucketSettings settings = present.map(BucketInfo::settings).orElse(OF_NEW_BUCKET);
+                    CopyAccess access = CopyAccess.between(source.name(), source.settings(), bucket, settings);
+                    RestoreWrites writes = new RestoreWrites(run, target.bucket(), files / batches);
+                    FolderRestore restore =
+                            new FolderRestore(run, folder, path, time, access, new HistoryGaps(source, time), writes);
+                    restore.requireHistory();
+                    if (inPlace) {
+                        restore.inPlace();
+                    } else if (present.isPresent()) {
+                        restore.into(target, settings.versioning() == Versioning.ON);
+                    } else {
+                        if (!options.dryRun()) {
+                            cluster.createBucket(bucket, OF_NEW_BUCKET);
+                        }
+                        restore.intoEmpty();
+                    }
+                });
     }
 
     private Optional<BucketInfo> find(String bucket) throws KeplerException {

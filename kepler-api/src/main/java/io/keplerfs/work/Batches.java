@@ -56,6 +56,22 @@ public final class Batches {
         return all;
     }
 
+    /** Sends all items of a batch at once, but those of one key one after the other. */
+    public static <T, R> CompletableFuture<List<R>> sendEach(
+            List<T> batch, Function<T, String> keyOf, Function<T, CompletableFuture<R>> send) {
+        Map<String, CompletableFuture<R>> lastOfKey = new HashMap<>();
+        List<CompletableFuture<R>> results = new ArrayList<>();
+        for (T item : batch) {
+            results.add(lastOfKey.compute(
+                    keyOf.apply(item),
+                    (key, before) ->
+                            before == null ? send.apply(item) : before.thenCompose(ended -> send.apply(item))));
+        }
+        return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
+                .thenApply(
+                        ended -> results.stream().map(CompletableFuture::join).toList());
+    }
+
     /** The positions of the items of each batch. */
     private static List<List<Integer>> cut(List<String> keys) {
         List<List<Integer>> batches = new ArrayList<>();

@@ -8,6 +8,8 @@ import com.google.gson.JsonObject;
 import io.keplerfs.Bucket;
 import io.keplerfs.ChangePage;
 import io.keplerfs.Conflicts;
+import io.keplerfs.Copy;
+import io.keplerfs.CopyResult;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.DeleteResult;
 import io.keplerfs.Deletion;
@@ -115,6 +117,18 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
         return client.write(() -> join(key, new JsonObject(), pieces, options), as(UNFILTERED.file()));
     }
 
+    @Override
+    public CompletableFuture<List<CopyResult>> copyBatchAsync(List<Copy> copies) {
+        RemoteBucket pooled = new RemoteBucket(name, requests, client.ordinary());
+        RemoteBatch<Copy, CopyResult> bulk =
+                new RemoteBatch<>(client, new RemoteCopies(name, requests), pooled::copyEach);
+        return Batches.run(copies, Copy::key, bulk::send, Runnable::run);
+    }
+
+    private CompletableFuture<List<CopyResult>> copyEach(List<Copy> batch) {
+        return Bucket.super.copyBatchAsync(batch);
+    }
+
     /** @param to names the part, if the target is one */
     GatewayRequest join(String key, JsonObject to, List<Piece> pieces, PutOptions options)
             throws InvalidRequestException {
@@ -208,7 +222,8 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
     @Override
     public CompletableFuture<List<DeleteResult>> deleteBatchAsync(List<Deletion> deletions) {
         RemoteBucket pooled = new RemoteBucket(name, requests, client.ordinary());
-        RemoteDeletes bulk = new RemoteDeletes(name, requests, client, pooled::deleteEach);
+        RemoteBatch<Deletion, DeleteResult> bulk =
+                new RemoteBatch<>(client, new RemoteDeletes(name, requests), pooled::deleteEach);
         return Batches.run(deletions, Deletion::key, bulk::send, Runnable::run);
     }
 

@@ -2,6 +2,7 @@ package io.keplerfs.client;
 
 import com.google.gson.JsonObject;
 import io.keplerfs.BucketSettings;
+import io.keplerfs.Copy;
 import io.keplerfs.Credentials;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Deletion;
@@ -14,6 +15,7 @@ import io.keplerfs.admin.Mirrors;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.base.wire.BytesHeader;
 import io.keplerfs.base.wire.PercentEncoding;
+import io.keplerfs.json.CopyJson;
 import io.keplerfs.json.DeletionJson;
 import io.keplerfs.json.NotesJson;
 import io.keplerfs.json.UsageJson;
@@ -335,12 +337,20 @@ final class RequestFactory {
         });
     }
 
-    Deletion withId(Deletion deletion) {
-        DeleteOptions options = deletion.options();
-        return options.version().isPresent() ? deletion : deletion.withOptions(options.withVersion(newVersion()));
+    /** @param batch not empty, with ids, and {@linkplain CopyJson#fitsRequest fit for one request} */
+    GatewayRequest copyBatch(String bucket, List<Copy> batch) throws InvalidRequestException {
+        PutOptions first = batch.get(0).options();
+        return checked("copy " + batch.size() + " files to " + bucket, what -> {
+            HttpUrl.Builder url = ApiUrls.ofBucket("v1/copies/", bucket).newBuilder();
+            parameter(url, "durability", first.durability().word());
+            Request request = request(url, headers(first.timeout()).add(GatewayRequest.FIRST_ATTEMPT, "true"))
+                    .post(body(CopyJson.request(batch)))
+                    .build();
+            return GatewayRequest.write(what, request, first.version().orElseThrow(), true, first.timeout());
+        });
     }
 
-    /** @param batch not empty, and {@linkplain #withId with ids} */
+    /** @param batch not empty, and with ids */
     GatewayRequest deleteBatch(String bucket, List<Deletion> batch) throws InvalidRequestException {
         return checked("delete " + batch.size() + " files in " + bucket, what -> {
             HttpUrl.Builder url = ApiUrls.ofBucket("v1/deletes/", bucket).newBuilder();
@@ -444,7 +454,7 @@ final class RequestFactory {
     }
 
     /** Creates a version id with the time of the cluster, or a random one before the first response. */
-    private VersionId newVersion() {
+    VersionId newVersion() {
         OptionalLong now = clock.millis();
         return now.isPresent() ? VersionId.notBefore(now.getAsLong(), random.nextLong()) : randomVersion();
     }

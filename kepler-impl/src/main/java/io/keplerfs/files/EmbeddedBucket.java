@@ -3,6 +3,8 @@ package io.keplerfs.files;
 import io.keplerfs.Bucket;
 import io.keplerfs.ChangePage;
 import io.keplerfs.Conflicts;
+import io.keplerfs.Copy;
+import io.keplerfs.CopyResult;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.DeleteResult;
 import io.keplerfs.Deletion;
@@ -131,6 +133,17 @@ record EmbeddedBucket(String name, FileServices services, AsyncCalls async) impl
                     return services.joiner.join(
                             name, key, fixed, options.isRetry() ? options : options.withVersion(version), patience);
                 });
+    }
+
+    /** Only the end of the whole call needs a thread for callbacks. */
+    @Override
+    public CompletableFuture<List<CopyResult>> copyBatchAsync(List<Copy> copies) {
+        EmbeddedBucket direct = new EmbeddedBucket(name, services, async.direct());
+        return Batches.run(copies, Copy::key, direct::copyEach, async.completion());
+    }
+
+    private CompletableFuture<List<CopyResult>> copyEach(List<Copy> batch) {
+        return Bucket.super.copyBatchAsync(batch);
     }
 
     @Override

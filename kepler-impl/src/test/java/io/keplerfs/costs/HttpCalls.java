@@ -71,6 +71,11 @@ final class HttpCalls {
                         node -> "/v1/notes/history/key?version=" + node.oldVersion(),
                         "{\"tag\":\"new\"}"),
                 route("POST /v1/copies", node -> "/v1/copies", COPY, 200),
+                route(
+                        "POST /v1/copies/{bucket}",
+                        node -> "/v1/copies/box",
+                        "{\"files\":[{\"key\":\"copy\",\"source\":\"chunked\"}]}",
+                        200),
                 route("GET /v1/changes/{bucket}", node -> "/v1/changes/box?cursor=" + node.recentCursor(), "", 200),
                 route("GET /v1/conflicts/{bucket}", "?limit=10"),
                 route("GET /v1/conflicts/{bucket}/{key}", HttpCalls::conflict, "", 200),

@@ -13,6 +13,7 @@ import io.keplerfs.Change;
 import io.keplerfs.Conflict;
 import io.keplerfs.Conflicts;
 import io.keplerfs.Consistency;
+import io.keplerfs.Copy;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Deletion;
 import io.keplerfs.Durability;
@@ -183,6 +184,13 @@ final class JavaCalls {
                 call("Bucket.put, fast", node -> node.box.put("fast", SMALL, PUT.withDurability(Durability.FAST))),
                 call("Bucket.put, one more version", node -> node.history.put("key", SMALL)),
                 call("Bucket.copy", node -> node.box.copy("chunked", "copy", PUT)),
+                call(
+                        "Bucket.copyBatch",
+                        node -> assertThat(node.box
+                                        .copyBatch(List.of(Copy.of(Piece.of("box", "chunked"), "copy")))
+                                        .get(0)
+                                        .failure())
+                                .isEmpty()),
                 call("Bucket.join", node -> node.box.join("copy", List.of(Piece.of("box", "chunked")), PUT)),
                 prepared("Bucket.move", node -> {
                     String key = node.newFile();

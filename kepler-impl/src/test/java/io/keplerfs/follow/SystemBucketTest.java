@@ -78,6 +78,7 @@ class SystemBucketTest {
                 status(key, "POST", "/v1/upload-links", FILE.replace("}", ",\"maxBytes\":1}")),
                 status(key, "POST", "/v1/copies", "{\"from\":" + FILE + ",\"to\":" + OWN + "}"),
                 status(key, "POST", "/v1/copies", "{\"from\":" + OWN + ",\"to\":" + FILE + "}"),
+                status(key, "POST", "/v1/copies/box", "{\"from\":\"kepler-system\",\"files\":[{\"key\":\"file\"}]}"),
                 overS3.get("kepler-system/file").send().status(),
                 overS3.get("kepler-system").send().status(),
                 overS3.put("kepler-system/other").body("content").send().status(),

@@ -9,6 +9,7 @@ import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Conflicts;
+import io.keplerfs.Copy;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Deletion;
 import io.keplerfs.ExpiryRule;
@@ -363,6 +364,7 @@ class ApplicationCodeTest {
     private Object listFor(Method method) {
         return switch (method.getName()) {
             case "joinAsync", "completeAsync" -> List.of();
+            case "copyBatchAsync" -> List.of(Copy.of(Piece.of("missing", "missing"), "copy"));
             case "deleteBatchAsync" -> List.of(Deletion.of("missing"));
             default -> anyOf(List.class);
         };

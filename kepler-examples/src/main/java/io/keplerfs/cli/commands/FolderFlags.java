@@ -23,7 +23,7 @@ final class FolderFlags {
             names = "--parallel",
             paramLabel = "N",
             description = "Files of the folder at a time. Default: " + FolderOptions.DEFAULT_PARALLELISM
-                    + ", and 64 for a restore.")
+                    + ", and 256 for a restore.")
     private Optional<Integer> parallel = Optional.empty();
 
     /** An empty name is mostly an unset variable of a script, and must not mean the current directory. */

@@ -46,6 +46,7 @@ class RightsOfRoutesTest {
             case "/v1/uploads/{bucket}" -> "read box";
             case "/v1/uploads/{bucket}/{key}", "/v1/upload-links", "/v1/deletes/{bucket}" -> "write box";
             case "/v1/copies" -> "a key"; // PartRoutesTest checks the buckets of its body
+            case "/v1/copies/{bucket}" -> "write box"; // BulkCopyTest checks the source
             case "/v1/chunks/{id}" -> "read *";
             case "/v1/buckets/{bucket}" -> "buckets box";
             case "/v1/keys",

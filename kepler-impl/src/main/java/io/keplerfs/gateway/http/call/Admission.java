@@ -180,7 +180,12 @@ public final class Admission {
     /** Checks a right for a file that the body of the request names. The audit log names that file. */
     public void require(Exchange exchange, Right right, String bucket, String key) throws RefusedRequestException {
         exchange.target = exchange.target.about(RequestTarget.bucket(bucket), RequestTarget.key(key));
-        Optional<Problem> refusal = lacks(exchange, right, bucket);
+        requireOfBucket(exchange, right, bucket);
+    }
+
+    /** Checks a right for a bucket that the body of the request names. */
+    public void requireOfBucket(Exchange exchange, Right right, String bucket) throws RefusedRequestException {
+        Optional<Problem> refusal = lacks(exchange, right, RequestTarget.bucket(bucket));
         if (refusal.isPresent()) {
             throw new RefusedRequestException(refusal.get());
         }

@@ -10,6 +10,7 @@ import io.keplerfs.admin.AccessKey;
 import io.keplerfs.gateway.web.AuditWriter;
 import io.keplerfs.gateway.web.message.RequestText;
 import io.netty.handler.codec.http.HttpHeaderNames;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -33,6 +34,9 @@ record AuditLog(AuditWriter writer, GatewayAccess access) {
                 writer.write(exchange, who(exchange), details.andThen(line -> {
                     line.addProperty("key", Ascii.truncate(item.key(), LONGEST_KEY, "..."));
                     line.addProperty("status", item.status().orElse(status));
+                    item.source()
+                            .ifPresent(source ->
+                                    addSources(line, List.of(Ascii.truncate(source, 2 * LONGEST_KEY, "..."))));
                 }));
             }
         }
@@ -63,14 +67,18 @@ record AuditLog(AuditWriter writer, GatewayAccess access) {
         line.addProperty("key", subject(exchange));
         line.addProperty("status", status);
         if (!exchange.sources.isEmpty()) {
-            JsonArray sources = new JsonArray();
-            exchange.sources.forEach(sources::add);
-            line.add("from", sources);
+            addSources(line, exchange.sources);
         }
         AccessKey changed = exchange.changedKey;
         if (changed != null) {
             line.add("accessKey", AccessJson.of(changed));
         }
+    }
+
+    private static void addSources(JsonObject line, List<String> files) {
+        JsonArray sources = new JsonArray();
+        files.forEach(sources::add);
+        line.add("from", sources);
     }
 
     /** The id of a refused key is named only if such a key exists. Otherwise it may be a secret in the wrong place. */

@@ -64,8 +64,17 @@ public final class Exchange extends WebExchange {
     /** The files of a bulk request. The audit log has a line for each. */
     public volatile List<Item> items = List.of();
 
-    /** @param status empty until the file has an outcome of its own */
-    public record Item(String key, Optional<Integer> status) {}
+    /**
+     * One file of a bulk request.
+     *
+     * @param source bucket and key of what is copied
+     * @param status empty until the file has an outcome of its own
+     */
+    public record Item(String key, Optional<String> source, Optional<Integer> status) {
+        public Item withStatus(int code) {
+            return new Item(key, source, Optional.of(code));
+        }
+    }
 
     /** Whether the caller may make this request. */
     public volatile boolean admitted;

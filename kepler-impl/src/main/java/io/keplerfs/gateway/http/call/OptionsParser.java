@@ -104,17 +104,33 @@ public final class OptionsParser {
 
     /** The options that all files of a bulk delete share. */
     public static DeleteOptions deleteBatch(HttpHeaders headers, QueryParameters query) throws RefusedRequestException {
+        refuseHeadersOfOneFile(headers, "bulk delete");
+        return DeleteOptions.defaults()
+                .withDurability(query.value("durability", Durability.QUORUM, Durability::parse))
+                .withTimeout(timeout(headers));
+    }
+
+    /** The options that all files of a bulk copy share. */
+    public static PutOptions copyBatch(HttpHeaders headers, QueryParameters query) throws RefusedRequestException {
+        refuseHeadersOfOneFile(headers, "bulk copy");
+        if (!MetadataHeaders.read(headers).isEmpty()) {
+            throw RefusedRequestException.invalid(
+                    "a bulk copy keeps the metadata of each file. Use POST /v1/copies to change it");
+        }
+        return PutOptions.defaults()
+                .withDurability(query.value("durability", Durability.QUORUM, Durability::parse))
+                .withTimeout(timeout(headers));
+    }
+
+    private static void refuseHeadersOfOneFile(HttpHeaders headers, String call) throws RefusedRequestException {
         refuseDates(headers);
         for (CharSequence name :
                 List.of(HttpHeaderNames.IF_MATCH, HttpHeaderNames.IF_NONE_MATCH, FENCING_HEADER, VERSION_HEADER)) {
             if (headers.contains(name)) {
-                throw RefusedRequestException.invalid(name
-                        + " fits only one file. In a bulk delete, each file has its condition and its id in the body");
+                throw RefusedRequestException.invalid(name + " fits only one file. In a " + call
+                        + ", each file has its condition and its id in the body");
             }
         }
-        return DeleteOptions.defaults()
-                .withDurability(query.value("durability", Durability.QUORUM, Durability::parse))
-                .withTimeout(timeout(headers));
     }
 
     public static boolean isFirstAttempt(HttpHeaders headers) throws RefusedRequestException {

@@ -2,6 +2,8 @@ package io.keplerfs.gateway.http.routes;
 
 import com.google.gson.JsonObject;
 import io.keplerfs.Bucket;
+import io.keplerfs.Copy;
+import io.keplerfs.CopyResult;
 import io.keplerfs.FileInfo;
 import io.keplerfs.PartUpload;
 import io.keplerfs.Piece;
@@ -14,13 +16,15 @@ import io.keplerfs.gateway.http.call.NoteRights;
 import io.keplerfs.gateway.http.call.OptionsParser;
 import io.keplerfs.gateway.http.call.RequestTarget;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
+import io.keplerfs.json.CopyJson;
 import io.keplerfs.json.FileJson;
 import io.keplerfs.values.VersionId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Serves {@code POST /v1/copies}: a file or a part out of stored bytes. Thread-safe, and never blocks. */
+/** Serves {@code POST /v1/copies}: a file or a part out of stored bytes, or many whole files. Thread-safe, and never blocks. */
 record CopyRoute(Admission admission) {
     /** Keeps a line of the audit log short. */
     private static final int MOST_AUDITED = 10;
@@ -47,6 +51,37 @@ record CopyRoute(Admission admission) {
         List<String> buckets = Stream.concat(pieces.stream().map(Piece::bucket), Stream.of(destination))
                 .toList();
         admission.unlessSystem(exchange, buckets, allowed -> write(exchange, pieces, to, noted));
+    }
+
+    /** Serves {@code POST /v1/copies/{bucket}}: a bulk copy with a result for each file. */
+    void serveBatch(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
+        target.query().allowOnly("durability");
+        AccessJson.allowOnly(body, "from", "files");
+        PutOptions common = OptionsParser.copyBatch(exchange.headers(), target.query());
+        boolean isFirstAttempt = OptionsParser.isFirstAttempt(exchange.headers());
+        String from = AccessJson.text(body, "from").orElse(target.bucket());
+        admission.requireOfBucket(exchange, Right.READ, from);
+        List<Copy> copies = BulkAnswer.filesOf(body).stream()
+                .map(file -> CopyJson.copy(file, from, common, isFirstAttempt))
+                .toList();
+        exchange.items = copies.stream()
+                .map(copy -> new Exchange.Item(
+                        copy.key(), Optional.of(from + "/" + copy.source().key()), Optional.empty()))
+                .toList();
+        Bucket bucket = exchange.cluster().bucket(target.bucket());
+        admission.unlessSystem(
+                exchange,
+                List.of(from),
+                allowed -> exchange.then(
+                        exchange.join(() -> bucket.copyBatchAsync(copies)), results -> answer(exchange, results)));
+    }
+
+    private static void answer(Exchange exchange, List<CopyResult> results) {
+        BulkAnswer answer = new BulkAnswer(exchange);
+        results.forEach(result -> answer.add(CopyJson.of(result), result.failure()));
+        answer.send(
+                "copied",
+                results.stream().filter(result -> result.failure().isEmpty()).count());
     }
 
     private static Piece piece(JsonObject from) throws RefusedRequestException {

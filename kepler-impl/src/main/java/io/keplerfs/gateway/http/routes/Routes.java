@@ -93,6 +93,7 @@ public final class Routes {
                 new Route("POST", "/v1/uploads/{bucket}/{key}", WRITE, longJson(parts::post)),
                 new Route("DELETE", "/v1/uploads/{bucket}/{key}", WRITE, noBody(parts::abort)),
                 new Route("POST", "/v1/copies", COPY, longJson(copies::serve)),
+                new Route("POST", "/v1/copies/{bucket}", WRITE, longJson(copies::serveBatch)),
                 new Route("GET", "/v1/changes/{bucket}", READ, noBody(files::changes)),
                 new Route("GET", "/v1/conflicts/{bucket}", READ, noBody(files::conflicts)),
                 new Route("GET", "/v1/conflicts/{bucket}/{key}", READ, noBody(downloads::serveConflict)),

@@ -165,4 +165,16 @@ class AuditLogTest {
         }
         assertThat(lines()).singleElement().asString().contains("\"key\":\"copy\"", "\"from\":[\"box/file\"]");
     }
+
+    @Test
+    void eachFileOfABulkCopyIsLoggedWithItsSource() throws Exception {
+        try (RealGateways cluster =
+                new RealGateways(1, options -> options.httpAccess(access -> access.withAuditWrites(true)))) {
+            String copies = "{'from':'old','files':[{'key':'a'},{'key':'b','source':'c'}]}";
+            cluster.send("POST", cluster.url(0) + "/v1/copies/box", Credentials.NONE, copies.replace('\'', '"'));
+        }
+        assertThat(lines())
+                .map(line -> line.get("key").getAsString() + " " + line.get("from") + " " + line.get("status"))
+                .containsExactly("a [\"old/a\"] 404", "b [\"old/c\"] 404");
+    }
 }

@@ -1,0 +1,107 @@
+package io.keplerfs.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.values.VersionId;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import okhttp3.Response;
+
+/**
+ * Sends one batch of writes in one request. Each has its own id, so a repetition after a lost answer writes nothing twice.
+ *
+ * @param oneByOne sends a request for each write
+ */
+record RemoteBatch<T, R>(
+        GatewayClient client, Kind<T, R> kind, Function<List<T>, CompletableFuture<List<R>>> oneByOne) {
+    /** No key, etag or tag that can match is longer. One that is would make the gateway refuse the whole request. */
+    private static final int MOST_CHARACTERS = 1300;
+
+    /** One kind of write T, with its result R. */
+    interface Kind<T, R> {
+        boolean fitsRequest(List<T> batch);
+
+        T withId(T write);
+
+        VersionId idOf(T sent);
+
+        /** Such as {@code delete reports/q3.pdf}. */
+        String describe(T write);
+
+        GatewayRequest request(List<T> sent) throws InvalidRequestException;
+
+        R success(T write, JsonObject result);
+
+        R failure(T write, KeplerException reason);
+    }
+
+    /** A key without a UTF-8 form would arrive as the name of another file. */
+    static boolean fits(String texts) {
+        return texts.length() <= MOST_CHARACTERS && UTF_8.newEncoder().canEncode(texts);
+    }
+
+    CompletableFuture<List<R>> send(List<T> batch) {
+        if (!kind.fitsRequest(batch)) {
+            return oneByOne.apply(batch);
+        }
+        List<T> sent = batch.stream().map(kind::withId).toList();
+        return client.async(() -> {
+                    GatewayRequest request = kind.request(sent);
+                    return client.send(request, response -> read(request, response, batch, sent));
+                })
+                .exceptionallyCompose(Futures.recover(
+                        KeplerException.class,
+                        failure -> failure instanceof UnavailableException
+                                        && failure.getCause() instanceof UnsupportedOperationException
+                                ? oneByOne.apply(batch) // a gateway of an earlier release
+                                : completedFuture(IntStream.range(0, batch.size())
+                                        .mapToObj(at -> kind.failure(
+                                                batch.get(at),
+                                                failure instanceof IndeterminateException
+                                                        ? inDoubt(sent.get(at), failure)
+                                                        : failure))
+                                        .toList())));
+    }
+
+    private List<R> read(GatewayRequest request, Response response, List<T> batch, List<T> sent) throws IOException {
+        return ResponseJson.parsed(response, json -> {
+            JsonArray results = json.getAsJsonArray("results");
+            return IntStream.range(0, batch.size())
+                    .mapToObj(at -> {
+                        JsonObject result = results.get(at).getAsJsonObject();
+                        return result.get("error") instanceof JsonObject error
+                                ? kind.failure(batch.get(at), failure(request, response, sent.get(at), error))
+                                : kind.success(batch.get(at), result);
+                    })
+                    .toList();
+        });
+    }
+
+    private KeplerException failure(GatewayRequest request, Response response, T sent, JsonObject error) {
+        KeplerException failure = ProblemResponse.ofItem(request, response, error);
+        boolean repeated = response.request().header(GatewayRequest.FIRST_ATTEMPT) == null;
+        return failure instanceof IndeterminateException || (repeated && failure instanceof UnavailableException)
+                ? inDoubt(sent, failure)
+                : failure;
+    }
+
+    private IndeterminateException inDoubt(T sent, KeplerException cause) {
+        VersionId id = kind.idOf(sent);
+        return new IndeterminateException(
+                kind.describe(sent) + " may still happen, and repeating version " + id + " is safe: "
+                        + cause.getMessage(),
+                id,
+                cause);
+    }
+}

@@ -1,0 +1,36 @@
+package io.keplerfs.client;
+
+import static io.keplerfs.client.GatewaysOnLoopback.problem;
+import static io.keplerfs.client.GatewaysOnLoopback.request;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.Copy;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.Piece;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What a bulk copy sends to a gateway. */
+class RemoteCopiesTest {
+    private final GatewaysOnLoopback gateways = new GatewaysOnLoopback(1);
+
+    @AfterEach
+    void close() {
+        gateways.close();
+    }
+
+    @Test
+    void aGatewayOfAnEarlierReleaseGetsSingleCopies() throws Exception {
+        gateways.a().enqueue(problem(404, "no-such-route", "there is no route").build());
+        gateways.a().enqueue(problem(404, "not-found", "there is no source").build());
+
+        assertThat(gateways.reports()
+                        .copyBatch(List.of(Copy.of(Piece.of("reports", "a"), "b")))
+                        .get(0)
+                        .failure())
+                .containsInstanceOf(NotFoundException.class);
+        assertThat(request(gateways.a()).getUrl().encodedPath()).isEqualTo("/v1/copies/reports");
+        assertThat(request(gateways.a()).getUrl().encodedPath()).isEqualTo("/v1/copies");
+    }
+}
