@@ -8,6 +8,7 @@ import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.base.wire.HeldContent;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
@@ -64,6 +65,22 @@ class InlineCrcTest {
     void aFileWithoutACrcIsHashedByEachGet() {
         assertThat(failureOfGet(withWrongHash(FormatLevel.TWO), GetOptions.defaults()))
                 .isInstanceOf(CorruptFileException.class);
+    }
+
+    @Test
+    void theGatewayGetsACheckedViewOfTheContentAndNoCopy() {
+        VirtualCluster cluster = withWrongHash(FormatLevel.THREE);
+        FileSnapshot file = cluster.await(cluster.node(1).bucket().snapshotAsync("a", GetOptions.defaults()));
+        ByteBuffer whole = cluster.await(HeldContent.view(file, 0, CONTENT.length));
+        ByteBuffer range = cluster.await(HeldContent.view(file, 1, 2));
+
+        assertThat(range).isEqualTo(ByteBuffer.wrap(CONTENT, 1, 2));
+        assertThat(range.array()).isSameAs(whole.array());
+        assertThat(range.arrayOffset()).isEqualTo(whole.arrayOffset() + 1);
+
+        GetOptions hashing = GetOptions.defaults().withVerifySha256();
+        FileSnapshot hashed = cluster.await(cluster.node(1).bucket().snapshotAsync("a", hashing));
+        assertThat(cluster.failureOf(HeldContent.view(hashed, 1, 2))).isInstanceOf(CorruptFileException.class);
     }
 
     private static Throwable failureOfGet(VirtualCluster cluster, GetOptions options) {

@@ -68,17 +68,25 @@ class DamagedSmallFileTest {
         try (DiskCluster cluster = new DiskCluster(List.of(directory), AGES, 4 << 20)) {
             cluster.bucket(0).put("order", CONTENT);
             assertThat(cluster.bucket(0).get("order")).isEqualTo(CONTENT);
-            Object ring = ((DiskStore) cluster.store(0)).metadata();
-            for (String name : List.of("registerQueries", "cache", "values", "ring")) {
-                Field field = ring.getClass().getDeclaredField(name);
-                field.setAccessible(true);
-                ring = field.get(ring);
-            }
-            byte[] cached = ((ByteBuffer) ring).array();
+            assertThat(Bytes.indexOf(cachedValues(cluster), MARK))
+                    .as("a large value after one read")
+                    .isNegative();
+            assertThat(cluster.bucket(0).get("order")).isEqualTo(CONTENT);
+            byte[] cached = cachedValues(cluster);
             cached[Bytes.indexOf(cached, MARK)] ^= 1;
 
             assertRefused(cluster.bucket(0), GetOptions.defaults());
         }
+    }
+
+    private static byte[] cachedValues(DiskCluster cluster) throws ReflectiveOperationException {
+        Object ring = ((DiskStore) cluster.store(0)).metadata();
+        for (String name : List.of("registerQueries", "cache", "values", "ring")) {
+            Field field = ring.getClass().getDeclaredField(name);
+            field.setAccessible(true);
+            ring = field.get(ring);
+        }
+        return ((ByteBuffer) ring).array();
     }
 
     @Test

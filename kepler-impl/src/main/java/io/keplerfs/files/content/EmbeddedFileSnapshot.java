@@ -4,6 +4,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.PartInfo;
+import io.keplerfs.base.wire.HeldContent;
 import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.files.context.ChunkReader;
@@ -12,7 +13,9 @@ import io.keplerfs.files.format.Manifest;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.values.ChunkId;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -29,7 +32,7 @@ public record EmbeddedFileSnapshot(
         GetOptions options,
         AsyncCalls calls,
         Supplier<CompletableFuture<?>> recheck)
-        implements FileSnapshot {
+        implements FileSnapshot, HeldContent {
 
     @Override
     public InputStream stream(long offset, long length) {
@@ -48,6 +51,16 @@ public record EmbeddedFileSnapshot(
                 ? Demand.EXEMPT
                 : Demand.of(Demand.Kind.CONTENT, options.timeout());
         return calls.ordinary().read(demand, () -> read(offset, length));
+    }
+
+    @Override
+    public Optional<CompletableFuture<ByteBuffer>> held(long offset, int length) {
+        check(offset, length);
+        return manifest.content() instanceof Manifest.Inline inline
+                ? Optional.of(asAsked(inline)
+                        .verified(info)
+                        .thenApply(sound -> sound.unchecked().slice((int) offset, length)))
+                : Optional.empty();
     }
 
     /** Reads a range into memory, for callers that must not block. Fails like {@link #stream}. */

@@ -30,6 +30,7 @@ import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -538,7 +539,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         HttpResponse head = answered.responseHead(reply);
-        byte[] bytes = answered.isHead() ? new byte[0] : reply.body();
+        ByteBuffer bytes = answered.isHead() ? ByteBuffer.allocate(0) : reply.body();
         if (phase.isInRequest()) {
             dropBody("the request was answered");
         }
@@ -551,7 +552,7 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
                 head.headers(),
                 EmptyHttpHeaders.INSTANCE));
         if (!written.isDone()) {
-            unsentBytes = bytes.length;
+            unsentBytes = bytes.remaining();
             charge();
         }
         written.addListener(this::closeIfFailed).addListener(done -> sent(answered, status, done.isSuccess()));

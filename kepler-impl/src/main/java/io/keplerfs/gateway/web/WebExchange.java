@@ -2,6 +2,7 @@ package io.keplerfs.gateway.web;
 
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.base.async.OutOfMemory;
+import io.keplerfs.base.wire.HeldContent;
 import io.keplerfs.gateway.web.message.BodyPipe;
 import io.keplerfs.gateway.web.message.BodyReceiver;
 import io.keplerfs.gateway.web.message.GatewayLimits;
@@ -252,7 +253,7 @@ public abstract class WebExchange {
         } else if (body.parts().size() == 1 && body.length() <= server.limits().smallBytes()) {
             ByteRange range = body.parts().get(0).range();
             reserve(range.length() + chunkIdBytes(file), ConnectionBudget.Need.REQUEST);
-            then(file.readAsync(range.first(), (int) range.length()), bytes -> answer(reply.withBody(bytes)));
+            then(HeldContent.view(file, range.first(), (int) range.length()), bytes -> answer(reply.withBody(bytes)));
         } else {
             int pieceBytes = server.budget.isRoomy() ? GatewayLimits.PIECE_BYTES : GatewayLimits.SMALL_PIECE_BYTES;
             long inFlightBytes = Math.min(body.length(), (long) BodyWriter.PIECES_IN_FLIGHT * pieceBytes);

@@ -51,6 +51,10 @@ public final class RegisterCache {
     @GuardedBy("this")
     private final RingCache values = new RingCache(VALUE_BYTES, VALUE_SLOTS);
 
+    /** Positions of large values that were read lately, about as many as fit into the cache. */
+    @GuardedBy("this")
+    private final long[] largeReads = new long[64];
+
     private final AtomicLongArray changes = new AtomicLongArray(CHANGE_SLOTS);
 
     /** The end of the log at the start. The replay may have changed any register. */
@@ -157,9 +161,22 @@ public final class RegisterCache {
 
     /** As {@link #offer}, for the value of a {@link #row}. */
     public synchronized void offerValue(Stored stored, long changedAt) {
-        if (changedAt(stored.row().key()) == changedAt) {
+        if (changedAt(stored.row().key()) == changedAt && isWorthACopy(stored)) {
             putValue(stored);
         }
+    }
+
+    /** A large value is kept from its second read on. One that is read more rarely would be gone before the next read. */
+    @GuardedBy("this")
+    private boolean isWorthACopy(Stored stored) {
+        if (stored.row().value().length <= LARGE_VALUE_BYTES) {
+            return true;
+        }
+        long position = stored.span().position();
+        int slot = RingCache.slotOf(Long.hashCode(position), largeReads.length);
+        boolean isRepeated = largeReads[slot] == position;
+        largeReads[slot] = position;
+        return isRepeated;
     }
 
     synchronized void putValue(Stored stored) {

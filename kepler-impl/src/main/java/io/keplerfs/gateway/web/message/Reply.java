@@ -5,6 +5,7 @@ import io.netty.handler.codec.http.DefaultHttpHeadersFactory;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -12,11 +13,11 @@ import java.nio.charset.StandardCharsets;
  *
  * @param contentLength value of Content-Length. It differs from the length of the body for HEAD and for streamed bodies
  */
-public record Reply(HttpResponseStatus status, HttpHeaders headers, byte[] body, long contentLength) {
+public record Reply(HttpResponseStatus status, HttpHeaders headers, ByteBuffer body, long contentLength) {
     /** The length of a body that ends with its connection. */
     public static final long ENDLESS = -1;
 
-    private static final byte[] NO_BYTES = {};
+    private static final ByteBuffer NO_BYTES = ByteBuffer.allocate(0);
 
     public static Reply empty(HttpResponseStatus status) {
         return new Reply(status, newHeaders(), NO_BYTES, 0);
@@ -35,7 +36,7 @@ public record Reply(HttpResponseStatus status, HttpHeaders headers, byte[] body,
                 .set(HttpHeaderNames.CONTENT_TYPE, contentType)
                 .set(HttpHeaderNames.CACHE_CONTROL, "no-store");
         byte[] body = text.getBytes(StandardCharsets.UTF_8);
-        return new Reply(status, headers, body, body.length);
+        return new Reply(status, headers, ByteBuffer.wrap(body), body.length);
     }
 
     /** Creates headers that refuse values with line breaks. */
@@ -44,7 +45,12 @@ public record Reply(HttpResponseStatus status, HttpHeaders headers, byte[] body,
     }
 
     public Reply withBody(byte[] bytes) {
-        return new Reply(status, headers, bytes, bytes.length);
+        return withBody(ByteBuffer.wrap(bytes));
+    }
+
+    /** Neither the bytes nor the position may change afterwards. */
+    public Reply withBody(ByteBuffer bytes) {
+        return new Reply(status, headers, bytes, bytes.remaining());
     }
 
     public Reply withContentLength(long length) {
