@@ -1,5 +1,6 @@
 package io.keplerfs.files.context;
 
+import com.google.common.collect.Maps;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.register.Registers;
 import java.time.Duration;
@@ -10,6 +11,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -46,6 +48,9 @@ public final class AdmissionQueue {
     /** Taken before the monitor by arriving calls, so that the loop competes with one of them instead of thousands. */
     private final Object entrance = new Object();
 
+    /** Also those that are empty. */
+    private final Map<Demand.Kind, Line> lineByKind = Maps.toMap(List.of(Demand.Kind.values()), kind -> new Line());
+
     // The monitor guards all that follows, with the fields of turns and lanes. No future completes under it.
     private final Set<Turn> running = new LinkedHashSet<>();
     private final Map<Object, Lane> lanes = new HashMap<>();
@@ -61,11 +66,13 @@ public final class AdmissionQueue {
     private int limit;
     private int waiting;
     private long arrivals;
-    private long refused;
     private boolean sweeps;
 
     private static final class Line {
         private final NavigableSet<Turn> turns = new TreeSet<>(BY_ARRIVAL);
+
+        /** May be read without the monitor. */
+        private volatile int length;
 
         /** Since when calls wait here without a break, and how many were served in that time. */
         private long sinceNanos;
@@ -78,10 +85,13 @@ public final class AdmissionQueue {
                 served = 0;
             }
             turns.add(turn);
+            length = turns.size();
         }
 
         boolean remove(Turn turn) {
-            return turns.remove(turn);
+            boolean removed = turns.remove(turn);
+            length = turns.size();
+            return removed;
         }
 
         boolean isEmpty() {
@@ -102,7 +112,7 @@ public final class AdmissionQueue {
             Turn oldest = turns.first();
             boolean isLate = nowNanos - oldest.sinceNanos > oldest.demand.longestWaitNanos() / 2;
             Turn next = isLate ? turns.last() : oldest;
-            turns.remove(next);
+            remove(next);
             served++;
             return next;
         }
@@ -191,8 +201,13 @@ public final class AdmissionQueue {
         if (!flood.isOn() || demand.kind() == Demand.Kind.EXEMPT) {
             return false;
         }
-        Object laneKey = demand.lane();
         long nowNanos = loop.nanoTime();
+        if (flood.isCurrent(nowNanos) && isFullInAFlood(lineOf(demand.kind()))) {
+            // Most calls of a flood end here, without a lock.
+            flood.refused();
+            return true;
+        }
+        Object laneKey = demand.lane();
         synchronized (entrance) {
             return refuses(demand, laneKey, nowNanos);
         }
@@ -204,14 +219,9 @@ public final class AdmissionQueue {
         Line line = lane == null || lane.inside < LANE_WIDTH ? lines.get(demand.kind()) : lane.outside;
         boolean refuses = line != null && isTooLong(line, demand, nowNanos);
         if (refuses) {
-            countRefusal();
+            flood.refused();
         }
         return refuses;
-    }
-
-    private void countRefusal() {
-        refused++;
-        flood.refused();
     }
 
     private synchronized Arrival arrive(Loop loop, Turn turn) {
@@ -245,20 +255,23 @@ public final class AdmissionQueue {
         return Arrival.WAITS;
     }
 
-    /**
-     * A short line always takes the call, so that a flood of one kind or key does not shut out the others. During a flood, lines stay
-     * just long enough to fill every free turn. Longer ones serve no more calls, and the garbage collector must copy them.
-     */
+    /** A short line always takes the call, so that a flood of one kind or key does not shut out the others. */
     private boolean isTooLong(Line line, Demand demand, long nowNanos) {
-        int length = line.turns.size();
-        return length >= leastRunning
-                && (waiting >= mostWaiting
-                        || (flood.isOn() && length >= 2 * mostRunning)
-                        || line.isHopelessFor(demand, nowNanos));
+        return line.length >= leastRunning
+                && (waiting >= mostWaiting || isFullInAFlood(line) || line.isHopelessFor(demand, nowNanos));
+    }
+
+    /** Lines then stay just long enough to fill every free turn. Longer ones serve no more calls, and the garbage collector must copy them. */
+    private boolean isFullInAFlood(Line line) {
+        return flood.isOn() && line.length >= mostRunning;
     }
 
     private Line lineOf(Turn turn) {
-        return lines.computeIfAbsent(turn.demand.kind(), kind -> new Line());
+        return lines.computeIfAbsent(turn.demand.kind(), this::lineOf);
+    }
+
+    private Line lineOf(Demand.Kind kind) {
+        return Objects.requireNonNull(lineByKind.get(kind));
     }
 
     /** Refuses the calls that have waited too long. One pass is cheaper than a timer for each call. */
@@ -296,7 +309,7 @@ public final class AdmissionQueue {
             turn.lane.outside.remove(turn);
         }
         waiting--;
-        countRefusal();
+        flood.refused();
     }
 
     private synchronized void end(Loop loop, Turn turn) {
@@ -364,7 +377,7 @@ public final class AdmissionQueue {
         return waiting;
     }
 
-    synchronized long refused() {
-        return refused;
+    long refused() {
+        return flood.refusals();
     }
 }
