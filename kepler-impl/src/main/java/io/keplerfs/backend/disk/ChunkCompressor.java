@@ -26,7 +26,7 @@ final class ChunkCompressor {
     /** A file takes whole blocks of the file system, so a smaller gain may be none. */
     private static final int MIN_SAVED_BYTES = 4096;
 
-    private static final int SAMPLE_BYTES = 4096;
+    private static final int SAMPLE_BYTES = 2048;
     private static final int MIN_SAMPLES = 2;
     private static final int MAX_SAMPLES = 8;
     private static final int BYTES_PER_SAMPLE = 128 << 10;
@@ -88,7 +88,7 @@ final class ChunkCompressor {
             return false;
         }
         int count = Math.max(MIN_SAMPLES, Math.min(MAX_SAMPLES, size / BYTES_PER_SAMPLE));
-        ByteBuffer samples = ByteBuffer.allocate(count * Math.min(SAMPLE_BYTES, size / count));
+        ByteBuffer samples = ByteBuffer.allocate(count * SAMPLE_BYTES);
         try {
             return !files.sample(id, size, count, samples) || shrinksByAFifth(samples);
         } catch (NoSuchFileException missing) {

@@ -1,5 +1,6 @@
 package io.keplerfs.backend.disk;
 
+import com.google.common.util.concurrent.Futures;
 import io.keplerfs.admin.Salvage;
 import io.keplerfs.backend.disk.directory.DataDirectory;
 import io.keplerfs.backend.disk.directory.DirectoryLock;
@@ -10,6 +11,7 @@ import io.keplerfs.backend.disk.directory.NodeFile;
 import io.keplerfs.backend.disk.log.CommitLog;
 import io.keplerfs.backend.disk.log.OldJournal;
 import io.keplerfs.backend.disk.tables.MetadataException;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
@@ -82,6 +84,10 @@ public final class DirectoryReset {
                 progress.accept(slice + 1);
             }
             Store.Usage kept = store.usage();
+            if (kept.savedBytes() > 0) {
+                // Keeps out the releases that would take compressed chunks for damaged ones.
+                Futures.getChecked(store.markFormatLevel(FormatLevel.THREE.number()), IOException.class);
+            }
             return new Salvage.Renewed(
                     old.nodeId(), store.nodeId(), old.label(), aside, kept.chunks(), kept.chunkBytes());
         }

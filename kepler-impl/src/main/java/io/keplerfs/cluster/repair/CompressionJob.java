@@ -62,6 +62,9 @@ public final class CompressionJob implements PausableJob {
     /** Whether an operator has started the pass, which then does not rest. */
     private boolean urgent;
 
+    /** Whether the job waits for work, and has had its rest. */
+    private boolean idle;
+
     private boolean running;
     private boolean paused;
     private boolean diskFull;
@@ -95,6 +98,9 @@ public final class CompressionJob implements PausableJob {
                 } else {
                     dueUntilMillis = loop.time().millis();
                 }
+                if (idle && !paused) {
+                    steps.start();
+                }
             });
         }
     }
@@ -110,6 +116,7 @@ public final class CompressionJob implements PausableJob {
     }
 
     private CompletableFuture<Duration> step() {
+        idle = false;
         if (!obstacle().isEmpty()) {
             return completedFuture(CHECK_EVERY);
         }
@@ -128,12 +135,13 @@ public final class CompressionJob implements PausableJob {
         if (failed.size() < MAX_FAILED) {
             found.stream().filter(chunk -> !failed.contains(chunk)).forEach(page::add);
         }
-        if (!page.isEmpty()) {
+        if (!page.isEmpty() || !copies.isEmpty()) {
             return Duration.ZERO;
         }
         if (running) {
             lastFinished = Optional.of(Instant.ofEpochMilli(loop.wallMillis()));
         }
+        idle = true;
         running = false;
         urgent = false;
         diskFull = false;
