@@ -53,6 +53,7 @@ class CompressionPageIT {
             assertThat(kepler(nodes.b(), "status"))
                     .containsPattern(
                             "compression: 2\\d\\.\\d MB saved of 28.8 MB in chunks, 0 B pending, on for 3 of 3 nodes");
+            assertThat(kepler(nodes.b(), "compression")).containsPattern("node-a +3 +9.6 MB .* 0 B +waiting");
             assertThat(kepler(nodes.b(), "compression", "pause", "--node", "node-b"))
                     .containsPattern("node-b +3 +9.6 MB .* paused");
         }
@@ -63,7 +64,6 @@ class CompressionPageIT {
         environment.put("KEPLER_URL", node.url());
         Daemon.Outcome outcome = Daemon.run(environment, Files.createTempFile(home, "command", ".log"), words);
         assertThat(outcome.exitCode()).as(outcome.output()).isZero();
-        System.out.println(outcome.output());
         return outcome.output();
     }
 }

@@ -46,7 +46,7 @@ class CompressionJobTest {
     private final Store store = new ForwardingStore(memory) {
         @Override
         public Optional<Compression> compression() {
-            long done = stored - pendingSince.size();
+            long done = (long) stored - pendingSince.size();
             return Optional.of(new Compression(done, done * SIZE, done, done * SIZE, done));
         }
 
