@@ -7,6 +7,8 @@ import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
 import io.keplerfs.sim.Figure;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -66,11 +68,27 @@ class VersionedPutFigures {
             return true;
         };
         long begunNanos = System.nanoTime();
+        Duration cpu = cpuTime();
+        long written = writtenBytes();
         for (Future<Boolean> done : clients.invokeAll(Collections.nCopies(CLIENTS, client))) {
             done.get();
         }
         double rate = PUTS * 1e9 / (System.nanoTime() - begunNanos);
         Figure.print(bucket + ".puts.per.second", rate);
+        Figure.print(bucket + ".cpu.micros.per.put", cpuTime().minus(cpu).toNanos() / 1e3 / PUTS);
+        Figure.print(bucket + ".written.bytes.per.put", (double) (writtenBytes() - written) / PUTS);
         return rate;
+    }
+
+    private static Duration cpuTime() {
+        return ProcessHandle.current().info().totalCpuDuration().orElseThrow();
+    }
+
+    /** What all three nodes have passed to the system, whether it has reached the disk or not. Needs Linux. */
+    private static long writtenBytes() throws IOException {
+        return Files.readAllLines(Path.of("/proc/self/io")).stream()
+                .filter(line -> line.startsWith("wchar: "))
+                .mapToLong(line -> Long.parseLong(line.substring("wchar: ".length())))
+                .sum();
     }
 }

@@ -38,7 +38,7 @@ public final class FileCommit {
 
     /** Fails with the public exception type of the outcome. */
     public CompletableFuture<Committed> run(WriteForwarder forwarder, BucketRemoval removal) {
-        return hereUnlessContended(forwarder)
+        return hereUnlessBetterElsewhere(forwarder)
                 .thenCompose(outcome ->
                         outcome instanceof Forward forward ? atOwner(forwarder, forward) : completedFuture(outcome))
                 .thenCompose(outcome -> outcome instanceof Returned back ? hereAgain(back) : completedFuture(outcome))
@@ -51,14 +51,22 @@ public final class FileCommit {
         return here(request.terms(), false);
     }
 
-    private CompletableFuture<CommitOutcome> hereUnlessContended(WriteForwarder forwarder) {
+    private CompletableFuture<CommitOutcome> hereUnlessBetterElsewhere(WriteForwarder forwarder) {
         Terms terms = request.terms();
         if (!history.level.get().has(FormatLevel.TWO)) {
             return here(terms, false);
         }
-        return forwarder.isBetterElsewhere(request.key())
+        return forwarder.isBetterElsewhere(request.key()) || isCheaperAtOwner(forwarder)
                 ? completedFuture(new Forward(WriteRoute.HERE))
                 : here(terms.then(false, new WriteRoute(Optional.of(forwarder), false), terms.timeout()), false);
+    }
+
+    /** The promises would bring all recent versions to a node that is no owner. An owner has them, and sends only the new one. */
+    private boolean isCheaperAtOwner(WriteForwarder forwarder) {
+        return !edit.isDelete()
+                && edit.keepsOlderVersions()
+                && history.level.get().has(FormatLevel.THREE)
+                && forwarder.holderOf(request.key()).isPresent();
     }
 
     /** The owner gets half of the time, so that some is left if it hangs. */

@@ -20,7 +20,10 @@ import io.keplerfs.files.commit.CommitOutcome.Committed;
 import io.keplerfs.files.commit.CommitOutcome.Failed;
 import io.keplerfs.files.commit.CommitOutcome.Returned;
 import io.keplerfs.files.context.ManifestCommitter;
+import io.keplerfs.files.format.History;
+import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.List;
@@ -103,9 +106,8 @@ final class ForwardMessages {
             WireWriter out = new WireWriter().bool(busy);
             if (outcome instanceof Committed committed) {
                 ChangeResult.Done done = committed.done();
-                // Only the sender of a chunked file reads the payload of the value, to find its upload there.
                 RegisterValue value = write.manifest().hasChunks()
-                        ? done.value()
+                        ? withOnlyVersionOf(write.manifest().upload(), done.value())
                         : done.value().withPayload(NO_PAYLOAD);
                 out.u8(1).bytes(value.encode()).ballot(done.ballot()).bool(done.superseded());
                 out.list(done.acked(), WireWriter::node).list(done.unacked(), WireWriter::node);
@@ -121,6 +123,20 @@ final class ForwardMessages {
             return error instanceof NotFoundException
                     ? out.u8(3).text(reason)
                     : out.u8(error instanceof IndeterminateException ? 5 : 4);
+        }
+
+        /** Only the sender of a chunked file reads the payload of the value, to find its upload there. */
+        private static RegisterValue withOnlyVersionOf(VersionId upload, RegisterValue value) {
+            if (value.absent() || !HistoryFormat.listed(value).hasOlder()) {
+                return value;
+            }
+            History history = History.of(value);
+            StoredVersion only = history.versions()
+                    .filter(version -> version.manifest().upload().equals(upload))
+                    .findFirst()
+                    .or(history::newest)
+                    .orElseThrow();
+            return value.withPayload(HistoryFormat.toBytes(new History(List.of(only)), value.id(), value.time()));
         }
 
         static Answer read(WireReader in) {

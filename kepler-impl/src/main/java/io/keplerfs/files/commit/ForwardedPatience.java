@@ -48,6 +48,11 @@ final class ForwardedPatience {
             tickets.remove(number);
             return confirmed;
         }
+
+        /** Revokes it unless the owner has asked. Returns whether the write was never sent, and never will be. */
+        boolean revokeIfUnused() {
+            return !confirmed && !revoke();
+        }
     }
 
     private record Question(long ticket, CompletableFuture<Boolean> waits) {}

@@ -20,13 +20,14 @@ import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * Knows which keys other nodes write too, and sends their puts and deletes to the first reachable owner. That owner is no
- * leader. If it does not finish the write, this node goes on by itself. Thread-safe. See
+ * Knows which keys other nodes write too, and sends their puts and deletes to the first reachable owner. A node that is no owner
+ * also sends its new versions there. That owner is no leader. If it does not finish the write, this node goes on by itself. Thread-safe. See
  * docs/internals/protocol.md#many-writers-of-one-key.
  */
 public final class WriteForwarder implements Rivals {
@@ -36,6 +37,12 @@ public final class WriteForwarder implements Rivals {
     /** Further keys stay with their ballots alone. */
     private static final int MOST_CONTENDED = 10_000;
 
+    /** How long an owner may take to begin a write that any node could do. */
+    private static final Duration BEGINS_WITHIN = Duration.ofMillis(400);
+
+    /** How long an owner that was later gets no such write. */
+    private static final Duration AVOIDED_FOR = Duration.ofSeconds(10);
+
     private final NodeContext node;
     private final Loop loop;
     private final HybridClock clock;
@@ -44,6 +51,9 @@ public final class WriteForwarder implements Rivals {
 
     /** Until when, on the nanosecond clock. Only the loop changes it. */
     private final Map<RegisterKey, Long> contended = new ConcurrentHashMap<>();
+
+    /** Only the loop changes it. */
+    private final Set<NodeId> avoided = ConcurrentHashMap.newKeySet();
 
     public WriteForwarder(NodeContext node, HybridClock clock) {
         this.node = node;
@@ -78,7 +88,10 @@ public final class WriteForwarder implements Rivals {
         CommitOutcome unsent = new Returned(write.terms().route(), false);
         return completedFuture(write.key())
                 .thenComposeAsync(
-                        key -> combinerOf(key).map(owner -> send(write, owner)).orElse(completedFuture(unsent)),
+                        key -> combinerOf(key)
+                                .or(() -> holderOf(key))
+                                .map(owner -> send(write, owner))
+                                .orElse(completedFuture(unsent)),
                         loop::execute);
     }
 
@@ -87,17 +100,43 @@ public final class WriteForwarder implements Rivals {
         ForwardedPatience.Ticket ticket = patience.issue(terms.patience());
         WireWriter request = new Request(ticket.number, clock.latestTime(), write).encode();
         Duration timeout = terms.timeout().plus(terms.timeout().dividedBy(8));
-        return loop.onLoop(node.rpc().ask(owner, request, timeout, Answer::read))
-                .handle((answer, silence) -> {
-                    boolean wasAllowed = ticket.revoke();
-                    if (answer != null && answer.busy()) {
-                        met(write.key());
-                    }
-                    CommitOutcome told = answer == null ? new Returned(terms.route(), true) : answer.outcome();
-                    return told instanceof Returned back
+        CompletableFuture<CommitOutcome> outcome = new CompletableFuture<>();
+        boolean wasContended = contended.containsKey(write.key());
+        Loop.Timer late = loop.schedule(BEGINS_WITHIN, () -> {
+            if (!wasContended && !contended.containsKey(write.key()) && ticket.revokeIfUnused()) {
+                avoid(owner);
+                outcome.complete(new Returned(terms.route(), false));
+            }
+        });
+        loop.when(node.rpc().ask(owner, request, timeout, Answer::read), (answer, silence) -> {
+            late.cancel();
+            boolean wasAllowed = ticket.revoke();
+            if (answer != null && answer.busy()) {
+                met(write.key());
+            }
+            CommitOutcome told = answer == null ? new Returned(terms.route(), true) : answer.outcome();
+            outcome.complete(
+                    told instanceof Returned back
                             ? new Returned(terms.route(), wasAllowed && back.mayHaveBeenSent())
-                            : told;
-                });
+                            : told);
+        });
+        return outcome;
+    }
+
+    private void avoid(NodeId owner) {
+        if (avoided.add(owner)) {
+            loop.schedule(AVOIDED_FOR, () -> avoided.remove(owner));
+        }
+    }
+
+    /** An owner that can add a version without fetching the older ones. Empty if this node is one, or knows none that responds. */
+    Optional<NodeId> holderOf(RegisterKey key) {
+        Set<NodeId> owners = node.views().ownersOf(key).owners();
+        return owners.contains(node.rpc().self())
+                ? Optional.empty()
+                : owners.stream()
+                        .filter(owner -> node.rpc().reachable(owner) && !avoided.contains(owner))
+                        .findFirst();
     }
 
     @Override
