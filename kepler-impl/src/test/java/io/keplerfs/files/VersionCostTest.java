@@ -6,6 +6,7 @@ import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.files.format.HistoryFormat;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -48,16 +49,16 @@ class VersionCostTest {
 
     @Test
     void aVersionThroughAnyOwnerSendsOnlyItselfInOneRoundTrip() {
-        assertThat(put(12, 3, 0)).isLessThan(11_000);
+        assertThat(put(6, 3, 0)).isLessThan(11_000);
         assertThat(requests)
                 .filteredOn(kind -> kind != MessageKind.QUERY)
-                .hasSize(2 * 12)
+                .hasSize(2 * 6)
                 .containsOnly(MessageKind.ACCEPT);
     }
 
     @Test
     void aVersionThroughTheSameOwnerSendsOnlyItself() {
-        assertThat(put(12, 1, 0)).isLessThan(11_000);
+        assertThat(put(6, 1, 0)).isLessThan(11_000);
     }
 
     @Test
@@ -70,5 +71,21 @@ class VersionCostTest {
         assertThat(put(36, 3, 25)).isLessThan(26_000);
         assertThat(bucket.history("a").pages()).isNotEmpty();
         assertThat(bucket.ids("a")).hasSize(36);
+    }
+
+    /** Each owner logs the whole value. */
+    @Test
+    void theRegisterHasFewVersions() {
+        long bytes = 0;
+        for (int version = 0; version < 30; version++) {
+            put(1, 1, 0);
+            bytes += bucket.history("a")
+                    .versions()
+                    .mapToInt(HistoryFormat::sizeOf)
+                    .sum();
+        }
+
+        assertThat(bytes / 30).isLessThan(16_000);
+        assertThat(bucket.history("a").pages()).hasSize(4);
     }
 }

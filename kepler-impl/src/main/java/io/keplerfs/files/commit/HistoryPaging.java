@@ -25,6 +25,9 @@ public record HistoryPaging(History history) {
     /** Each change writes the whole register. So a put moves older versions into pages when they have more bytes than this. */
     static final int MOST_OLDER_BYTES = 64 << 10;
 
+    /** It moves {@link #FEW_VERSIONS} or more from this size on, while the list of pages is short. */
+    static final int LEAST_OLDER_BYTES = 24 << 10;
+
     /** Above this, every put moves them. */
     static final int OVERDUE_BYTES = MOST_OLDER_BYTES * 3 / 2;
 
@@ -37,14 +40,14 @@ public record HistoryPaging(History history) {
     private static final int LEAST_PAGE_VERSIONS = 64;
 
     /** So many versions are worth an entry in a short list. To join the page behind them would send its bytes again. */
-    private static final int FEW_VERSIONS = 12;
+    private static final int FEW_VERSIONS = 6;
 
     /** What the register holds of a page. */
     private static final int LISTED_PAGE_BYTES = 117;
 
     /** Whether the versions that are in no page make a put too expensive. */
     boolean isCrowded() {
-        return bytesOf(1, history.items().size()) > MOST_OLDER_BYTES;
+        return exceedsLimit(1, 1);
     }
 
     /**
@@ -52,9 +55,20 @@ public record HistoryPaging(History history) {
      * Puts through other nodes meanwhile would send the same versions again, so they step in only when the first seems to have failed.
      */
     boolean isDueAfterPut() {
-        int size = history.items().size();
-        int older = bytesOf(1, size);
-        return older > MOST_OLDER_BYTES && (older > OVERDUE_BYTES || older - bytesOf(1, 2) <= MOST_OLDER_BYTES);
+        return isCrowded() && (!exceedsLimit(2, 1) || exceedsLimit(1, 2));
+    }
+
+    /**
+     * Whether the versions from this place on exceed a multiple of the limit. Each change also writes the list of pages, so small pages
+     * pay only while that list is short.
+     */
+    private boolean exceedsLimit(int from, int times) {
+        History older =
+                new History(history.items().subList(from, history.items().size()));
+        int bytes = older.versions().mapToInt(HistoryFormat::sizeOf).sum();
+        long early = LEAST_OLDER_BYTES + 4 * history.pages().count() * LISTED_PAGE_BYTES;
+        return bytes > Math.min(times * MOST_OLDER_BYTES, OVERDUE_BYTES)
+                || (bytes > times * early && older.versions().count() >= (long) times * FEW_VERSIONS);
     }
 
     /** Whether the key takes no further version. */

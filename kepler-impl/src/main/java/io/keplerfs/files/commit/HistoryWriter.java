@@ -105,7 +105,7 @@ public final class HistoryWriter {
 
     private CompletableFuture<Void> trimIf(
             Predicate<HistoryPaging> isDue, RegisterKey key, RegisterValue value, Duration timeout) {
-        if (value.absent() || value.payload().length <= HistoryPaging.MOST_OLDER_BYTES) {
+        if (value.absent() || value.payload().length <= HistoryPaging.LEAST_OLDER_BYTES) {
             return completedFuture(null);
         }
         History history = History.of(value);

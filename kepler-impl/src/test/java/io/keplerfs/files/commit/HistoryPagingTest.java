@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class HistoryPagingTest {
@@ -106,5 +107,20 @@ class HistoryPagingTest {
                 .isFalse();
         assertThat(HistoryFormat.toBytes(full, VersionId.NONE, 0).length)
                 .isLessThan(HistoryWriter.MOST_BYTES - HistoryPaging.MOST_PAGE_BYTES - HistoryPaging.MOST_OLDER_BYTES);
+    }
+
+    @Test
+    void onlyThePutThatCrossesTheLimitAndOverdueOnesMoveVersions() {
+        assertThat(duePuts(14, 4 << 10, 0)).containsExactly(7, 13, 14);
+        assertThat(duePuts(7, 16 << 10, 0)).containsExactly(5, 7);
+        assertThat(duePuts(20, 4 << 10, 100)).containsExactly(17);
+    }
+
+    private List<Integer> duePuts(int most, int noteBytes, int pages) {
+        return IntStream.rangeClosed(1, most)
+                .filter(versions -> new HistoryPaging(history(versions, noteBytes, Collections.nCopies(pages, page(1))))
+                        .isDueAfterPut())
+                .boxed()
+                .toList();
     }
 }

@@ -1,16 +1,14 @@
 package io.keplerfs.cluster.register.value;
 
-import com.google.common.collect.Iterables;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.value.RegisterValue.PastWrite;
 import io.keplerfs.values.VersionId;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Remembers which writes an owner of a register has accepted, and their ancestors. A writer that does not know whether
@@ -87,16 +85,32 @@ public record WriteHistory(List<PastWrite> writes, long forgottenUpTo, boolean i
 
     /** Adds these writes, and forgets the oldest ones that do not fit. */
     private WriteHistory with(List<PastWrite> learned, long forgottenUpTo, boolean inherited, long fence) {
-        Map<VersionId, Long> known = new HashMap<>();
-        Iterables.concat(writes, learned).forEach(write -> known.merge(write.id(), write.time(), Math::max));
-        List<PastWrite> all = new ArrayList<>(known.size());
-        known.forEach((id, time) -> all.add(new PastWrite(id, time)));
-        all.sort(LATEST_FIRST);
+        List<PastWrite> all = new ArrayList<>(writes);
+        learned.forEach(write -> learn(all, write));
         long forgotten = forgottenUpTo;
         while (all.size() > CAPACITY) {
             forgotten = Math.max(forgotten, all.remove(all.size() - 1).latestTime());
         }
         return new WriteHistory(all, forgotten, inherited, fence);
+    }
+
+    /** Keeps the list in order, with the latest time of each id. Most ancestors of a value are known already. */
+    private static void learn(List<PastWrite> known, PastWrite write) {
+        int found = Collections.binarySearch(known, write, LATEST_FIRST);
+        if (found >= 0) {
+            return;
+        }
+        int place = -found - 1;
+        for (int at = 0; at < known.size(); at++) {
+            if (known.get(at).id().equals(write.id())) {
+                if (at < place) {
+                    return;
+                }
+                known.remove(at);
+                break;
+            }
+        }
+        known.add(place, write);
     }
 
     public byte[] encode() {

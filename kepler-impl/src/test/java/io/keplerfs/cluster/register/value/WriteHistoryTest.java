@@ -83,4 +83,14 @@ class WriteHistoryTest {
         assertThatThrownBy(() -> WriteHistory.decode(cut)).isInstanceOf(MalformedMessageException.class);
         assertThatThrownBy(() -> WriteHistory.decode(new byte[] {2, 0})).isInstanceOf(MalformedMessageException.class);
     }
+
+    @Test
+    void aWriteCountsOnceWithItsLatestTime() {
+        RegisterValue late = RegisterValue.first(id(2), 9, WRITE);
+        WriteHistory history = upTo(3).voted(late);
+
+        assertThat(history.writes())
+                .containsExactly(late.asPastWrite(), value(3).asPastWrite(), value(1).asPastWrite());
+        assertThat(history.voted(value(2))).isEqualTo(history);
+    }
 }
