@@ -95,6 +95,8 @@ public final class Kepler implements Runnable, Subcommand.Parent {
     /** Wide enough for the examples. */
     private static final int HELP_WIDTH = 110;
 
+    private static final int IMPORT_BUFFER_BYTES = 128 << 10;
+
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
@@ -125,18 +127,34 @@ public final class Kepler implements Runnable, Subcommand.Parent {
             System.exit(ExitCode.USAGE.code());
             return;
         }
-        boolean isNode = arguments.length > 0 && arguments[0].equals("node");
-        System.exit((isNode ? nodeCommand(environment) : commands(environment)).execute(arguments));
+        String name = arguments.length > 0 ? arguments[0] : "";
+        if (name.equals("node")) {
+            OutOfMemoryExit.install();
+        } else if (name.equals("import")) {
+            // The HTTP client of the JDK passes each buffer between threads. Only this property sets their size.
+            System.getProperties().putIfAbsent("jdk.httpclient.bufsize", Integer.toString(IMPORT_BUFFER_BYTES));
+        }
+        System.exit(commandsFor(name, environment).execute(arguments));
     }
 
     private static boolean reads(String variable) {
         return variable.matches("(KEPLER|AWS)_.*") || NodeCommand.reads(variable);
     }
 
-    /** Reading the annotations of the other commands would delay the start of a node by 0.2 s. */
-    private static CommandLine nodeCommand(CommandEnvironment environment) {
-        OutOfMemoryExit.install();
-        return commands(environment, Stream.of(NodeCommand.spec(environment)));
+    /** A node and the commands that scripts call often start alone. Reading the annotations of all others takes a third of a start. */
+    static CommandLine commandsFor(String name, CommandEnvironment environment) {
+        return switch (name) {
+            case "node" -> commands(environment, Stream.of(NodeCommand.spec(environment)));
+            case "put" -> commands(environment, Stream.of(new PutCommand()));
+            case "get" -> commands(environment, Stream.of(new GetCommand()));
+            case "sync" -> commands(environment, Stream.of(new SyncCommand()));
+            case "ls" -> commands(environment, Stream.of(new LsCommand()));
+            case "cat" -> commands(environment, Stream.of(new CatCommand()));
+            case "rm" -> commands(environment, Stream.of(new RmCommand()));
+            case "restore" -> commands(environment, Stream.of(new RestoreCommand()));
+            case "import" -> commands(environment, Stream.of(new ImportCommand()));
+            default -> commands(environment);
+        };
     }
 
     @Override

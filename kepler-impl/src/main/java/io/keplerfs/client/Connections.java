@@ -2,6 +2,7 @@ package io.keplerfs.client;
 
 import io.keplerfs.access.AdminKey;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,6 +14,7 @@ import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
 import okhttp3.Call;
 import okhttp3.ConnectionPool;
+import okhttp3.ConnectionSpec;
 import okhttp3.Interceptor;
 import okhttp3.OkHttpClient;
 import okhttp3.Protocol;
@@ -63,6 +65,13 @@ final class Connections implements AutoCloseable {
                 .addInterceptor(this::begin)
                 .addNetworkInterceptor(Connections::connected)
                 .build();
+    }
+
+    /** A client that needs no TLS starts sooner, because it loads no ciphers and reads no certificates. */
+    static OkHttpClient.Builder to(List<URI> gateways, Optional<Path> caFile) {
+        return caFile.isEmpty() && gateways.stream().allMatch(url -> "http".equalsIgnoreCase(url.getScheme()))
+                ? new OkHttpClient.Builder().connectionSpecs(List.of(ConnectionSpec.CLEARTEXT))
+                : trusting(caFile);
     }
 
     static OkHttpClient.Builder trusting(Optional<Path> caFile) {

@@ -122,7 +122,11 @@ public final class RemoteCluster
         RequestFactory requests = new RequestFactory(credentials, clock, random);
         return new RemoteCluster(
                 requests,
-                new GatewayClient(new Connections(clock, credentials.caFile()), selector, threads, callbackThreads),
+                new GatewayClient(
+                        new Connections(clock, Connections.to(gateways, credentials.caFile())),
+                        selector,
+                        threads,
+                        callbackThreads),
                 pollPeriod,
                 threads);
     }

@@ -34,7 +34,7 @@ public final class TargetClient {
     public static KeplerCluster connect(
             Target target, Keys keys, ThreadFactory threads, LongSupplier nanoClock, RandomGenerator random) {
         GatewayClock clock = new GatewayClock(nanoClock);
-        OkHttpClient.Builder http = Connections.trusting(target.caFile())
+        OkHttpClient.Builder http = Connections.to(target.urls(), target.caFile())
                 .addInterceptor(chain -> chain.proceed(withKey(chain.request(), target, keys.current())));
         target.proxy()
                 .flatMap(UrlHost::of)

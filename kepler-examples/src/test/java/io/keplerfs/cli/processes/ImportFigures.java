@@ -24,9 +24,9 @@ import software.amazon.awssdk.core.sync.RequestBody;
  * ones again. Small ones are inline, and always stored.
  */
 class ImportFigures {
-    private static final int ROUNDS = Integer.getInteger("rounds", 2);
-    private static final int SMALL_FILES = Integer.getInteger("files", 2000);
-    private static final int MEGABYTES = Integer.getInteger("megabytes", 256);
+    private static final int ROUNDS = Integer.getInteger("rounds", 3);
+    private static final int SMALL_FILES = Integer.getInteger("files", 3000);
+    private static final int MEGABYTES = Integer.getInteger("megabytes", 512);
     private static final int LARGE_FILES = 8;
 
     /** rclone runs as it comes, and with as many objects at a time as the import. */
@@ -76,12 +76,12 @@ class ImportFigures {
         }
         for (String program : PROGRAMS) {
             System.out.printf(
-                    "%d objects of %d bytes: %-26s ms %s, %.2f times the mean of the import%n",
+                    "%d objects of %d bytes: %-26s ms %s, %.2f times the median of the import%n",
                     files,
                     sizeBytes,
                     program,
                     times.get(program),
-                    mean(times.get(program)) / mean(times.get(PROGRAMS.get(0))));
+                    median(times.get(program)) / median(times.get(PROGRAMS.get(0))));
         }
     }
 
@@ -148,7 +148,8 @@ class ImportFigures {
                 prefix + "SECRET_ACCESS_KEY", secret);
     }
 
-    private static double mean(List<Long> values) {
-        return values.stream().mapToLong(Long::longValue).average().orElseThrow();
+    private static double median(List<Long> values) {
+        List<Long> sorted = values.stream().sorted().toList();
+        return (sorted.get((sorted.size() - 1) / 2) + sorted.get(sorted.size() / 2)) / 2.0;
     }
 }

@@ -32,6 +32,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Signs the requests for one bucket with Signature V4, and repeats them after passing failures. It throws an {@link ErrorAnswer}, an
@@ -69,6 +70,7 @@ final class S3Sender {
 
     private volatile String region;
     private volatile String server = "";
+    private volatile @Nullable Derived lastKey;
 
     /** How far the server's clock is ahead, once it has refused a request for that reason. */
     private volatile Duration skew = Duration.ZERO;
@@ -296,12 +298,33 @@ final class S3Sender {
                 lines,
                 names,
                 request.body().sha256());
-        String signature = SigningKey.derive(key.secret(), scope).sign(SigningKey.stringToSign(time, scope, canonical));
+        String signature = signingKey(key.secret(), scope).sign(SigningKey.stringToSign(time, scope, canonical));
         headers.remove("host");
         headers.put(
                 "authorization",
                 SigningKey.ALGORITHM + " Credential=" + key.accessKeyId() + "/" + scope + ", SignedHeaders=" + names
                         + ", Signature=" + signature);
         return headers;
+    }
+
+    /** No record, whose text would show the secret. */
+    private static final class Derived {
+        final String secret;
+        final SigningKey key;
+
+        Derived(String secret, String scope) {
+            this.secret = secret;
+            this.key = SigningKey.derive(secret, scope);
+        }
+    }
+
+    /** Deriving a key costs several times as much as signing with it. */
+    private SigningKey signingKey(String secret, String scope) {
+        Derived last = lastKey;
+        if (last == null || !last.secret.equals(secret) || !last.key.scope().equals(scope)) {
+            last = new Derived(secret, scope);
+            lastKey = last;
+        }
+        return last.key;
     }
 }

@@ -34,6 +34,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
+import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 
 /** The way to one target, which all its buckets share: connections, proxy, credentials, trust and bandwidth. It has no thread until it is used. Thread-safe. */
@@ -95,7 +96,10 @@ public final class TargetLink implements AutoCloseable {
                     .followRedirects(HttpClient.Redirect.NEVER)
                     .connectTimeout(CONNECT_TIMEOUT)
                     .executor(senders);
-            if (target.caFile().isPresent() || target.url().getHost() == null) {
+            if (target.caFile().isEmpty()
+                    && "http".equalsIgnoreCase(target.url().getScheme())) {
+                builder.sslContext(TargetTrust.noTls()).sslParameters(new SSLParameters());
+            } else if (target.caFile().isPresent() || target.url().getHost() == null) {
                 builder.sslContext(TargetTrust.of(target));
             }
             proxy().ifPresent(proxy ->

@@ -20,6 +20,11 @@ import javax.net.ssl.X509TrustManager;
 final class TargetTrust {
     private TargetTrust() {}
 
+    /** Can open no connection. Without it, a client for plain HTTP would load all ciphers and read the JVM's certificates. */
+    static SSLContext noTls() {
+        return new SSLContext(null, null, "none") {};
+    }
+
     /** Trusts the authorities of the JVM, and those of the target's file. */
     static SSLContext of(Target target) throws IOException {
         String host = UrlHost.of(target.url()).orElseThrow().name();
