@@ -5,11 +5,17 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
+import io.keplerfs.Copy;
+import io.keplerfs.CopyResult;
+import io.keplerfs.DeleteResult;
+import io.keplerfs.Deletion;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Futures;
+import io.keplerfs.json.CopyJson;
+import io.keplerfs.json.DeletionJson;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.util.List;
@@ -47,7 +53,7 @@ record RemoteBatch<T, R>(
     }
 
     /** A key without a UTF-8 form would arrive as the name of another file. */
-    static boolean fits(String texts) {
+    private static boolean fits(String texts) {
         return texts.length() <= MOST_CHARACTERS && UTF_8.newEncoder().canEncode(texts);
     }
 
@@ -103,5 +109,89 @@ record RemoteBatch<T, R>(
                         + cause.getMessage(),
                 id,
                 cause);
+    }
+
+    record Deletes(String bucket, RequestFactory requests) implements Kind<Deletion, DeleteResult> {
+        @Override
+        public boolean fitsRequest(List<Deletion> batch) {
+            return batch.stream()
+                    .allMatch(one ->
+                            fits(one.key() + " " + one.options().ifMatch().orElse("") + " "
+                                    + one.options().ifTag().orElse("")));
+        }
+
+        @Override
+        public Deletion withId(Deletion write) {
+            return write.options().version().isPresent()
+                    ? write
+                    : write.withOptions(write.options().withVersion(requests.newVersion()));
+        }
+
+        @Override
+        public VersionId idOf(Deletion sent) {
+            return sent.options().version().orElseThrow();
+        }
+
+        @Override
+        public String describe(Deletion write) {
+            return "delete " + bucket + "/" + write.key();
+        }
+
+        @Override
+        public GatewayRequest request(List<Deletion> sent) throws InvalidRequestException {
+            return requests.deleteBatch(bucket, sent);
+        }
+
+        @Override
+        public DeleteResult success(Deletion write, JsonObject result) {
+            return DeletionJson.success(write, result);
+        }
+
+        @Override
+        public DeleteResult failure(Deletion write, KeplerException reason) {
+            return DeleteResult.failed(write, reason);
+        }
+    }
+
+    record Copies(String bucket, RequestFactory requests) implements Kind<Copy, CopyResult> {
+        @Override
+        public boolean fitsRequest(List<Copy> batch) {
+            return CopyJson.fitsRequest(batch)
+                    && batch.stream()
+                            .allMatch(one -> fits(one.key() + " " + one.source().key() + " "
+                                    + one.options().ifMatch().orElse("")));
+        }
+
+        @Override
+        public Copy withId(Copy write) {
+            return write.options().version().isPresent()
+                    ? write
+                    : write.withOptions(write.options().withVersion(requests.newVersion()));
+        }
+
+        @Override
+        public VersionId idOf(Copy sent) {
+            return sent.options().version().orElseThrow();
+        }
+
+        @Override
+        public String describe(Copy write) {
+            return "copy to " + bucket + "/" + write.key();
+        }
+
+        @Override
+        public GatewayRequest request(List<Copy> sent) throws InvalidRequestException {
+            return requests.copyBatch(bucket, sent);
+        }
+
+        @Override
+        public CopyResult success(Copy write, JsonObject result) {
+            return CopyJson.success(write, result);
+        }
+
+        @Override
+        public CopyResult failure(Copy write, KeplerException reason) {
+            return CopyResult.failed(write, reason);
+        }
     }
 }

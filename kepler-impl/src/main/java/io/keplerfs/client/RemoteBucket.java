@@ -121,7 +121,7 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
     public CompletableFuture<List<CopyResult>> copyBatchAsync(List<Copy> copies) {
         RemoteBucket pooled = new RemoteBucket(name, requests, client.ordinary());
         RemoteBatch<Copy, CopyResult> bulk =
-                new RemoteBatch<>(client, new RemoteCopies(name, requests), pooled::copyEach);
+                new RemoteBatch<>(client, new RemoteBatch.Copies(name, requests), pooled::copyEach);
         return Batches.run(copies, Copy::key, bulk::send, Runnable::run);
     }
 
@@ -223,7 +223,7 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
     public CompletableFuture<List<DeleteResult>> deleteBatchAsync(List<Deletion> deletions) {
         RemoteBucket pooled = new RemoteBucket(name, requests, client.ordinary());
         RemoteBatch<Deletion, DeleteResult> bulk =
-                new RemoteBatch<>(client, new RemoteDeletes(name, requests), pooled::deleteEach);
+                new RemoteBatch<>(client, new RemoteBatch.Deletes(name, requests), pooled::deleteEach);
         return Batches.run(deletions, Deletion::key, bulk::send, Runnable::run);
     }
 
