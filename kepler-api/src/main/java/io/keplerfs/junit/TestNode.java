@@ -1,5 +1,7 @@
 package io.keplerfs.junit;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerException;
 import io.keplerfs.KeplerNode;
@@ -8,17 +10,24 @@ import io.keplerfs.spi.Store;
 import java.io.IOException;
 import java.net.URI;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import javax.crypto.SecretKey;
+import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /** One place in a test cluster: its disk, its faults, and the node that runs there now. Thread-safe. */
 final class TestNode {
     /** Nodes in memory listen on no port. The numbers only tell their addresses apart. */
     private static final int FIRST_PORT = 4000;
+
+    /** Lets a test encrypt a bucket. It is no secret. */
+    private static final Map<String, List<SecretKey>> TEST_KEYS =
+            Map.of("default", List.of(new SecretKeySpec("the key of KeplerFS test buckets".getBytes(US_ASCII), "AES")));
 
     private final InMemoryNetwork network;
     private final KeplerOptions options;
@@ -42,7 +51,10 @@ final class TestNode {
                 .seeds(others);
         change.accept(builder);
         this.network = network;
-        this.options = builder.build();
+        KeplerOptions asked = builder.build();
+        boolean hasKeys =
+                asked.encryptionKeys().isPresent() || asked.s3().keyFile().isPresent();
+        this.options = hasKeys ? asked : builder.encryptionKeys(() -> TEST_KEYS).build();
         this.founder = number == 0;
         this.disk = network.newDisk();
     }

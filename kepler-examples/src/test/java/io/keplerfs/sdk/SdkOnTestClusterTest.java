@@ -114,6 +114,16 @@ class SdkOnTestClusterTest {
     }
 
     @Test
+    void anEncryptedBucketNeedsNoKeyOfTheTest(KeplerTestCluster cluster) throws Exception {
+        cluster.cluster().changeBucket(bucket.name(), BucketSettings::withEncryption);
+        try (S3Client client = withoutRetries(cluster.s3())) {
+            put(client, "a");
+        }
+        assertThat(bucket.find("a").orElseThrow().isEncrypted()).isTrue();
+        assertThat(bucket.get("a")).asString(UTF_8).isEqualTo("a");
+    }
+
+    @Test
     void anIsolatedNodeAnswers503(KeplerTestCluster cluster) throws Exception {
         try (S3Client viaNode0 = withoutRetries(cluster.s3(0));
                 S3Client viaAny = withoutRetries(cluster.s3())) {
