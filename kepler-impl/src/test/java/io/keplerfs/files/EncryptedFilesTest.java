@@ -271,7 +271,7 @@ class EncryptedFilesTest {
         assertThat(rewrap().last().unreadable()).isEqualTo(1);
         assertThatThrownBy(() -> secret.get("a"))
                 .isInstanceOf(ForbiddenException.class)
-                .hasMessageContaining("lacks the key 'default'");
+                .hasMessageContainingAll("lacks the key 'default'", "has another key of that name");
         assertThatThrownBy(() -> plain.join("b", List.of(Piece.of("secret", "a").withRange(1, 2)), PUT))
                 .isInstanceOf(ForbiddenException.class);
         assertThat(stored(secret, "a")).hasSize(20);

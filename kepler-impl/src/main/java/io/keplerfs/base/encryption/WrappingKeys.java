@@ -135,7 +135,10 @@ public final class WrappingKeys {
     /** Says that a read has failed for lack of this key. The first time, it also warns the operator. */
     public String reportLack(String name) {
         String problem = "this node lacks the key '" + name
-                + "' with which the file was encrypted (S3_KEY_FILE, encryptionKeys)";
+                + "' with which the file was encrypted (S3_KEY_FILE, encryptionKeyFile, encryptionKeys)"
+                + (keys.containsKey(name)
+                        ? ". It has another key of that name, so the key was replaced, or the node that wrote the file has other keys"
+                        : "");
         if (!warnedOfLack.getAndSet(true)) {
             log.warn("a call fails: {}. Give every node the same keys", problem);
         }
