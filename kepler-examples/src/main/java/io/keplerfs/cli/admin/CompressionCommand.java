@@ -1,6 +1,8 @@
 package io.keplerfs.cli.admin;
 
 import com.google.gson.JsonObject;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.CompressionStatus;
@@ -10,6 +12,7 @@ import io.keplerfs.admin.ViewStatus;
 import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Table;
+import io.keplerfs.values.NodeId;
 import io.keplerfs.values.RepairJob;
 import java.io.IOException;
 import java.util.List;
@@ -42,7 +45,20 @@ public final class CompressionCommand extends JobsCommand {
             name = "start",
             description = "Starts a pass now that takes new chunks too, with up to one core on each node.")
     int start() throws IOException {
-        return order("start", ClusterRepair::start, RepairJob.COMPRESSION.word());
+        return order("start", CompressionCommand::startIfPossible, RepairJob.COMPRESSION.word());
+    }
+
+    private static RepairReport startIfPossible(ClusterRepair repair, RepairJob job, NodeId... nodes)
+            throws KeplerException {
+        RepairReport report = repair.start(job, nodes);
+        List<String> obstacles = report.nodes().stream()
+                .filter(node -> nodes.length == 0 || List.of(nodes).contains(node.node()))
+                .map(node -> node.compression().map(CompressionStatus::obstacle).orElse("its release is too old"))
+                .toList();
+        if (!obstacles.isEmpty() && !obstacles.contains("")) {
+            throw new InvalidRequestException("no node can compress: " + obstacles.get(0));
+        }
+        return report;
     }
 
     @Command(name = "pause", description = "Pauses the compression until it is resumed or the node restarts.")

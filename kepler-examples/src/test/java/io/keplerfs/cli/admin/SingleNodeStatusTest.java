@@ -31,6 +31,17 @@ class SingleNodeStatusTest {
     }
 
     @Test
+    void aPassOfCompressionFailsWhileThatIsOff() throws Exception {
+        try (KeplerNode node = KeplerNode.startLocal("node-a", directory)) {
+            assertThat(node.awaitReady(START)).isTrue();
+
+            var refused = new Terminal().calling(node).run("compression", "start");
+            assertThat(refused.exitCode()).isEqualTo(2);
+            assertThat(refused.err()).contains("no node can compress: COMPRESS is off");
+        }
+    }
+
+    @Test
     void theS3AddressHasThePortThatTheNodeChose() throws Exception {
         KeplerOptions options = KeplerOptions.local("node-a", directory)
                 .s3(s3 -> s3.withPort(0))

@@ -61,6 +61,7 @@ final class ExampleScene implements AutoCloseable {
                 size(),
                 options -> options.targetsFile(targets)
                         .initialKey("examples", KEY_SECRET)
+                        .compress(command.equals("compression"))
                         .s3(s3 -> s3.withPort(0)));
         if (throughS3) {
             ExampleFiles.writeWithS3(new S3Endpoint(nodes.a().s3Uri().orElseThrow(), "examples", KEY_SECRET));
