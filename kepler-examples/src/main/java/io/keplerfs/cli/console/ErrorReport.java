@@ -160,7 +160,7 @@ public final class ErrorReport
         } else if (failure instanceof ForbiddenException forbidden && forbidden.isQuotaExceeded()) {
             return "'kepler buckets' shows the usage and the quota of each bucket.";
         } else if (failure instanceof ForbiddenException) {
-            return "This command calls with the key of its profile, else with KEPLER_KEY, else with the root key of CLUSTER_SECRET. "
+            return "If an access key is the cause: this command calls with the key of its profile, else with KEPLER_KEY, else with the root key of CLUSTER_SECRET. "
                     + "KEPLER_KEY_FILE and CLUSTER_SECRET_FILE name files with them.";
         } else if (command.getCommandName().equals("access")
                 && (failure instanceof NotFoundException || failure instanceof IndeterminateException)) {

@@ -4,6 +4,7 @@ import static com.google.common.base.Preconditions.checkArgument;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import com.google.common.collect.Maps;
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import io.keplerfs.UnavailableException;
@@ -67,6 +68,9 @@ public final class WrappingKeys {
                 loaded.containsKey(EncryptionRule.DEFAULT_KEY),
                 "the encryption keys need one with the name '%s'",
                 EncryptionRule.DEFAULT_KEY);
+        if (!loaded.equals(keys)) {
+            log.info("loaded encryption keys, by name: {}", new TreeMap<>(Maps.transformValues(loaded, List::size)));
+        }
         keys = Map.copyOf(loaded);
     }
 
