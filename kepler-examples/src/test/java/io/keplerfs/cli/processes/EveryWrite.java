@@ -52,7 +52,7 @@ final class EveryWrite implements AutoCloseable {
     private static final String FILES = "files";
     private static final String VAULT = "vault";
     private static final String OBJECTS = "objects";
-    private static final int INLINE = 200;
+    private static final int INLINE = 2_000;
     private static final int CHUNKED = 70_000;
     private static final Hold HOLD =
             Hold.NONE.withRetention(Hold.Mode.COMPLIANCE, Instant.parse("2200-01-01T00:00:00Z"));
@@ -111,9 +111,12 @@ final class EveryWrite implements AutoCloseable {
         follow(bucket);
     }
 
+    /** Four letters at random, which compress to a third. */
     private byte[] bytes(int count) {
         byte[] content = new byte[count];
-        random.nextBytes(content);
+        for (int i = 0; i < count; i++) {
+            content[i] = (byte) ('a' + random.nextInt(4));
+        }
         return content;
     }
 

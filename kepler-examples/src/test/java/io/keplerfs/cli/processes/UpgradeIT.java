@@ -4,19 +4,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.io.MoreFiles;
+import io.keplerfs.Bucket;
+import io.keplerfs.Durability;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterUpgrade;
+import io.keplerfs.admin.CompressionStatus;
 import io.keplerfs.admin.UpgradeStatus;
 import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.values.RepairJob;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,7 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Takes three processes of the last release, and three of the first, through an update, back, and through the update again, while {@link MixedWrites} runs.
- * It follows docs/operating/upgrading.md.
+ * It follows docs/operating/upgrading.md. All nodes have COMPRESS, which must wait for the rise of the level.
  */
 @Tag("long")
 class UpgradeIT {
@@ -49,7 +57,9 @@ class UpgradeIT {
     void nodesAreUpdatedGoBackAndAreUpdatedAgainUnderWritesOfEveryKind(String commit) throws Exception {
         lastRelease = build(commit);
         nodes = Daemons.prepare(home, 3, SECRET);
-        nodes.all().forEach(node -> node.with("NETWORK", "local").withJar(lastRelease));
+        nodes.all()
+                .forEach(node ->
+                        node.with("NETWORK", "local").with("COMPRESS", "true").withJar(lastRelease));
         try (S3Daemons cluster = S3Daemons.start(nodes);
                 MixedWrites started = MixedWrites.start(cluster)) {
             writes = started;
@@ -103,7 +113,45 @@ class UpgradeIT {
         assertThat(updated.level()).isEqualTo(mixed.level());
         assertThat(updated.held()).isTrue();
         assertThat(updated.risesIn()).isEmpty();
+        assertThat(compressesASmallFile(nodes.c())).isFalse();
+        assertThat(nodes.c().log()).contains("COMPRESS waits for format level 3");
+        assertThat(startCompression())
+                .hasSize(3)
+                .allSatisfy(node -> assertThat(node.obstacle()).contains("format level 3"));
         writes.verifyThrough(nodes.c());
+        assertThat(startCompression())
+                .allSatisfy(node -> assertThat(node.compressedChunks()).isZero());
+    }
+
+    /** Puts a new text, and looks for it in the commit log. */
+    private static boolean compressesASmallFile(Daemon node) throws IOException {
+        String name = UUID.randomUUID().toString();
+        String text = name.repeat(100);
+        try (KeplerCluster cluster = node.connect()) {
+            Bucket bucket = cluster.createBucket(name);
+            bucket.put(
+                    "text",
+                    text.getBytes(StandardCharsets.ISO_8859_1),
+                    PutOptions.defaults().withDurability(Durability.ALL));
+            assertThat(bucket.get("text")).asString(StandardCharsets.ISO_8859_1).isEqualTo(text);
+            bucket.delete("text");
+            cluster.deleteBucket(name);
+        }
+        for (Path file : MoreFiles.listFiles(node.dataDirectory().resolve("commitlog"))) {
+            if (file.toString().endsWith(".seg")
+                    && Files.readString(file, StandardCharsets.ISO_8859_1).contains(text)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private List<CompressionStatus> startCompression() throws KeplerException {
+        try (KeplerCluster cluster = nodes.a().connect()) {
+            return ClusterAdmin.of(cluster).repair().start(RepairJob.COMPRESSION).nodes().stream()
+                    .map(node -> node.compression().orElseThrow())
+                    .toList();
+        }
     }
 
     private void goBack() throws Exception {
@@ -136,6 +184,12 @@ class UpgradeIT {
         for (Daemon node : nodes.all()) {
             writes.roundThrough(node);
         }
+        assertThat(compressesASmallFile(nodes.c())).isTrue();
+        await().atMost(Daemons.PATIENCE)
+                .pollInterval(Duration.ofSeconds(1))
+                .untilAsserted(() -> assertThat(startCompression())
+                        .hasSize(3)
+                        .allSatisfy(node -> assertThat(node.compressedChunks()).isPositive()));
     }
 
     private void theLastReleaseIsRefused() throws Exception {
