@@ -5,9 +5,14 @@ import static io.keplerfs.client.GatewaysOnLoopback.request;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.Copy;
+import io.keplerfs.CopyResult;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Piece;
+import io.keplerfs.PutOptions;
+import io.keplerfs.values.VersionId;
 import java.util.List;
+import java.util.Optional;
+import mockwebserver3.MockResponse;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -32,5 +37,25 @@ class RemoteCopiesTest {
                 .containsInstanceOf(NotFoundException.class);
         assertThat(request(gateways.a()).getUrl().encodedPath()).isEqualTo("/v1/copies/reports");
         assertThat(request(gateways.a()).getUrl().encodedPath()).isEqualTo("/v1/copies");
+    }
+
+    @Test
+    void manyCopiesShareOneRequest() throws Exception {
+        VersionId id = VersionId.notBefore(1, 2);
+        String result = "{\"id\":\"" + id + "\"}";
+        gateways.a()
+                .enqueue(new MockResponse.Builder()
+                        .addHeader("Content-Type", "application/json")
+                        .body("{\"results\":[" + result + "," + result + "]}")
+                        .build());
+        Piece source = Piece.of("reports", "a");
+
+        assertThat(gateways.reports()
+                        .copyBatch(List.of(
+                                new Copy(source, "a", PutOptions.ifMatch("seen").withVersion(id)),
+                                new Copy(source, "b", PutOptions.ifAbsent()))))
+                .map(CopyResult::version)
+                .containsExactly(Optional.of(id), Optional.of(id));
+        assertThat(gateways.a().getRequestCount()).isOne();
     }
 }
