@@ -143,6 +143,8 @@ class CompressionFigures {
             }
             List<Path> directories =
                     nodes.all().stream().map(Daemon::dataDirectory).toList();
+            // An idle node gives the space of SQLite's log back.
+            TimeUnit.SECONDS.sleep(15);
             long running = diskOf(directories);
             for (Daemon node : nodes.all()) {
                 node.terminate();

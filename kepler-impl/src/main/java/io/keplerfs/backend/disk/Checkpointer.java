@@ -36,6 +36,11 @@ final class Checkpointer {
     /** A node that nobody writes to notices after so many rounds that its disk takes no new files. */
     private static final int ROUNDS_PER_TRIAL = 10;
 
+    /** SQLite's log keeps its largest size for the next burst. After so many rounds without a write, a large one gives its space back. */
+    private static final int IDLE_ROUNDS_TO_TRUNCATE = 10;
+
+    private static final long KEPT_WAL_BYTES = 4L << 20;
+
     private final WriteAheadLog wal;
     private final WriteConnection writing;
     private final CommitLog commitLog;
@@ -54,6 +59,7 @@ final class Checkpointer {
     private long committedBefore;
     private int uncommittedRounds;
     private int roundsSinceCopy;
+    private long idleRounds;
     private long rounds;
 
     Checkpointer(
@@ -115,6 +121,7 @@ final class Checkpointer {
     private void round(LogCleaner cleaner) throws IOException {
         boolean idle = commitLog.end() == endBefore;
         uncommittedRounds = writing.isAhead() && writing.committed() == committedBefore ? uncommittedRounds + 1 : 0;
+        idleRounds = idle ? idleRounds + 1 : 0;
         endBefore = commitLog.end();
         committedBefore = writing.committed();
         try {
@@ -128,6 +135,9 @@ final class Checkpointer {
                 writing.commit();
             }
             restartLongWal();
+            if (idleRounds >= IDLE_ROUNDS_TO_TRUNCATE) {
+                truncateWal();
+            }
         } catch (DiskFullException full) {
             cleaner.clean();
             throw full;
@@ -196,6 +206,23 @@ final class Checkpointer {
         writing.turn().lock();
         try {
             checkpoint();
+        } finally {
+            writing.turn().unlock();
+        }
+    }
+
+    /** On a disk that takes no more, the room in the log is all that the next commit has. */
+    private synchronized void truncateWal() throws IOException {
+        if (wal.sizeBytes() <= KEPT_WAL_BYTES || disk.isRefusing()) {
+            return;
+        }
+        writing.turn().lock();
+        try {
+            if (!writing.isAhead() && writing.committed() == durable) {
+                wal.truncate();
+            }
+        } catch (SQLException failed) {
+            throw writing.explain(failed);
         } finally {
             writing.turn().unlock();
         }

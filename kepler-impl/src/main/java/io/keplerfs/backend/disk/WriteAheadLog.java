@@ -51,4 +51,19 @@ final class WriteAheadLog {
             guard.rollBack();
         }
     }
+
+    /** Empties the file, unless a query uses it. The writer must be held off, with no transaction open, which rules the race out too. */
+    void truncate() throws SQLException {
+        try {
+            long patience = copier.number("SELECT * FROM pragma_busy_timeout");
+            copier.runToEnd("PRAGMA busy_timeout = 0");
+            try {
+                copier.number("PRAGMA wal_checkpoint(TRUNCATE)");
+            } finally {
+                copier.runToEnd("PRAGMA busy_timeout = " + patience);
+            }
+        } catch (MetadataException failed) {
+            throw failed.sqlCause();
+        }
+    }
 }

@@ -3,12 +3,18 @@ package io.keplerfs.backend.disk;
 import static io.keplerfs.backend.disk.DiskFixture.done;
 import static io.keplerfs.backend.disk.DiskFixture.failure;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.backend.disk.tables.SqlTransaction;
 import io.keplerfs.spi.Store;
+import java.io.File;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -44,6 +50,28 @@ class LongReadTest {
             assertThat(written).isBetween(10L, 100L);
             assertThat(Files.size(root.resolve("meta.db-wal"))).isLessThan(100 * MEBIBYTE);
             assertThat(done(store.read(Store.Snapshot::queued))).isZero();
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void anIdleStoreGivesTheSpaceOfItsLogBack() throws IOException {
+        byte[] last = DiskFixture.randomBytes((int) MEBIBYTE, 0);
+        File wal = root.resolve("meta.db-wal").toFile();
+        try (Store store = DiskStore.open(DiskFixture.options(root))) {
+            for (int i = 0; i < 8; i++) {
+                String name = "large " + i;
+                done(store.write(tables -> {
+                    tables.putSetting(name, last);
+                    return true;
+                }));
+            }
+            await().atMost(Duration.ofMinutes(1)).until(() -> wal.length() > 4 * MEBIBYTE);
+            await().atMost(Duration.ofMinutes(1)).until(() -> wal.length() == 0);
+        }
+        try (Store store = DiskStore.open(DiskFixture.options(root))) {
+            Optional<byte[]> kept = done(store.read(tables -> tables.setting("large 7")));
+            assertThat(kept).contains(last);
         }
     }
 }

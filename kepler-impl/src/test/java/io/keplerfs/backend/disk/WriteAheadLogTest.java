@@ -70,6 +70,22 @@ class WriteAheadLogTest {
     }
 
     @Test
+    void aTruncationLosesNothingAndWaitsForNoQuery() throws SQLException {
+        commitRow();
+        guard.run("BEGIN");
+        guard.number("SELECT count(*) FROM files");
+        wal.truncate();
+        assertThat(wal.sizeBytes()).isPositive();
+
+        guard.rollBack();
+        wal.truncate();
+        assertThat(wal.sizeBytes()).isZero();
+        commitRow();
+        assertThat(guard.number("SELECT count(*) FROM files")).isEqualTo(2);
+        assertThat(copier.number("SELECT * FROM pragma_busy_timeout")).isPositive();
+    }
+
+    @Test
     void aCheckpointCopiesNothingIfTheWriterStartsTheLogAnewAsItBegins() throws SQLException {
         assertThat(wal.copy()).isTrue();
         String file = directory.resolve("meta.db").toString();
