@@ -9,6 +9,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.SslHandler;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -118,11 +119,11 @@ final class HttpsHandler extends SslHandler {
     }
 
     private static ByteBuf plainRefusal() {
-        byte[] body = Problem.invalid("this port speaks only TLS. Begin the address with https://")
+        ByteBuffer body = Problem.invalid("this port speaks only TLS. Begin the address with https://")
                 .reply()
                 .body();
         String head = "HTTP/1.1 400 Bad Request\r\nContent-Type: application/problem+json\r\nConnection: close\r\n"
-                + "Content-Length: " + body.length + "\r\n\r\n";
-        return Unpooled.wrappedBuffer(head.getBytes(StandardCharsets.US_ASCII), body);
+                + "Content-Length: " + body.remaining() + "\r\n\r\n";
+        return Unpooled.wrappedBuffer(ByteBuffer.wrap(head.getBytes(StandardCharsets.US_ASCII)), body);
     }
 }
