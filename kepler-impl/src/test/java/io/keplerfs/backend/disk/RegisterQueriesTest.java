@@ -98,6 +98,7 @@ class RegisterQueriesTest {
 
         assertThat(isAnsweredByTheCaller(0, true)).isTrue();
         assertThat(isAnsweredByTheCaller(40, true)).isFalse();
+        assertThat(isAnsweredByTheCaller(40, true)).as("after one read").isFalse();
         assertThat(isAnsweredByTheCaller(40, true)).isTrue();
     }
 
