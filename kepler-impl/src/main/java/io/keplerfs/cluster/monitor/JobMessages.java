@@ -34,7 +34,7 @@ public final class JobMessages {
     }
 
     public static JobProgress readJob(WireReader in) {
-        return new JobProgress(
+        return in.value(() -> new JobProgress(
                 RepairJob.parse(in.text()),
                 JobProgress.State.valueOf(in.text()),
                 in.int64(),
@@ -43,7 +43,7 @@ public final class JobMessages {
                 in.int64(),
                 in.int64(),
                 in.int64(),
-                readTime(in));
+                readTime(in)));
     }
 
     public static Optional<Instant> readTime(WireReader in) {
