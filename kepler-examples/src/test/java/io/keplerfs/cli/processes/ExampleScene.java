@@ -48,7 +48,7 @@ final class ExampleScene implements AutoCloseable {
     ExampleScene(String command, ExampleShell shell) {
         this.command = command;
         this.shell = shell;
-        nodes = Set.of("backup", "rebuild").contains(command)
+        nodes = Set.of("backup", "compression", "rebuild").contains(command)
                 ? LocalCluster.onDisk(shell.directory().resolve("data"))
                 : LocalCluster.inMemory(network);
     }
