@@ -263,7 +263,7 @@ public final class AdmissionQueue {
 
     /** Lines then stay just long enough to fill every free turn. Longer ones serve no more calls, and the garbage collector must copy them. */
     private boolean isFullInAFlood(Line line) {
-        return flood.isOn() && line.length >= mostRunning;
+        return flood.isOn() && line.length >= 2 * mostRunning;
     }
 
     private Line lineOf(Turn turn) {
