@@ -2,6 +2,7 @@ package io.keplerfs.backend.disk;
 
 import io.keplerfs.backend.disk.tables.CompressionTable;
 import io.keplerfs.base.wire.BufferPool;
+import io.keplerfs.base.wire.Deflate;
 import io.keplerfs.base.wire.LentBuffer;
 import io.keplerfs.spi.DiskFullException;
 import io.keplerfs.spi.MissingChunkException;
@@ -12,7 +13,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.Optional;
-import java.util.zip.Deflater;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -90,30 +90,16 @@ final class ChunkCompressor {
         int count = Math.max(MIN_SAMPLES, Math.min(MAX_SAMPLES, size / BYTES_PER_SAMPLE));
         ByteBuffer samples = ByteBuffer.allocate(count * SAMPLE_BYTES);
         try {
-            return !files.sample(id, size, count, samples) || shrinksByAFifth(samples);
+            return !files.sample(id, size, count, samples)
+                    || Deflate.FAST.compress(samples, ByteBuffer.allocate(samples.remaining() * 4 / 5));
         } catch (NoSuchFileException missing) {
             return true;
         }
     }
 
-    private static boolean shrinksByAFifth(ByteBuffer samples) {
-        ByteBuffer room = ByteBuffer.allocate(samples.remaining() * 4 / 5);
-        Deflater deflater = new Deflater(Deflater.BEST_SPEED, true);
-        try {
-            deflater.setInput(samples);
-            deflater.finish();
-            while (!deflater.finished() && room.hasRemaining()) {
-                deflater.deflate(room);
-            }
-            return deflater.finished();
-        } finally {
-            deflater.end();
-        }
-    }
-
     private void rewrite(ChunkId id, int size) throws IOException {
-        try (LentBuffer room = BufferPool.SHARED.take(CompressedChunk.headerBytes(size) + size);
-                CompressedChunk.Writer writer = new CompressedChunk.Writer(id, size, room.bytes())) {
+        try (LentBuffer room = BufferPool.SHARED.take(CompressedChunk.headerBytes(size) + size)) {
+            CompressedChunk.Writer writer = new CompressedChunk.Writer(id, size, room.bytes());
             for (int at = 0; at < size; at += WINDOW_BYTES) {
                 try (LentBuffer window = BufferPool.SHARED.take(Math.min(WINDOW_BYTES, size - at))) {
                     writer.add(chunks.read(id, at, window.bytes(), false));

@@ -5,13 +5,11 @@ import static io.keplerfs.backend.disk.tables.PieceChecksums.PIECE_BYTES;
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import io.keplerfs.backend.disk.tables.PieceChecksums;
+import io.keplerfs.base.wire.Deflate;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.values.ChunkId;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
-import java.util.zip.DataFormatException;
-import java.util.zip.Deflater;
-import java.util.zip.Inflater;
 
 /**
  * Reads and writes the file of a compressed chunk. An instance is a header that was checked.
@@ -27,9 +25,6 @@ import java.util.zip.Inflater;
  */
 final class CompressedChunk {
     private static final byte DEFLATE = 1;
-
-    /** Against level 1, this saves another eighth of C headers and is faster to read. Level 6 adds little for half more time. */
-    private static final int LEVEL = 4;
 
     /** Deflate shrinks nothing by more than 1,032 to 1. So a short file cannot make a reader allocate much. */
     private static final int MAX_RATIO = 1_100;
@@ -136,33 +131,16 @@ final class CompressedChunk {
      * @param blocks the bytes of the file from the first block on
      */
     void decompress(int firstBlock, ByteBuffer blocks, ByteBuffer into) throws DamagedCopyException {
-        Inflater inflater = new Inflater(true);
-        try {
-            for (int block = firstBlock, at = into.position(); at < into.limit(); block++, at += PIECE_BYTES) {
-                int from = blocks.position() + offsets[block] - offsets[firstBlock];
-                ByteBuffer stored = blocks.slice(from, offsets[block + 1] - offsets[block]);
-                ByteBuffer piece = into.slice(at, pieceBytes(sizeBytes, block));
-                if (stored.remaining() == piece.remaining()) {
-                    piece.put(stored);
-                } else if (!inflateExactly(inflater, stored, piece)) {
-                    throw new DamagedCopyException("compressed block " + block + " has a wrong length");
-                }
+        for (int block = firstBlock, at = into.position(); at < into.limit(); block++, at += PIECE_BYTES) {
+            int from = blocks.position() + offsets[block] - offsets[firstBlock];
+            ByteBuffer stored = blocks.slice(from, offsets[block + 1] - offsets[block]);
+            ByteBuffer piece = into.slice(at, pieceBytes(sizeBytes, block));
+            if (stored.remaining() == piece.remaining()) {
+                piece.put(stored);
+            } else if (!Deflate.decompress(stored, piece)) {
+                throw new DamagedCopyException("compressed block " + block + " is malformed or has a wrong length");
             }
-        } catch (DataFormatException malformed) {
-            throw new DamagedCopyException("a compressed block is malformed: " + malformed.getMessage());
-        } finally {
-            inflater.end();
         }
-    }
-
-    private static boolean inflateExactly(Inflater inflater, ByteBuffer stored, ByteBuffer piece)
-            throws DataFormatException {
-        inflater.reset();
-        inflater.setInput(stored);
-        inflater.inflate(piece);
-        // A full buffer may stop zlib just before the end mark.
-        boolean ends = inflater.finished() || (inflater.inflate(new byte[1]) == 0 && inflater.finished());
-        return ends && !piece.hasRemaining() && !stored.hasRemaining();
     }
 
     private static int pieceBytes(int sizeBytes, int block) {
@@ -176,8 +154,7 @@ final class CompressedChunk {
     }
 
     /** Builds one file in memory. */
-    static final class Writer implements AutoCloseable {
-        private final Deflater deflater = new Deflater(LEVEL, true);
+    static final class Writer {
         private final ByteBuffer file;
         private int lengthAt = LENGTHS_AT;
 
@@ -192,13 +169,7 @@ final class CompressedChunk {
             for (int at = pieces.position(); at < pieces.limit(); at += PIECE_BYTES) {
                 ByteBuffer piece = pieces.slice(at, Math.min(PIECE_BYTES, pieces.limit() - at));
                 ByteBuffer block = file.slice(file.position(), piece.limit());
-                deflater.reset();
-                deflater.setInput(piece.duplicate());
-                deflater.finish();
-                while (!deflater.finished() && block.hasRemaining()) {
-                    deflater.deflate(block);
-                }
-                if (!block.hasRemaining()) {
+                if (!Deflate.DENSE.compress(piece, block) || !block.hasRemaining()) {
                     block.clear().put(piece);
                 }
                 file.putInt(lengthAt, block.position()).position(file.position() + block.position());
@@ -209,11 +180,6 @@ final class CompressedChunk {
         /** Returns the file, after the last piece. */
         ByteBuffer finish() {
             return file.putInt(lengthAt, sum(file.slice(0, lengthAt))).flip();
-        }
-
-        @Override
-        public void close() {
-            deflater.end();
         }
     }
 }

@@ -1,19 +1,10 @@
 package io.keplerfs.files.format;
 
+import io.keplerfs.base.wire.Deflate;
 import java.nio.ByteBuffer;
 import java.util.Optional;
-import java.util.Queue;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.zip.DataFormatException;
-import java.util.zip.Deflater;
-import java.util.zip.Inflater;
 
-/**
- * Compresses the content of a small file as one raw Deflate stream (RFC 1951). Thread-safe. No method moves the position of a buffer.
- *
- * <p>A deflater holds 256 KiB of native memory, and an inflater 40 KiB. One of each for each processor is kept for reuse. Others are
- * freed at once, and never left to the garbage collector.
- */
+/** Compresses the content of a small file as one {@link Deflate} stream. Thread-safe. No method moves the position of a buffer. */
 final class InlineCodec {
     /** Part of the format. A reader refuses a larger size before it allocates anything. */
     static final int MOST_BYTES = 64 * 1024;
@@ -21,10 +12,6 @@ final class InlineCodec {
     private static final int SAMPLES = 512;
     /** Two random bytes are equal once in 256 times. Those of text are more than twice as often, even in Base64. */
     private static final int PAIRS_PER_EQUAL_PAIR = 128;
-
-    private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();
-    private static final Queue<Deflater> DEFLATERS = new ArrayBlockingQueue<>(PROCESSORS);
-    private static final Queue<Inflater> INFLATERS = new ArrayBlockingQueue<>(PROCESSORS);
 
     private InlineCodec() {}
 
@@ -41,21 +28,9 @@ final class InlineCodec {
 
     /** Empty unless the result is smaller by a fifth, and gives the same bytes back. */
     static Optional<ByteBuffer> compress(ByteBuffer plain) {
-        Deflater idle = DEFLATERS.poll();
-        Deflater deflater = idle == null ? new Deflater(Deflater.BEST_SPEED, true) : idle;
         ByteBuffer compressed = ByteBuffer.allocate(plain.remaining() * 4 / 5);
-        try {
-            deflater.setInput(plain.duplicate());
-            deflater.finish();
-            deflater.deflate(compressed);
-            if (!deflater.finished()) {
-                return Optional.empty();
-            }
-        } finally {
-            deflater.reset();
-            if (!DEFLATERS.offer(deflater)) {
-                deflater.end();
-            }
+        if (!Deflate.FAST.compress(plain, compressed)) {
+            return Optional.empty();
         }
         // All owners get this result, so no replica could repair a fault of the codec.
         return decompress(compressed.flip(), plain.remaining())
@@ -68,21 +43,7 @@ final class InlineCodec {
         if (sizeBytes > MOST_BYTES) {
             return Optional.empty();
         }
-        Inflater idle = INFLATERS.poll();
-        Inflater inflater = idle == null ? new Inflater(true) : idle;
-        try {
-            ByteBuffer plain = ByteBuffer.allocate(sizeBytes);
-            inflater.setInput(compressed.duplicate());
-            inflater.inflate(plain);
-            boolean isWhole = inflater.finished() && inflater.getRemaining() == 0 && !plain.hasRemaining();
-            return isWhole ? Optional.of(plain.flip()) : Optional.empty();
-        } catch (DataFormatException damaged) {
-            return Optional.empty();
-        } finally {
-            inflater.reset();
-            if (!INFLATERS.offer(inflater)) {
-                inflater.end();
-            }
-        }
+        ByteBuffer plain = ByteBuffer.allocate(sizeBytes);
+        return Deflate.decompress(compressed, plain) ? Optional.of(plain.flip()) : Optional.empty();
     }
 }

@@ -33,10 +33,9 @@ public final class CompressedChunkFuzz {
 
     private static ByteBuffer compress(ByteBuffer plain) {
         ByteBuffer room = ByteBuffer.allocate(CompressedChunk.headerBytes(plain.limit()) + plain.limit());
-        try (CompressedChunk.Writer writer = new CompressedChunk.Writer(ChunkId.of(plain), plain.limit(), room)) {
-            writer.add(plain);
-            return writer.finish();
-        }
+        CompressedChunk.Writer writer = new CompressedChunk.Writer(ChunkId.of(plain), plain.limit(), room);
+        writer.add(plain);
+        return writer.finish();
     }
 
     public static void check(byte[] input) {
