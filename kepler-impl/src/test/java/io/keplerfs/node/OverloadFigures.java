@@ -15,7 +15,9 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -52,7 +54,11 @@ class OverloadFigures {
     private Bucket files;
 
     /** Calls a second. */
-    private record Rates(double offered, double completed) {}
+    private record Rates(double offered, double completed) {
+        Rates mean(Rates other) {
+            return new Rates((offered + other.offered) / 2, (completed + other.completed) / 2);
+        }
+    }
 
     @Test
     void tenfoldLoad(@TempDir Path directory) throws Exception {
@@ -66,20 +72,23 @@ class OverloadFigures {
             measure(THREADS, 10 * measure(128, 0, 5 * SECONDS).completed(), 5 * SECONDS);
             double[] best = new double[ROUNDS];
             double[] waiting = new double[ROUNDS];
+            double[] onset = new double[ROUNDS];
             double[] tenfold = new double[ROUNDS];
             for (int i = 0; i < ROUNDS; i++) {
                 best[i] = Math.max(
                         measure(64, 0, SECONDS).completed(),
                         measure(256, 0, SECONDS).completed());
                 waiting[i] = measure(THREADS, 0, SECONDS).completed();
-                Rates flood = measure(THREADS, 10 * best[i], 2 * SECONDS);
+                List<Rates> periods = measure(THREADS, 10 * best[i], SECONDS, 3);
+                onset[i] = periods.get(0).completed();
+                Rates flood = periods.get(1).mean(periods.get(2));
                 tenfold[i] = flood.completed();
                 System.out.printf(
-                        "best %.0f/s | %d threads %.0f/s | with %.0f/s offered %.0f/s%n",
-                        best[i], THREADS, waiting[i], flood.offered(), tenfold[i]);
+                        "best %.0f/s | %d threads %.0f/s | with %.0f/s offered first %.0f/s, then %.0f/s%n",
+                        best[i], THREADS, waiting[i], flood.offered(), onset[i], tenfold[i]);
             }
             System.out.printf(
-                    "%s of %d bytes, heap %d MiB, medians: best %.0f/s | %d threads %.0f/s (%.2f) | tenfold load %.0f/s (%.2f) | failures %s%n",
+                    "%s of %d bytes, heap %d MiB, medians: best %.0f/s | %d threads %.0f/s (%.2f) | tenfold load first %.0f/s (%.2f), then %.0f/s (%.2f) | failures %s%n",
                     CALL,
                     content.length,
                     Runtime.getRuntime().maxMemory() >> 20,
@@ -87,6 +96,8 @@ class OverloadFigures {
                     THREADS,
                     median(waiting),
                     median(waiting) / median(best),
+                    median(onset),
+                    median(onset) / median(best),
                     median(tenfold),
                     median(tenfold) / median(best),
                     failures);
@@ -96,6 +107,11 @@ class OverloadFigures {
     }
 
     private Rates measure(int threads, double offersPerSecond, int seconds) throws Exception {
+        return measure(threads, offersPerSecond, seconds, 1).get(0);
+    }
+
+    /** Returns the rates of several periods that follow each other under the same load. */
+    private List<Rates> measure(int threads, double offersPerSecond, int seconds, int periods) throws Exception {
         ExecutorService callers = (ExecutorService)
                 Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
         CountDownLatch started = new CountDownLatch(threads);
@@ -110,6 +126,18 @@ class OverloadFigures {
         started.await();
         // The start of 10,000 threads often costs a full collection, which is no work of the node.
         TimeUnit.SECONDS.sleep(1);
+        List<Rates> rates = new ArrayList<>();
+        while (rates.size() < periods) {
+            rates.add(offer(threads, offersPerSecond, seconds));
+        }
+        callers.shutdown();
+        await().atMost(Duration.ofMinutes(2))
+                .until(() -> callers.isTerminated()
+                        && offered.get() == failures.values().stream().reduce(completed.get(), Long::sum));
+        return rates;
+    }
+
+    private Rates offer(int threads, double offersPerSecond, int seconds) {
         long cpuBefore = cpuMicros();
         long offeredBefore = offered.get();
         long completedBefore = completed.get();
@@ -127,10 +155,6 @@ class OverloadFigures {
         System.out.printf(
                 "%d threads: %.0f us of CPU for each completed call%n",
                 threads, (cpuMicros() - cpuBefore) / (rates.completed() * elapsed));
-        callers.shutdown();
-        await().atMost(Duration.ofMinutes(2))
-                .until(() -> callers.isTerminated()
-                        && offered.get() == failures.values().stream().reduce(completed.get(), Long::sum));
         return rates;
     }
 

@@ -1,6 +1,5 @@
 package io.keplerfs.files.context;
 
-import com.google.common.collect.Maps;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.register.Registers;
 import java.time.Duration;
@@ -11,7 +10,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -48,9 +46,6 @@ public final class AdmissionQueue {
     /** Taken before the monitor by arriving calls, so that the loop competes with one of them instead of thousands. */
     private final Object entrance = new Object();
 
-    /** Also those that are empty. */
-    private final Map<Demand.Kind, Line> lineByKind = Maps.toMap(List.of(Demand.Kind.values()), kind -> new Line());
-
     // The monitor guards all that follows, with the fields of turns and lanes. No future completes under it.
     private final Set<Turn> running = new LinkedHashSet<>();
     private final Map<Object, Lane> lanes = new HashMap<>();
@@ -66,13 +61,11 @@ public final class AdmissionQueue {
     private int limit;
     private int waiting;
     private long arrivals;
+    private long refused;
     private boolean sweeps;
 
     private static final class Line {
         private final NavigableSet<Turn> turns = new TreeSet<>(BY_ARRIVAL);
-
-        /** May be read without the monitor. */
-        private volatile int length;
 
         /** Since when calls wait here without a break, and how many were served in that time. */
         private long sinceNanos;
@@ -85,13 +78,10 @@ public final class AdmissionQueue {
                 served = 0;
             }
             turns.add(turn);
-            length = turns.size();
         }
 
         boolean remove(Turn turn) {
-            boolean removed = turns.remove(turn);
-            length = turns.size();
-            return removed;
+            return turns.remove(turn);
         }
 
         boolean isEmpty() {
@@ -112,7 +102,7 @@ public final class AdmissionQueue {
             Turn oldest = turns.first();
             boolean isLate = nowNanos - oldest.sinceNanos > oldest.demand.longestWaitNanos() / 2;
             Turn next = isLate ? turns.last() : oldest;
-            remove(next);
+            turns.remove(next);
             served++;
             return next;
         }
@@ -201,31 +191,38 @@ public final class AdmissionQueue {
         if (!flood.isOn() || demand.kind() == Demand.Kind.EXEMPT) {
             return false;
         }
-        long nowNanos = loop.nanoTime();
-        if (flood.isCurrent(nowNanos) && isFullInAFlood(lineOf(demand.kind()))) {
-            // Most calls of a flood end here, without a lock.
-            flood.refused();
-            return true;
-        }
         Object laneKey = demand.lane();
+        long nowNanos = loop.nanoTime();
         synchronized (entrance) {
-            return refuses(demand, laneKey, nowNanos);
+            return refuses(loop, demand, laneKey, nowNanos);
         }
     }
 
-    private synchronized boolean refuses(Demand demand, @Nullable Object laneKey, long nowNanos) {
+    private synchronized boolean refuses(Loop loop, Demand demand, @Nullable Object laneKey, long nowNanos) {
         flood.update(nowNanos);
         Lane lane = laneKey == null ? null : lanes.get(laneKey);
         Line line = lane == null || lane.inside < LANE_WIDTH ? lines.get(demand.kind()) : lane.outside;
-        boolean refuses = line != null && isTooLong(line, demand, nowNanos);
-        if (refuses) {
-            flood.refused();
+        if (line == null || !isTooLong(line, demand, nowNanos)) {
+            return false;
         }
-        return refuses;
+        countRefusal();
+        if (flood.isOn() && line.turns.size() > lengthInAFlood()) {
+            // The line has grown before the flood was known. It shrinks only while the flood lasts, so a single burst
+            // keeps its places.
+            Turn newest = line.turns.last();
+            withdraw(loop, newest);
+            loop.execute(() -> newest.granted.completeExceptionally(newest.demand.refusalAtOnce()));
+        }
+        return true;
+    }
+
+    private void countRefusal() {
+        refused++;
+        flood.refused();
     }
 
     private synchronized Arrival arrive(Loop loop, Turn turn) {
-        if (refuses(turn.demand, turn.laneKey, turn.sinceNanos)) {
+        if (refuses(loop, turn.demand, turn.laneKey, turn.sinceNanos)) {
             return Arrival.REFUSED;
         }
         Lane lane = turn.laneKey == null ? null : lanes.get(turn.laneKey);
@@ -257,21 +254,20 @@ public final class AdmissionQueue {
 
     /** A short line always takes the call, so that a flood of one kind or key does not shut out the others. */
     private boolean isTooLong(Line line, Demand demand, long nowNanos) {
-        return line.length >= leastRunning
-                && (waiting >= mostWaiting || isFullInAFlood(line) || line.isHopelessFor(demand, nowNanos));
+        int length = line.turns.size();
+        return length >= leastRunning
+                && (waiting >= mostWaiting
+                        || (flood.isOn() && length >= lengthInAFlood())
+                        || line.isHopelessFor(demand, nowNanos));
     }
 
-    /** Lines then stay just long enough to fill every free turn. Longer ones serve no more calls, and the garbage collector must copy them. */
-    private boolean isFullInAFlood(Line line) {
-        return flood.isOn() && line.length >= 2 * mostRunning;
+    /** With two calls for each turn, a line never runs empty. A longer one serves no more calls, and keeps the garbage collector busy. */
+    private int lengthInAFlood() {
+        return 2 * mostRunning;
     }
 
     private Line lineOf(Turn turn) {
-        return lines.computeIfAbsent(turn.demand.kind(), this::lineOf);
-    }
-
-    private Line lineOf(Demand.Kind kind) {
-        return Objects.requireNonNull(lineByKind.get(kind));
+        return lines.computeIfAbsent(turn.demand.kind(), kind -> new Line());
     }
 
     /** Refuses the calls that have waited too long. One pass is cheaper than a timer for each call. */
@@ -309,7 +305,7 @@ public final class AdmissionQueue {
             turn.lane.outside.remove(turn);
         }
         waiting--;
-        flood.refused();
+        countRefusal();
     }
 
     private synchronized void end(Loop loop, Turn turn) {
@@ -377,7 +373,7 @@ public final class AdmissionQueue {
         return waiting;
     }
 
-    long refused() {
-        return flood.refusals();
+    synchronized long refused() {
+        return refused;
     }
 }

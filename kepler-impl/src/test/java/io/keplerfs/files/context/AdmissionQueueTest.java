@@ -184,6 +184,27 @@ class AdmissionQueueTest {
     }
 
     @Test
+    void aLastingFloodGivesUpItsBacklogAndABurstKeepsIt() {
+        queue = new AdmissionQueue(1, 1, 10);
+        Demand patient = Demand.of(Demand.Kind.GET, Duration.ofHours(1));
+        var calls =
+                IntStream.range(0, 100).mapToObj(i -> call("a" + i, patient)).toList();
+        pass(Flood.WINDOW.toMillis());
+        assertThat(queue.waiting()).isEqualTo(10);
+
+        IntStream.range(0, 100).forEach(i -> call("b" + i, patient));
+        pass(10);
+
+        assertThat(queue.waiting()).isEqualTo(2);
+        assertThat(calls.subList(3, 11))
+                .allSatisfy(call ->
+                        assertThatThrownBy(() -> call.getNow(true)).hasCauseInstanceOf(UnavailableException.class));
+        assertThat(queue.refused()).isEqualTo(197);
+        IntStream.range(0, 3).forEach(i -> end("a" + i));
+        assertThat(started).containsOnlyKeys("a0", "a1", "a2");
+    }
+
+    @Test
     void aShortTimeoutEndsBehindALongOne() {
         call("first", GET);
         var patient = call("patient", Demand.of(Demand.Kind.GET, Duration.ofHours(1)));
