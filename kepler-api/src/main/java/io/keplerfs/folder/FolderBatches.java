@@ -4,6 +4,8 @@ import io.keplerfs.UnavailableException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiFunction;
+import java.util.stream.IntStream;
 
 /** Gathers the changes of one kind, and hands them to the workers of a call in batches. For the caller's thread. */
 final class FolderBatches<T extends FolderBatches.Change> {
@@ -30,6 +32,13 @@ final class FolderBatches<T extends FolderBatches.Change> {
         this.run = run;
         this.batchSize = batchSize;
         this.sender = sender;
+    }
+
+    /** For a {@link Sender}: turns the result that the cluster has for each change into that of its file. */
+    static <T, R> List<FileResult> outcomes(List<T> batch, List<R> results, BiFunction<T, R, FileResult> outcome) {
+        return IntStream.range(0, batch.size())
+                .mapToObj(at -> outcome.apply(batch.get(at), results.get(at)))
+                .toList();
     }
 
     /** Waits while enough batches are on their way. */

@@ -4,7 +4,6 @@ import io.keplerfs.Bucket;
 import io.keplerfs.DeleteResult;
 import io.keplerfs.Deletion;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 
 /** Deletes the files of a call in batches. For the caller's thread. */
@@ -30,6 +29,13 @@ final class FolderDeletes {
             if (ofSource) {
                 run.advance(1, sizeBytes);
             }
+        }
+
+        FileResult outcome(DeleteResult result) {
+            FileResult.Action action = result.deleted() ? FileResult.Action.DELETED : FileResult.Action.UNCHANGED;
+            return result.failure()
+                    .map(failure -> FileResult.failed(name, failure))
+                    .orElseGet(() -> FileResult.of(name, action, sizeBytes));
         }
     }
 
@@ -64,14 +70,6 @@ final class FolderDeletes {
     private List<FileResult> send(List<Doomed> batch) throws IOException {
         List<DeleteResult> results =
                 bucket.deleteBatch(batch.stream().map(Doomed::deletion).toList());
-        List<FileResult> outcomes = new ArrayList<>();
-        for (Doomed file : batch) {
-            DeleteResult result = results.get(outcomes.size());
-            FileResult.Action action = result.deleted() ? FileResult.Action.DELETED : FileResult.Action.UNCHANGED;
-            outcomes.add(result.failure()
-                    .map(failure -> FileResult.failed(file.name, failure))
-                    .orElseGet(() -> FileResult.of(file.name, action, file.sizeBytes)));
-        }
-        return outcomes;
+        return FolderBatches.outcomes(batch, results, Doomed::outcome);
     }
 }

@@ -12,7 +12,6 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.folder.FileResult.Action;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +34,10 @@ final class RestoreWrites {
         public void end(FolderRun run, FileResult result) {
             run.record(result);
             run.advance(1, action == Action.TRANSFERRED ? file.sizeBytes() : 0);
+        }
+
+        FileResult outcome(Optional<KeplerException> failure) {
+            return failure.map(this::failure).orElseGet(this::success);
         }
 
         FileResult success() {
@@ -84,7 +87,7 @@ final class RestoreWrites {
     private List<FileResult> sendCopies(List<Write> batch) throws KeplerException {
         List<CopyResult> results =
                 target.copyBatch(batch.stream().map(this::copyOf).toList());
-        return outcomes(batch, results.stream().map(CopyResult::failure).toList());
+        return FolderBatches.outcomes(batch, results, (write, result) -> write.outcome(result.failure()));
     }
 
     /** The id is made just before it is sent, because a write with an old id needs a second round. */
@@ -103,14 +106,6 @@ final class RestoreWrites {
                 .map(write -> Deletion.of(write.file.key())
                         .withOptions(options.deleteOptions().withIfMatch(write.file.etag())))
                 .toList());
-        return outcomes(batch, results.stream().map(DeleteResult::failure).toList());
-    }
-
-    private static List<FileResult> outcomes(List<Write> batch, List<Optional<KeplerException>> failures) {
-        List<FileResult> outcomes = new ArrayList<>();
-        for (Write write : batch) {
-            outcomes.add(failures.get(outcomes.size()).map(write::failure).orElseGet(write::success));
-        }
-        return outcomes;
+        return FolderBatches.outcomes(batch, results, (write, result) -> write.outcome(result.failure()));
     }
 }
