@@ -1,6 +1,7 @@
 package io.keplerfs.client;
 
 import io.keplerfs.access.AdminKey;
+import io.keplerfs.base.net.Authorities;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -67,11 +68,10 @@ final class Connections implements AutoCloseable {
                 .build();
     }
 
-    /** A client that needs no TLS starts sooner, because it loads no ciphers and reads no certificates. */
     static OkHttpClient.Builder to(List<URI> gateways, Optional<Path> caFile) {
-        return caFile.isEmpty() && gateways.stream().allMatch(url -> "http".equalsIgnoreCase(url.getScheme()))
-                ? new OkHttpClient.Builder().connectionSpecs(List.of(ConnectionSpec.CLEARTEXT))
-                : trusting(caFile);
+        return Authorities.areNeeded(gateways, caFile)
+                ? trusting(caFile)
+                : new OkHttpClient.Builder().connectionSpecs(List.of(ConnectionSpec.CLEARTEXT));
     }
 
     static OkHttpClient.Builder trusting(Optional<Path> caFile) {

@@ -1,18 +1,25 @@
 package io.keplerfs.base.net;
 
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /** The certificates that one end of a TLS connection trusts. */
 public record Authorities(List<X509Certificate> certificates) {
+    /** Whether a client has to set up TLS. One that need not starts sooner, because it loads no ciphers and reads no certificates. */
+    public static boolean areNeeded(List<URI> servers, Optional<Path> caFile) {
+        return caFile.isPresent() || !servers.stream().allMatch(url -> "http".equalsIgnoreCase(url.getScheme()));
+    }
+
     public static Authorities ofJvm() throws GeneralSecurityException {
         return new Authorities(List.of(trustManagerOf(null).getAcceptedIssuers()));
     }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.keplerfs.base.net.Authorities;
 import io.keplerfs.text.HostText;
 import io.keplerfs.text.UrlHost;
 import io.keplerfs.values.Target;
@@ -23,6 +24,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -96,8 +98,7 @@ public final class TargetLink implements AutoCloseable {
                     .followRedirects(HttpClient.Redirect.NEVER)
                     .connectTimeout(CONNECT_TIMEOUT)
                     .executor(senders);
-            if (target.caFile().isEmpty()
-                    && "http".equalsIgnoreCase(target.url().getScheme())) {
+            if (!Authorities.areNeeded(List.of(target.url()), target.caFile())) {
                 builder.sslContext(TargetTrust.noTls()).sslParameters(new SSLParameters());
             } else if (target.caFile().isPresent() || target.url().getHost() == null) {
                 builder.sslContext(TargetTrust.of(target));
