@@ -8,7 +8,6 @@ import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.CompressionStatus;
 import io.keplerfs.admin.RepairReport;
 import io.keplerfs.admin.RepairStatus;
-import io.keplerfs.admin.ViewStatus;
 import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Table;
@@ -73,8 +72,7 @@ public final class CompressionCommand extends JobsCommand {
 
     @Override
     void show(ClusterAdmin admin, RepairReport report) throws IOException {
-        ViewStatus view = admin.views().status();
-        output().result(() -> table(report) + RepairText.silent(report, view), () -> JsonShapes.repair(report));
+        showTable(admin, report, table(report));
     }
 
     private static String table(RepairReport report) {

@@ -5,6 +5,7 @@ import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.RepairReport;
 import io.keplerfs.admin.ViewStatus;
 import io.keplerfs.cli.commands.ClusterCommand;
+import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.RepairJob;
 import java.io.IOException;
@@ -32,6 +33,12 @@ abstract class JobsCommand extends ClusterCommand {
     }
 
     abstract void show(ClusterAdmin admin, RepairReport report) throws IOException;
+
+    /** Prints a table, and below it the members that have not answered. With {@code --json}, it prints the whole report. */
+    void showTable(ClusterAdmin admin, RepairReport report, String table) throws IOException {
+        ViewStatus view = admin.views().status();
+        output().result(() -> table + RepairText.silent(report, view), () -> JsonShapes.repair(report));
+    }
 
     int showStatus() throws IOException {
         return connected(cluster -> {

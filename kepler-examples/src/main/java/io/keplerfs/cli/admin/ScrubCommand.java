@@ -3,8 +3,6 @@ package io.keplerfs.cli.admin;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.RepairReport;
-import io.keplerfs.admin.ViewStatus;
-import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.values.RepairJob;
 import java.io.IOException;
 import java.util.Set;
@@ -44,9 +42,6 @@ public final class ScrubCommand extends JobsCommand {
 
     @Override
     void show(ClusterAdmin admin, RepairReport report) throws IOException {
-        ViewStatus view = admin.views().status();
-        output().result(
-                        () -> RepairText.jobs(report, Set.of(RepairJob.SCRUB)) + RepairText.silent(report, view),
-                        () -> JsonShapes.repair(report));
+        showTable(admin, report, RepairText.jobs(report, Set.of(RepairJob.SCRUB)));
     }
 }
