@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.ReadableByteChannel;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -120,10 +121,14 @@ public final class Keystream {
         }
     }
 
-    private final class Blocking extends BlockStream {
+    /** Passes the bytes through a small array, because a cipher that works in place allocates a copy of its input. */
+    private final class Blocking extends BlockStream implements ReadableByteChannel {
         private static final int TRANSFER_BYTES = 64 << 10;
 
         private final InputStream source;
+        private final byte[] stored = new byte[2 * SLICE_BYTES];
+        private byte @Nullable [] result;
+        private boolean open = true;
 
         Blocking(InputStream source) {
             this.source = source;
@@ -131,9 +136,33 @@ public final class Keystream {
 
         @Override
         public int read(byte[] target, int from, int most) throws IOException {
-            int count = source.read(target, from, most);
-            apply(target, from, count, target, from);
+            Objects.checkFromIndexSize(from, most, target.length);
+            int done = 0;
+            do {
+                int count = source.read(stored, 0, Math.min(stored.length, most - done));
+                if (count <= 0) {
+                    return done == 0 ? count : done;
+                }
+                apply(stored, 0, count, target, from + done);
+                done += count;
+            } while (done < most && source.available() > 0);
+            return done;
+        }
+
+        /** Lets the gateway fill the buffer of a socket without an array of that size. */
+        @Override
+        public int read(ByteBuffer target) throws IOException {
+            if (result == null) {
+                result = new byte[stored.length];
+            }
+            int count = read(result, 0, Math.min(result.length, target.remaining()));
+            target.put(result, 0, Math.max(0, count));
             return count;
+        }
+
+        @Override
+        public boolean isOpen() {
+            return open;
         }
 
         @Override
@@ -146,12 +175,10 @@ public final class Keystream {
 
         @Override
         public long transferTo(OutputStream target) throws IOException {
-            byte[] stored = new byte[TRANSFER_BYTES];
-            byte[] result = new byte[TRANSFER_BYTES];
+            byte[] piece = new byte[TRANSFER_BYTES];
             long copied = 0;
-            for (int count = source.read(stored); count >= 0; count = source.read(stored)) {
-                apply(stored, 0, count, result, 0);
-                target.write(result, 0, count);
+            for (int count = read(piece); count >= 0; count = read(piece)) {
+                target.write(piece, 0, count);
                 copied += count;
             }
             return copied;
@@ -164,6 +191,7 @@ public final class Keystream {
 
         @Override
         public void close() throws IOException {
+            open = false;
             source.close();
         }
     }
