@@ -36,8 +36,11 @@ final class Checkpointer {
     /** A node that nobody writes to notices after so many rounds that its disk takes no new files. */
     private static final int ROUNDS_PER_TRIAL = 10;
 
-    /** SQLite's log keeps its largest size for the next burst. After so many rounds without a write, a large one gives its space back. */
-    private static final int IDLE_ROUNDS_TO_TRUNCATE = 10;
+    /** SQLite's log keeps its largest size for the next burst. After so many quiet rounds, a large one gives its space back. */
+    private static final int QUIET_ROUNDS_TO_TRUNCATE = 10;
+
+    /** The background jobs of a node write a little even if it has no clients. */
+    private static final long QUIET_ROUND_BYTES = 16 << 10;
 
     private static final long KEPT_WAL_BYTES = 4L << 20;
 
@@ -59,7 +62,8 @@ final class Checkpointer {
     private long committedBefore;
     private int uncommittedRounds;
     private int roundsSinceCopy;
-    private long idleRounds;
+    private long appendedBefore;
+    private long quietRounds;
     private long rounds;
 
     Checkpointer(
@@ -121,7 +125,8 @@ final class Checkpointer {
     private void round(LogCleaner cleaner) throws IOException {
         boolean idle = commitLog.end() == endBefore;
         uncommittedRounds = writing.isAhead() && writing.committed() == committedBefore ? uncommittedRounds + 1 : 0;
-        idleRounds = idle ? idleRounds + 1 : 0;
+        quietRounds = commitLog.appendedBytes() - appendedBefore < QUIET_ROUND_BYTES ? quietRounds + 1 : 0;
+        appendedBefore = commitLog.appendedBytes();
         endBefore = commitLog.end();
         committedBefore = writing.committed();
         try {
@@ -135,7 +140,7 @@ final class Checkpointer {
                 writing.commit();
             }
             restartLongWal();
-            if (idleRounds >= IDLE_ROUNDS_TO_TRUNCATE) {
+            if (quietRounds >= QUIET_ROUNDS_TO_TRUNCATE) {
                 truncateWal();
             }
         } catch (DiskFullException full) {

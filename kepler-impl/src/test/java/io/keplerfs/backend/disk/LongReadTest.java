@@ -55,7 +55,7 @@ class LongReadTest {
 
     @Test
     @Tag("long")
-    void anIdleStoreGivesTheSpaceOfItsLogBack() throws IOException {
+    void aQuietStoreGivesTheSpaceOfItsLogBack() throws IOException {
         byte[] last = DiskFixture.randomBytes((int) MEBIBYTE, 0);
         File wal = root.resolve("meta.db-wal").toFile();
         try (Store store = DiskStore.open(DiskFixture.options(root))) {
@@ -67,7 +67,15 @@ class LongReadTest {
                 }));
             }
             await().atMost(Duration.ofMinutes(1)).until(() -> wal.length() > 4 * MEBIBYTE);
-            await().atMost(Duration.ofMinutes(1)).until(() -> wal.length() == 0);
+            await().atMost(Duration.ofMinutes(1))
+                    .pollInterval(Duration.ofSeconds(3))
+                    .until(() -> {
+                        done(store.write(tables -> {
+                            tables.putSetting("heartbeat", new byte[1]);
+                            return true;
+                        }));
+                        return wal.length() < MEBIBYTE;
+                    });
         }
         try (Store store = DiskStore.open(DiskFixture.options(root))) {
             Optional<byte[]> kept = done(store.read(tables -> tables.setting("large 7")));
