@@ -86,13 +86,20 @@ class SiegeIT {
                 // More than an inline file, so that the upload wants a chunk buffer.
                 upload.getOutputStream().write(new byte[66_000]);
                 uploads.add(upload);
+                if (i % 20 == 0) {
+                    // Uploads that wait for their turn keep their bytes in memory. Many of them would evict stalled
+                    // readers.
+                    await().pollDelay(Duration.ZERO)
+                            .atMost(Daemons.PATIENCE)
+                            .until(() -> metric(siege, "admission_waiting") == 0);
+                }
             }
             Future<?> dripped = timer.schedule(() -> drip(uploads), 20, TimeUnit.SECONDS);
             siege.flood(
                     "GOSSIP_PORT",
                     16,
                     ByteBuffer.allocate(10 << 20).putInt(10 << 20).array());
-            assertThat(metric(siege, "requests_in_flight")).isEqualTo(601);
+            assertThat(metric(siege, "http_requests_in_flight")).isEqualTo(601);
 
             assertPrompt(probe(siege, PROBES));
             daemons.join("node-b");
@@ -157,7 +164,7 @@ class SiegeIT {
             siege.flood("HTTP_PORT", 10_000, unfinishedHello());
             await().atMost(Daemons.PATIENCE)
                     .ignoreExceptions()
-                    .until(() -> metric(siege, "evicted_connections_total") > 9000);
+                    .until(() -> metric(siege, "http_evicted_connections_total") > 9000);
 
             assertLargeFilesPass(siege);
             assertPrompt(probe(siege, PROBES));
@@ -215,12 +222,12 @@ class SiegeIT {
 
     private static void assertUnharmed(Daemon node, Siege siege) throws IOException {
         node.requireRunning();
-        assertThat(metric(siege, "memory_bytes")).isLessThanOrEqualTo(64 << 20);
+        assertThat(metric(siege, "http_memory_bytes")).isLessThanOrEqualTo(64 << 20);
         assertThat(node.log()).doesNotContain("OutOfMemory", "ERROR");
     }
 
     private static long metric(Siege siege, String name) throws IOException {
-        String prefix = "kepler_http_" + name + " ";
+        String prefix = "kepler_" + name + " ";
         return siege.call("GET /metrics", "")
                 .lines()
                 .filter(line -> line.startsWith(prefix))
