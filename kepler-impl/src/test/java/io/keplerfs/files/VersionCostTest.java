@@ -21,6 +21,8 @@ class VersionCostTest {
     private final Random random = new Random(1);
     private final List<MessageKind> requests = new ArrayList<>();
 
+    private int turn;
+
     VersionCostTest() {
         bucket.set(Versioning.ON);
         cluster.pass(Duration.ofSeconds(1));
@@ -40,25 +42,39 @@ class VersionCostTest {
             random.nextBytes(noise);
             Notes notes = Notes.NONE.with("ballast", HexFormat.of().formatHex(noise));
             cluster.await(cluster.putLater(
-                    1 + version % nodes, "a", new byte[1], PutOptions.defaults().withNotes(notes)));
+                    1 + turn++ % nodes, "a", new byte[1], PutOptions.defaults().withNotes(notes)));
             cluster.pass(Duration.ofMillis(10));
         }
         cluster.pass(Duration.ofMillis(100));
         return (cluster.network.bytesBetweenNodes() - before) / versions;
     }
 
+    /** Puts 18 versions, and checks all but the two that also move older ones into a page. */
+    private void assertEachSendsOnlyItselfInOneRoundTrip(int nodes) {
+        int checked = 0;
+        for (int version = 0; version < 18; version++) {
+            requests.clear();
+            long bytes = put(1, nodes, 0);
+            if (!requests.contains(MessageKind.CHUNK_PUT)) {
+                checked++;
+                assertThat(bytes).as("bytes of version %d", version).isLessThan(11_000);
+                assertThat(requests)
+                        .as("requests of version %d", version)
+                        .filteredOn(kind -> kind != MessageKind.QUERY)
+                        .containsExactly(MessageKind.ACCEPT, MessageKind.ACCEPT);
+            }
+        }
+        assertThat(checked).isEqualTo(16);
+    }
+
     @Test
     void aVersionThroughAnyOwnerSendsOnlyItselfInOneRoundTrip() {
-        assertThat(put(6, 3, 0)).isLessThan(11_000);
-        assertThat(requests)
-                .filteredOn(kind -> kind != MessageKind.QUERY)
-                .hasSize(2 * 6)
-                .containsOnly(MessageKind.ACCEPT);
+        assertEachSendsOnlyItselfInOneRoundTrip(3);
     }
 
     @Test
     void aVersionThroughTheSameOwnerSendsOnlyItself() {
-        assertThat(put(6, 1, 0)).isLessThan(11_000);
+        assertEachSendsOnlyItselfInOneRoundTrip(1);
     }
 
     @Test
