@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.BuiltIns;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
@@ -13,10 +14,12 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.CompressionStatus;
+import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Salvage;
 import io.keplerfs.backend.disk.CompressibleBytes;
 import io.keplerfs.spi.ForwardingStore;
 import io.keplerfs.values.RepairJob;
+import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -36,10 +39,13 @@ import org.junit.jupiter.api.io.TempDir;
 class CompressedClusterTest {
     private static final int CHUNKS = 12;
     private static final byte[] TEXT = CompressibleBytes.text(CHUNKS << 17, 1);
+    private static final String SECRET = "a-made-up-secret-of-this-test";
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 
     private final InMemoryNetwork network = InMemoryNetwork.create();
     private final List<KeplerNode> nodes = new ArrayList<>();
+
+    private List<Target> targets = List.of();
 
     @TempDir
     private Path home;
@@ -56,6 +62,7 @@ class CompressedClusterTest {
                 .wrapStore(store -> new ForwardingStore(store) {})
                 .fsync(false)
                 .chunkSizeBytes(TEXT.length / CHUNKS)
+                .targets(targets)
                 .compress(compress);
         if (number > 0) {
             options.seeds("127.0.0.1:4000");
@@ -166,5 +173,43 @@ class CompressedClusterTest {
         assertThat(status(1).enabled()).isFalse();
         assertThat(status(1).savedBytes()).isEqualTo(saved);
         assertThat(home.resolve("n1").resolve("quarantine")).isEmptyDirectory();
+    }
+
+    @Test
+    void aMirrorGetsThePlainBytesOfCompressedChunks() throws IOException {
+        try (KeplerNode offsite = KeplerNode.start(KeplerOptions.inMemory("offsite", InMemoryNetwork.create())
+                .httpPort(0)
+                .clusterSecret(SECRET)
+                .initialKey("mirror", SECRET)
+                .build())) {
+            offsite.cluster()
+                    .createBucket("logs", BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));
+            Bucket copies = offsite.cluster().bucket("logs");
+            targets = List.of(
+                    Target.kepler("offsite", offsite.httpUri().orElseThrow().toString(), "mirror", SECRET));
+            putAndCompress();
+            nodes.remove(2).close(); // the only node with plain chunks
+
+            admin().mirrors().add("logs", "offsite", MirrorOptions.defaults());
+
+            await().atMost(PATIENCE).until(() -> copies.find("today").isPresent());
+            assertThat(copies.get("today")).isEqualTo(TEXT);
+        }
+    }
+
+    @Test
+    void aRestoreDrillServesCompressedChunks() throws IOException {
+        putAndCompress();
+        nodes.get(1).close();
+
+        try (Salvage salvage = Salvage.open(List.of(home.resolve("n1")))) {
+            salvage.restoreAsDrill(home.resolve("drill"), result -> {});
+        }
+
+        try (KeplerNode drill = KeplerNode.start(KeplerOptions.local("drill", home.resolve("drill"))
+                .httpPort(KeplerOptions.NO_HTTP)
+                .build())) {
+            assertReadable(drill);
+        }
     }
 }
