@@ -6,7 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.keplerfs.Bucket;
+import io.keplerfs.Durability;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.PutOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.cli.LocalCluster;
@@ -57,6 +59,9 @@ class CompressionFigures {
     private static final int WARM_UP = 2;
     private static final int INLINE_BYTES = 64 * 1024;
 
+    /** A replica that arrives after the start of a pass would wait for an hour. */
+    private static final PutOptions EVERYWHERE = PutOptions.defaults().withDurability(Durability.ALL);
+
     private final ExecutorService clients = Executors.newFixedThreadPool(16);
 
     @TempDir
@@ -72,6 +77,8 @@ class CompressionFigures {
     private interface WorkOn<T> {
         void run(T item) throws Exception;
     }
+
+    private record Disk(long emptyBytes, long fullBytes) {}
 
     /** The CPU time is that of this JVM. */
     private record Cost(double seconds, double cpuSeconds) {
@@ -118,20 +125,28 @@ class CompressionFigures {
             long bytes = sizeOf(content);
             for (String server : SERVERS.split(",")) {
                 Path directory = Files.createDirectory(home.resolve(server + "-" + shape));
-                long used = server.startsWith("kepler")
+                Disk used = server.startsWith("kepler")
                         ? diskOfKepler(directory, server.equals("kepler"), content)
                         : diskOfRival(directory, server, content);
                 System.out.printf(
-                        "disk %s, %d files of %d bytes: %d bytes, %.3f for each byte%n",
-                        server, content.size(), bytes, used, (double) used / bytes);
+                        "disk %s, %d files of %d bytes: %.3f for each byte, and %.3f without the %d bytes of the empty cluster%n",
+                        server,
+                        content.size(),
+                        bytes,
+                        (double) used.fullBytes() / bytes,
+                        (double) (used.fullBytes() - used.emptyBytes()) / bytes,
+                        used.emptyBytes());
             }
         }
     }
 
-    private long diskOfKepler(Path directory, boolean compress, List<Path> content) throws Exception {
+    private Disk diskOfKepler(Path directory, boolean compress, List<Path> content) throws Exception {
         try (Daemons nodes = Daemons.start(directory, 3, Map.of("COMPRESS", "" + compress));
                 KeplerCluster cluster = nodes.a().connect()) {
             Bucket bucket = cluster.createBucket(BUCKET);
+            List<Path> directories =
+                    nodes.all().stream().map(Daemon::dataDirectory).toList();
+            long empty = diskOf(directories);
             forEach(content, file -> bucket.put(keyOf(file), Files.readAllBytes(file)));
             nodes.awaitSettled();
             if (compress) {
@@ -141,19 +156,9 @@ class CompressionFigures {
                 System.out.println(node.label() + " peak memory, "
                         + run(List.of("grep", "VmHWM", "/proc/" + node.pid() + "/status")));
             }
-            List<Path> directories =
-                    nodes.all().stream().map(Daemon::dataDirectory).toList();
-            // An idle node gives the space of SQLite's log back.
+            // A quiet node gives the space of SQLite's log back.
             TimeUnit.SECONDS.sleep(15);
-            long running = diskOf(directories);
-            for (Daemon node : nodes.all()) {
-                node.terminate();
-            }
-            System.out.printf(
-                    "stopped: %.3f for each byte, and %.3f without the files that are kept for a full disk%n",
-                    (double) diskOf(directories) / sizeOf(content),
-                    (double) diskOf(directories, "--exclude=spare*") / sizeOf(content));
-            return running;
+            return new Disk(empty, diskOf(directories));
         }
     }
 
@@ -161,7 +166,7 @@ class CompressionFigures {
         return content.stream().mapToLong(file -> file.toFile().length()).sum();
     }
 
-    private long diskOfRival(Path directory, String server, List<Path> content) throws Exception {
+    private Disk diskOfRival(Path directory, String server, List<Path> content) throws Exception {
         try (CompressingRival rival = new CompressingRival(directory)) {
             switch (server) {
                 case "garage" -> rival.startGarage();
@@ -169,6 +174,7 @@ class CompressionFigures {
                 default ->
                     throw new IllegalArgumentException("'" + server + "' is not kepler, kepler-off, garage or minio");
             }
+            long empty = diskOf(rival.dataDirectories());
             forEach(
                     content,
                     file -> rival.client()
@@ -184,7 +190,7 @@ class CompressionFigures {
                         last[0] = diskOf(rival.dataDirectories());
                         return last[0] <= before;
                     });
-            return last[0];
+            return new Disk(empty, last[0]);
         }
     }
 
@@ -193,7 +199,7 @@ class CompressionFigures {
         try (LocalCluster nodes = start(true)) {
             KeplerCluster cluster = nodes.a().cluster();
             Bucket bucket = cluster.bucket(BUCKET);
-            bucket.put("tar", Files.readAllBytes(tar));
+            bucket.put("tar", Files.readAllBytes(tar), EVERYWHERE);
             nodes.awaitHealthy();
             printCpu("compression of text, on each node", Cost.of(() -> compressChunks(cluster)), 3 * Files.size(tar));
             printCpu("get of the tar", median(() -> read(bucket, "tar")), Files.size(tar));
@@ -211,7 +217,7 @@ class CompressionFigures {
             int count = Math.max(1, RANDOM_MEGABYTES / 20);
             for (int i = 0; i < count; i++) {
                 random.nextBytes(noise);
-                bucket.put("random-" + i, noise);
+                bucket.put("random-" + i, noise, EVERYWHERE);
             }
             nodes.awaitHealthy();
             printCpu("random data, on each node", Cost.of(() -> compressChunks(cluster)), 3L * count * noise.length);
@@ -328,9 +334,8 @@ class CompressionFigures {
         return (file.equals(tar) ? home : SOURCE).relativize(file).toString();
     }
 
-    private static long diskOf(List<Path> directories, String... options) throws IOException, InterruptedException {
+    private static long diskOf(List<Path> directories) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("du", "-skc"));
-        command.addAll(List.of(options));
         directories.forEach(directory -> command.add(directory.toString()));
         List<String> lines = run(command).lines().toList();
         return 1024 * Long.parseLong(lines.get(lines.size() - 1).split("\\s")[0]);

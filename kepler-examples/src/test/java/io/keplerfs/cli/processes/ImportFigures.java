@@ -29,8 +29,9 @@ class ImportFigures {
     private static final int MEGABYTES = Integer.getInteger("megabytes", 512);
     private static final int LARGE_FILES = 8;
 
-    /** rclone runs as it comes, and with as many objects at a time as the import. */
-    private static final List<String> PROGRAMS = List.of("kepler import", "rclone copy", "rclone copy --transfers=16");
+    /** rclone runs as it comes, unless {@code -Drclone} has options such as {@code --transfers=16}. */
+    private static final List<String> PROGRAMS =
+            List.of("kepler import", "rclone copy " + System.getProperty("rclone", ""));
 
     private final Random random = new Random(1);
     private int runs;
@@ -51,7 +52,7 @@ class ImportFigures {
             source.createBucket("small", false);
             source.createBucket("large", false);
             fill("small", SMALL_FILES, 4096);
-            for (String program : List.of(PROGRAMS.get(0), PROGRAMS.get(2))) { // warms both ports of the node up
+            for (String program : PROGRAMS) { // warms both ports of the node up
                 millis(program, "small", "run-" + ++runs);
             }
             compare("small", SMALL_FILES, 4096);
