@@ -138,6 +138,8 @@ class S3ModelTest {
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                 .overrideConfiguration(all -> all.retryStrategy(AwsRetryStrategy.doNotRetry())
+                        // After an error, the async client may close a connection that its next call has taken already.
+                        .putHeader("Connection", "close")
                         .putAdvancedOption(SdkAdvancedClientOption.DISABLE_HOST_PREFIX_INJECTION, true))
                 .build();
     }
