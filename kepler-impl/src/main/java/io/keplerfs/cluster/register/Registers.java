@@ -323,7 +323,15 @@ public final class Registers {
             Supplier<FormatLevel> level,
             Duration timeout) {
         long deadline = acceptors.deadline(timeout);
-        return onLoop(() -> new ChangeScan(acceptors, bucket, shardCount, cursor, skips, level, deadline).start());
+        ChangeScan scan = new ChangeScan(acceptors, bucket, shardCount, cursor, skips, level, deadline);
+        return onLoop(() -> cursor.isPresent() ? scan.start() : afterLatestWrite(scan::start));
+    }
+
+    /** The millisecond of a feed's first page tells old versions from new ones, so no earlier write may have it too. */
+    private <T> CompletableFuture<T> afterLatestWrite(Supplier<CompletableFuture<T>> work) {
+        return clock.hasUsedThisMillisecond()
+                ? loop.elapsed(Duration.ofMillis(1)).thenCompose(next -> work.get())
+                : work.get();
     }
 
     /**

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.ChangePage;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.InMemoryNetwork;
@@ -261,7 +262,6 @@ class WebhookTest {
         for (int count = 0; count < 22; count++) {
             versions.add(bucket.put("a", new byte[1]).version());
         }
-        bucket.put("other", new byte[70_000]);
         mirrors.addWebhook(name, "hook", ALL);
         for (VersionId older : versions.subList(0, 20)) {
             bucket.versions().delete("a", older, DeleteOptions.defaults());
@@ -290,7 +290,6 @@ class WebhookTest {
     @Test
     void aWatchTakesNewTagsForNoPut() throws Exception {
         bucket.put("old", new byte[1]);
-        bucket.put("other", new byte[70_000]);
         List<String> keys = new ArrayList<>();
 
         new PrefixWatch(bucket, "")
@@ -304,6 +303,18 @@ class WebhookTest {
                         change -> keys.add(change.key()) && !change.key().equals("new"));
 
         assertThat(keys).containsExactly("new");
+    }
+
+    /** Webhooks and watches compare these two times. Both calls often fall into one millisecond. */
+    @Test
+    void aPutThatHasReturnedIsOlderThanTheNextFirstPage() throws Exception {
+        for (int count = 0; count < 500; count++) {
+            bucket.put("a", new byte[1]);
+            ChangePage first = bucket.changePage(Optional.empty());
+
+            assertThat(first.changes().get(0).newestSince().orElseThrow())
+                    .isBefore(first.caughtUpAt().orElseThrow());
+        }
     }
 
     @Test

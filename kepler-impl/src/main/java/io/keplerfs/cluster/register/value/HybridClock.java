@@ -163,6 +163,11 @@ public final class HybridClock {
         return last;
     }
 
+    /** Whether the highest of those ballots is from the current millisecond. */
+    public boolean hasUsedThisMillisecond() {
+        return millis(last) == loop.time().millis();
+    }
+
     /** Makes later ballots higher than this ballot time of a peer. */
     public void observe(long time) {
         last = Math.max(last, time);
