@@ -58,7 +58,6 @@ final class Checkpointer {
     private long shrunkAt = -1;
 
     // Confined to the thread.
-    private long endBefore;
     private long committedBefore;
     private int uncommittedRounds;
     private int roundsSinceCopy;
@@ -123,14 +122,13 @@ final class Checkpointer {
     }
 
     private void round(LogCleaner cleaner) throws IOException {
-        boolean idle = commitLog.end() == endBefore;
+        long appended = commitLog.appendedBytes() - appendedBefore;
+        appendedBefore += appended;
         uncommittedRounds = writing.isAhead() && writing.committed() == committedBefore ? uncommittedRounds + 1 : 0;
-        quietRounds = commitLog.appendedBytes() - appendedBefore < QUIET_ROUND_BYTES ? quietRounds + 1 : 0;
-        appendedBefore = commitLog.appendedBytes();
-        endBefore = commitLog.end();
+        quietRounds = appended < QUIET_ROUND_BYTES ? quietRounds + 1 : 0;
         committedBefore = writing.committed();
         try {
-            if (idle || ++roundsSinceCopy >= MAX_UNCOPIED_ROUNDS) {
+            if (appended == 0 || ++roundsSinceCopy >= MAX_UNCOPIED_ROUNDS) {
                 roundsSinceCopy = 0;
                 // Also before the commit: on a full disk that needs the room in SQLite's log.
                 copy();

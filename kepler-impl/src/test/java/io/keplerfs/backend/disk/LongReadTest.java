@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,31 +56,42 @@ class LongReadTest {
 
     @Test
     @Tag("long")
-    void aQuietStoreGivesTheSpaceOfItsLogBack() throws IOException {
-        byte[] last = DiskFixture.randomBytes((int) MEBIBYTE, 0);
+    void anIdleStoreGivesTheSpaceOfItsLogBack() throws IOException {
+        afterBurst((store, wal) -> await().atMost(Duration.ofMinutes(1)).until(() -> wal.length() == 0));
+    }
+
+    /** The log is empty only until the next heartbeat. */
+    @Test
+    @Tag("long")
+    void soDoesOneWithFewSmallWrites() throws IOException {
+        afterBurst((store, wal) -> await().atMost(Duration.ofMinutes(1))
+                .pollInterval(Duration.ofSeconds(3))
+                .until(() -> {
+                    put(store, "heartbeat", new byte[1]);
+                    return wal.length() < MEBIBYTE;
+                }));
+    }
+
+    private void afterBurst(BiConsumer<Store, File> check) throws IOException {
+        byte[] large = DiskFixture.randomBytes((int) MEBIBYTE, 0);
         File wal = root.resolve("meta.db-wal").toFile();
         try (Store store = DiskStore.open(DiskFixture.options(root))) {
             for (int i = 0; i < 8; i++) {
-                String name = "large " + i;
-                done(store.write(tables -> {
-                    tables.putSetting(name, last);
-                    return true;
-                }));
+                put(store, "large " + i, large);
             }
             await().atMost(Duration.ofMinutes(1)).until(() -> wal.length() > 4 * MEBIBYTE);
-            await().atMost(Duration.ofMinutes(1))
-                    .pollInterval(Duration.ofSeconds(3))
-                    .until(() -> {
-                        done(store.write(tables -> {
-                            tables.putSetting("heartbeat", new byte[1]);
-                            return true;
-                        }));
-                        return wal.length() < MEBIBYTE;
-                    });
+            check.accept(store, wal);
         }
         try (Store store = DiskStore.open(DiskFixture.options(root))) {
             Optional<byte[]> kept = done(store.read(tables -> tables.setting("large 7")));
-            assertThat(kept).contains(last);
+            assertThat(kept).contains(large);
         }
+    }
+
+    private static void put(Store store, String setting, byte[] value) {
+        done(store.write(tables -> {
+            tables.putSetting(setting, value);
+            return true;
+        }));
     }
 }
