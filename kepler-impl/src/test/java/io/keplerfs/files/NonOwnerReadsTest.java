@@ -11,7 +11,10 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.sim.SimNetwork.Courier;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
@@ -102,6 +105,18 @@ class NonOwnerReadsTest {
     private static VersionId newest(VirtualCluster cluster, String key) {
         return cluster.await(cluster.node(1).bucket().headAsync(key, GetOptions.defaults()))
                 .version();
+    }
+
+    @Test
+    void aFailedReadReportsItsLastRoundThatTheDeadlineHasNotCutShort() {
+        VirtualCluster cluster = new VirtualCluster(3, VirtualNode.NO_PERIODIC_JOBS);
+        cluster.put(1, "a", content(1));
+        cluster.network.courier((from, to, kind) -> kind == MessageKind.QUERY ? Courier.LOST : 0);
+        GetOptions options = GetOptions.defaults().withTimeout(Registers.ROUND_TIMEOUT.plusMillis(100));
+
+        assertThat(cluster.failureOf(cluster.node(1).bucket().headAsync("a", options)))
+                .isInstanceOf(UnavailableException.class)
+                .hasMessageContaining("within " + Registers.ROUND_TIMEOUT.toMillis() + " ms");
     }
 
     @Test

@@ -42,6 +42,9 @@ final class RegisterRead {
     private final CompletableFuture<ReadResult> result = new CompletableFuture<>();
     private int attempts;
 
+    /** Why the last round was lost that had its full time. */
+    private @Nullable String lost;
+
     /**
      * @param finisher a write that keeps the current value. The read has its key and deadline
      * @param onlySummary whether owners cut the value short. The finisher asks them for the whole one
@@ -203,7 +206,11 @@ final class RegisterRead {
         Map<NodeId, Found> found = round.answers(Found.class);
         Ballot newest = newest(found);
         if (!round.won()) {
-            retryLater(round.toString());
+            // A round that the deadline has cut short tells only that its time was too short.
+            if (lost == null || !acceptors.isOver(deadline)) {
+                lost = round.toString();
+            }
+            retryLater(lost);
         } else if (!isAgreed(round, newest)) {
             finish();
         } else {
