@@ -15,6 +15,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.CompressionStatus;
 import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.admin.RepairReport;
 import io.keplerfs.admin.Salvage;
 import io.keplerfs.backend.disk.CompressibleBytes;
 import io.keplerfs.spi.ForwardingStore;
@@ -22,6 +23,7 @@ import io.keplerfs.values.RepairJob;
 import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -83,8 +85,13 @@ class CompressedClusterTest {
         });
     }
 
-    private CompressionStatus status(int node) throws IOException {
-        return admin().repair().status().nodes().get(node).compression().orElseThrow();
+    /** A report leaves out the nodes that take more than a few seconds to answer, which would shift the others. */
+    private CompressionStatus status(int node) {
+        RepairReport ofAll = await().atMost(PATIENCE)
+                .until(
+                        () -> admin().repair().status(),
+                        report -> report.silent().isEmpty());
+        return ofAll.nodes().get(node).compression().orElseThrow();
     }
 
     private List<Path> chunkFiles(int node) throws IOException {
@@ -146,7 +153,10 @@ class CompressedClusterTest {
         byte[] whole = Files.readAllBytes(cut);
         Files.write(cut, Arrays.copyOf(whole, whole.length / 2));
         admin().repair().start(RepairJob.SCRUB, nodes.get(1).id());
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(cut).hasBinaryContent(whole));
+        // The file may move to the quarantine just as it is read.
+        await().atMost(PATIENCE)
+                .ignoreExceptionsInstanceOf(UncheckedIOException.class)
+                .untilAsserted(() -> assertThat(cut).hasBinaryContent(whole));
 
         nodes.add(start(3, true));
         awaitOwners(4);

@@ -263,7 +263,7 @@ class CompressedSmallFilesTest {
                 .toString();
         assertThat(SmallFiles.isCompressed(manifest)).isTrue();
 
-        DiskCluster.damageLog(home.resolve("a"), stored);
+        DiskCluster.damageEachCopyInLog(home.resolve("a"), stored);
         assertThat(DiskCluster.logHas(home.resolve("a"), stored)).isFalse();
         ClusterAdmin.of(a.cluster()).repair().start(RepairJob.SCRUB);
 

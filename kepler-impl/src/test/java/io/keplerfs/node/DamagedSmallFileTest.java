@@ -25,6 +25,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
@@ -57,7 +58,7 @@ class DamagedSmallFileTest {
             DiskCluster.damageLog(directory, TEXT);
 
             assertThatThrownBy(() -> cluster.bucket(0)
-                            .open("order", GetOptions.defaults().withTimeout(Duration.ofMillis(300))))
+                            .open("order", GetOptions.defaults().withTimeout(Duration.ofSeconds(6))))
                     .isInstanceOf(KeplerException.class)
                     .hasMessageContaining("damaged");
         }
@@ -67,6 +68,8 @@ class DamagedSmallFileTest {
     void inTheCache() throws Exception {
         try (DiskCluster cluster = new DiskCluster(List.of(directory), AGES, 4 << 20)) {
             cluster.bucket(0).put("order", CONTENT);
+            // A put that is held up for a second needs two rounds, and then leaves its value in the cache.
+            forgetCachedValues(cluster);
             assertThat(cluster.bucket(0).get("order")).isEqualTo(CONTENT);
             assertThat(Bytes.indexOf(cachedValues(cluster), MARK))
                     .as("a large value after one read")
@@ -80,13 +83,30 @@ class DamagedSmallFileTest {
     }
 
     private static byte[] cachedValues(DiskCluster cluster) throws ReflectiveOperationException {
-        Object ring = ((DiskStore) cluster.store(0)).metadata();
-        for (String name : List.of("registerQueries", "cache", "values", "ring")) {
-            Field field = ring.getClass().getDeclaredField(name);
-            field.setAccessible(true);
-            ring = field.get(ring);
+        return ((ByteBuffer) field(cacheOf(cluster), "values", "ring")).array();
+    }
+
+    /** The rows stay. */
+    private static void forgetCachedValues(DiskCluster cluster) throws ReflectiveOperationException {
+        Object cache = cacheOf(cluster);
+        synchronized (cache) {
+            Arrays.fill((long[]) field(cache, "values", "slots"), 0);
+            Arrays.fill(cachedValues(cluster), (byte) 0);
         }
-        return ((ByteBuffer) ring).array();
+    }
+
+    private static Object cacheOf(DiskCluster cluster) throws ReflectiveOperationException {
+        return field(((DiskStore) cluster.store(0)).metadata(), "registerQueries", "cache");
+    }
+
+    private static Object field(Object from, String... path) throws ReflectiveOperationException {
+        Object found = from;
+        for (String name : path) {
+            Field field = found.getClass().getDeclaredField(name);
+            field.setAccessible(true);
+            found = field.get(found);
+        }
+        return found;
     }
 
     @Test

@@ -94,6 +94,14 @@ final class DiskCluster implements AutoCloseable {
         }
     }
 
+    /** As {@link #damageLog}, wherever the text occurs. A write that repeats a round logs its value again. */
+    static void damageEachCopyInLog(Path directory, String text) throws IOException {
+        String log = Files.readString(segmentOf(directory), StandardCharsets.ISO_8859_1);
+        for (int at = log.indexOf(text); at >= 0; at = log.indexOf(text, at + 1)) {
+            damageLog(directory, text);
+        }
+    }
+
     static boolean logHas(Path directory, String text) throws IOException {
         return Files.readString(segmentOf(directory), StandardCharsets.ISO_8859_1)
                 .contains(text);

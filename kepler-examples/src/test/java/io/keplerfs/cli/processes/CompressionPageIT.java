@@ -35,6 +35,9 @@ class CompressionPageIT {
         try (Daemons nodes = Daemons.start(home, 3, Map.of("COMPRESS", "true"));
                 KeplerCluster cluster = nodes.a().connect();
                 Browser browser = new Browser(nodes.all())) {
+            // The first comparison of the owners would copy a chunk that is on its way, and such a copy is compressed
+            // at once.
+            nodes.awaitRedundant();
             cluster.createBucket("box")
                     .put("report", text, PutOptions.defaults().withDurability(Durability.ALL));
             browser.open(nodes.a().url() + "/#/cluster")

@@ -14,6 +14,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterUpgrade;
 import io.keplerfs.admin.CompressionStatus;
+import io.keplerfs.admin.RepairReport;
 import io.keplerfs.admin.UpgradeStatus;
 import io.keplerfs.admin.ViewStatus;
 import io.keplerfs.values.RepairJob;
@@ -146,9 +147,14 @@ class UpgradeIT {
         return true;
     }
 
+    /** A report leaves out the nodes that take more than a few seconds to answer. */
     private List<CompressionStatus> startCompression() throws KeplerException {
         try (KeplerCluster cluster = nodes.a().connect()) {
-            return ClusterAdmin.of(cluster).repair().start(RepairJob.COMPRESSION).nodes().stream()
+            RepairReport ofAll = await().atMost(Daemons.PATIENCE)
+                    .until(
+                            () -> ClusterAdmin.of(cluster).repair().start(RepairJob.COMPRESSION),
+                            report -> report.silent().isEmpty());
+            return ofAll.nodes().stream()
                     .map(node -> node.compression().orElseThrow())
                     .toList();
         }
