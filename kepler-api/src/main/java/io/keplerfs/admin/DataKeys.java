@@ -21,7 +21,8 @@ public interface DataKeys {
      *
      * @param current data keys that the first key of their name had wrapped already
      * @param rewrapped those that it wraps now
-     * @param left those that an old key still wraps: of open uploads, of conflicts, and of files that changed meanwhile
+     * @param left those that an old key still wraps: of open uploads, of conflicts, and of files that changed meanwhile. From format
+     *     level 3 on, each member that has another first key or does not answer also counts as one
      * @param unreadable those that no key of the node unwraps
      * @param examples names up to {@value #MOST_EXAMPLES} of the last two kinds, for people
      */
@@ -62,8 +63,8 @@ public interface DataKeys {
      */
     record Report(long rewrapped, Counts last) {
         /**
-         * Whether the last pass has found every data key under the first key of its name. The other keys can then go, provided that every
-         * node has that first key in the first place. Backups and versions at a mirror from before still need them.
+         * Whether the last pass has found every data key under the first key of its name. The keys after the first can then go. Below
+         * format level 3, check yourself that all nodes have the same first key. Backups and versions at a mirror from before still need them.
          */
         public boolean oldKeysCanGo() {
             return last.rewrapped + last.left + last.unreadable == 0;
@@ -96,7 +97,7 @@ public interface DataKeys {
     }
 
     /**
-     * Does one step of a pass, for up to a thousand versions. The first step loads the keys of the node again.
+     * Does one step of a pass, for up to a thousand versions. The first step has the nodes load their keys again.
      *
      * @param cursor {@link Step#next} of the step before, also from another node. Empty to begin
      * @return fails with {@link io.keplerfs.PreconditionFailedException} if this node has other keys than those with which the pass began

@@ -47,13 +47,22 @@ record EmbeddedDataKeys(NodeContext node, EmbeddedCluster cluster, AsyncCalls ca
     public CompletableFuture<Step> rewrapStepAsync(Optional<String> cursor) {
         return calls.read(Demand.EXEMPT, () -> {
             if (cursor.isEmpty()) {
-                return load().thenCompose(keys -> afterBucket(keys, ListOptions.prefix(""), Counts.NONE));
+                return load().thenCompose(this::begin);
             }
             RewrapCursor at = RewrapCursor.parse(cursor.get());
             return requireKeys(at.keys())
                     .thenCompose(same -> step(at).exceptionallyCompose(
                                     Futures.recover(NotFoundException.class, deleted -> afterBucket(at, Counts.NONE))));
         });
+    }
+
+    /** The members are asked first, because one that changes its key later may have written behind the pass. */
+    private CompletableFuture<Step> begin(String keys) {
+        return cluster.services()
+                .keyComparison
+                .differences()
+                .thenCompose(members ->
+                        afterBucket(keys, ListOptions.prefix(""), new Counts(0, 0, members.size(), 0, members)));
     }
 
     /** Completes with the fingerprint. */

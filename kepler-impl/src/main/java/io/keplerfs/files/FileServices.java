@@ -69,6 +69,7 @@ public final class FileServices {
     final ChunkReader chunks;
     final PartLists partLists;
     final FileEncryption encryption;
+    final KeyComparison keyComparison;
     public final CurrentVersionReader versions;
     public final BucketCatalog buckets;
     final ManifestCommitter committer;
@@ -103,6 +104,8 @@ public final class FileServices {
         chunks = node.chunkReader();
         partLists = new PartLists(chunks);
         encryption = new FileEncryption(node.wrappingKeys(), views::level);
+        keyComparison = new KeyComparison(node, peers);
+        keyComparison.serve();
 
         ManifestCatchUp catchUp =
                 new ManifestCatchUp(views, registerReader, node.queue(), node.chunkHandoff(), node.loop());

@@ -25,6 +25,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.DataKeys;
 import io.keplerfs.folder.Folder;
+import io.keplerfs.junit.KeplerTestCluster;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -36,6 +37,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterEach;
@@ -262,6 +265,32 @@ class EncryptedFilesTest {
                 .hasBinaryContent(random(20));
         assertThat(secret.get("open")).isEqualTo(random(30));
         assertThat(stored(secret, "file 8")).isEqualTo(before);
+    }
+
+    @Test
+    void anOldKeyStaysWhileAMemberMayStillWrapWithIt() throws Exception {
+        List<List<SecretKey>> ofNodes =
+                new CopyOnWriteArrayList<>(List.of(List.of(NEW, OLD), List.of(NEW), List.of(OLD, NEW), List.of(NEW)));
+        AtomicInteger made = new AtomicInteger();
+        try (KeplerTestCluster nodes = KeplerTestCluster.start(ofNodes.size(), options -> {
+            int at = made.getAndIncrement();
+            options.encryptionKeys(() -> Map.of("default", ofNodes.get(at), "only-on-" + at, List.of(OTHER)));
+        })) {
+            DataKeys dataKeys = nodes.node(0).cluster().admin().dataKeys();
+            DataKeys.Report unswapped = dataKeys.rewrap(sums -> {});
+            assertThat(unswapped.oldKeysCanGo()).isFalse();
+            assertThat(unswapped.last().examples())
+                    .containsExactly(nodes.node(2).label() + " has another first key of the name 'default'");
+
+            ofNodes.set(2, List.of(NEW, OLD));
+            assertThat(dataKeys.rewrap(sums -> {}).oldKeysCanGo()).isTrue();
+
+            String stopped = nodes.node(3).label();
+            nodes.stop(3);
+            DataKeys.Report unknown = dataKeys.rewrap(sums -> {});
+            assertThat(unknown.oldKeysCanGo()).isFalse();
+            assertThat(unknown.last().examples()).singleElement().asString().startsWith(stopped + " has not told");
+        }
     }
 
     @Test

@@ -38,7 +38,8 @@ public final class RewrapCommand extends ClientCommand {
                         text.append("  ").append(Visible.name(example)).append('\n'));
         return text
                 + (report.oldKeysCanGo()
-                        ? "The old keys can go from the nodes. Keep a copy for as long as you keep backups from before."
+                        ? "The old keys can go from the nodes: keep the first key of each name.\n"
+                                + "Keep a copy of the others for as long as you keep backups from before."
                         : "Keep the old keys. Finish or abort open uploads, resolve conflicts, give every node the same keys, and run this again.");
     }
 

@@ -1,11 +1,11 @@
 package io.keplerfs.base.encryption;
 
 import static com.google.common.base.Preconditions.checkArgument;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.common.collect.Maps;
-import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.encryption.WrappingKey.Kind;
@@ -120,11 +120,17 @@ public final class WrappingKeys {
 
     /** Stands for the first keys of all names, and tells nothing about them. */
     public String fingerprint() {
-        Hasher hasher = Hashing.sha256().newHasher();
+        return shortHash(fingerprints().toString().getBytes(UTF_8));
+    }
+
+    /** The same for the first key of each name, sorted by name. */
+    public Map<String, String> fingerprints() {
         DataKey known = new DataKey(new byte[DataKey.BYTES]);
-        new TreeMap<>(keys)
-                .forEach((name, secrets) -> hasher.putUnencodedChars(name).putBytes(known.wrap(secrets.get(0))));
-        return hasher.hash().toString().substring(0, 16);
+        return new TreeMap<>(Maps.transformValues(keys, secrets -> shortHash(known.wrap(secrets.get(0)))));
+    }
+
+    private static String shortHash(byte[] bytes) {
+        return Hashing.sha256().hashBytes(bytes).toString().substring(0, 16);
     }
 
     /** Empty if no key of this node has wrapped it. */

@@ -45,6 +45,7 @@ public enum FormatLevel {
      *   <li>content of kind 6 in a manifest: a small file with its CRC
      *   <li>content of kind 7 in a manifest: a compressed small file
      *   <li>{@code SYNC_PULL} without values, and the messages {@code SYNC_VALUES} and {@code SYNC_HURRY}
+     *   <li>the message {@code FIRST_KEYS}
      *   <li>buckets with 512 shards. ded580ac would deliver a fast write to the wrong shard of a bucket that was made anew
      *   <li>compressed chunk files, and logged changes of {@code chunks.saved}. ded580ac would take such a file for damaged
      *   <li>encryption of files that do not come through S3. ded580ac would give their readers the cipher text

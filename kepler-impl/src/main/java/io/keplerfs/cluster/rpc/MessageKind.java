@@ -67,7 +67,9 @@ public enum MessageKind {
     /** Return whether the callers of these forwarded writes still wait. */
     STILL_WAITING(71),
     /** The new record of a bucket, for the cache of another node. */
-    BUCKET_CHANGED(37);
+    BUCKET_CHANGED(37),
+    /** Return the fingerprints of the keys with which you wrap new data keys. */
+    FIRST_KEYS(82);
 
     private final int code;
 

@@ -73,9 +73,11 @@ public final class FileEncryption {
         }
         Optional<WrappingKey> wrapping = keys.current(rule.get());
         if (wrapping.isEmpty()) {
-            return failedFuture(new ForbiddenException(
-                    "bucket '" + name + "' encrypts with the key '" + rule.get().keyName()
-                            + "', which this node lacks. Give every node the same keys (S3_KEY_FILE, encryptionKeys)"));
+            return failedFuture(
+                    new ForbiddenException(
+                            "bucket '" + name + "' encrypts with the key '"
+                                    + rule.get().keyName()
+                                    + "', which this node lacks. Correct the name, or give every node that key (S3_KEY_FILE, encryptionKeyFile, encryptionKeys)"));
         }
         FileKey key = new FileKey(wrapping.get(), keys.newDataKey());
         PutOptions noted = changeNotes(options, notes -> key.addTo(ofContent(notes)));
