@@ -6,18 +6,23 @@ import static io.keplerfs.backend.disk.LogFixture.text;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.base.Throwables;
 import io.keplerfs.backend.disk.directory.DiskOptions;
 import io.keplerfs.backend.disk.tables.SqlConnection;
 import io.keplerfs.spi.Store;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -69,6 +74,28 @@ class FreedSpaceTest {
         return LogFixture.segments(root()).stream()
                 .mapToLong(segment -> segment.toFile().length())
                 .sum();
+    }
+
+    /** What a kill would leave. A copy during which the checkpointer has changed a file is no such state. */
+    private Path copyAtOneMoment() {
+        return await().atMost(PATIENCE)
+                .ignoreExceptionsMatching(vanished -> Throwables.getRootCause(vanished) instanceof NoSuchFileException)
+                .until(
+                        () -> {
+                            List<String> before = files();
+                            Path copy = LogFixture.copyOf(root());
+                            return before.equals(files()) ? Optional.of(copy) : Optional.<Path>empty();
+                        },
+                        Optional::isPresent)
+                .orElseThrow();
+    }
+
+    private List<String> files() throws IOException {
+        try (Stream<Path> tree = Files.walk(root())) {
+            return tree.map(Path::toFile)
+                    .map(file -> file + " " + file.length() + " " + file.lastModified())
+                    .toList();
+        }
     }
 
     /** Leaves what release ded580ac would: rows without a time, in a file that cannot shrink. */
@@ -124,7 +151,7 @@ class FreedSpaceTest {
 
             await().atMost(PATIENCE).until(() -> Files.size(root().resolve("meta.db")) < BYTES / 10);
             LogFixture.put(store, row(2, 6, "later"));
-            try (DiskStore killed = LogFixture.reopen(LogFixture.copyOf(root()))) {
+            try (DiskStore killed = LogFixture.reopen(copyAtOneMoment())) {
                 assertThat(LogFixture.values(killed).values()).containsExactlyInAnyOrder("stays", "later");
             }
         }
