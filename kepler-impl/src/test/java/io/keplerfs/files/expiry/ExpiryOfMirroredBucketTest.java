@@ -16,7 +16,6 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.MirrorOptions;
-import io.keplerfs.base.expiry.LifecycleTime;
 import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.time.Duration;
@@ -65,12 +64,7 @@ class ExpiryOfMirroredBucketTest {
     }
 
     private static void round(String bucket, Duration ahead) throws IOException {
-        Instant now = Instant.now().plus(ahead);
-        LifecycleTime time = new LifecycleTime(now, now.toEpochMilli());
-        try (LifecycleRounds rounds =
-                new LifecycleRounds(node.cluster(), new RuleSource.OfBucket(), () -> time, Thread::new)) {
-            rounds.walkIfDue(node.cluster().bucketInfo(bucket));
-        }
+        ManualRounds.run(node.cluster(), bucket, Instant.now().plus(ahead));
     }
 
     private static List<String> keys(Bucket bucket) {
@@ -87,13 +81,13 @@ class ExpiryOfMirroredBucketTest {
         KeplerCluster cluster = node.cluster();
         cluster.createBucket(
                 name,
-                BucketSettings.DEFAULTS
+                ManualRounds.postponed(BucketSettings.DEFAULTS
                         .withVersioning(versioning)
                         .withEncryption()
                         .withExpiryRules(List.of(
                                 ExpiryRule.files("tmp/", HOUR),
                                 ExpiryRule.oldVersions("", HOUR),
-                                ExpiryRule.uploads("", HOUR))));
+                                ExpiryRule.uploads("", HOUR)))));
         offsite.cluster().createBucket(name, BucketSettings.DEFAULTS.withVersioning(Versioning.ON));
         Bucket bucket = cluster.bucket(name);
         Bucket copies = offsite.cluster().bucket(name);

@@ -19,7 +19,6 @@ import io.keplerfs.PartUploadInfo;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.expiry.ExpiryDryRun;
 import io.keplerfs.base.expiry.LifecycleRule;
-import io.keplerfs.base.expiry.LifecycleTime;
 import io.keplerfs.gateway.s3.S3Cluster;
 import java.io.IOException;
 import java.time.Duration;
@@ -37,7 +36,7 @@ class ExpiryTest {
     private final KeplerCluster cluster = S3Cluster.cluster();
 
     private Bucket withRules(String name, ExpiryRule... rules) throws IOException {
-        cluster.changeBucket(name, settings -> settings.withExpiryRules(List.of(rules)));
+        cluster.changeBucket(name, settings -> ManualRounds.postponed(settings.withExpiryRules(List.of(rules))));
         return cluster.bucket(name);
     }
 
@@ -46,11 +45,7 @@ class ExpiryTest {
     }
 
     private void round(Bucket bucket, Instant now) throws IOException {
-        LifecycleTime time = new LifecycleTime(now, now.toEpochMilli());
-        try (LifecycleRounds rounds =
-                new LifecycleRounds(cluster, new RuleSource.OfBucket(), () -> time, Thread::new)) {
-            rounds.walkIfDue(cluster.bucketInfo(bucket.name()));
-        }
+        ManualRounds.run(cluster, bucket.name(), now);
     }
 
     private static void put(Bucket bucket, String... keys) throws IOException {

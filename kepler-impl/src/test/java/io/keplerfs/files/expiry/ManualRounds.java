@@ -1,0 +1,30 @@
+package io.keplerfs.files.expiry;
+
+import io.keplerfs.BucketSettings;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.base.expiry.LifecycleTime;
+import io.keplerfs.text.ExpiryNote;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+
+/** Runs the rounds of expiry rules in place of the nodes, at times that the test chooses. */
+final class ManualRounds {
+    private static final Duration FIRST_DUE = Duration.ofMinutes(30);
+
+    private ManualRounds() {}
+
+    /** Makes the first round due in half an hour. Otherwise the nodes would race the test for its claim. */
+    static BucketSettings postponed(BucketSettings withRules) {
+        return withRules.withNote(
+                ExpiryNote.ROUND, "0 " + Instant.now().plus(FIRST_DUE).toEpochMilli());
+    }
+
+    static void run(KeplerCluster cluster, String bucket, Instant now) throws IOException {
+        LifecycleTime time = new LifecycleTime(now, now.toEpochMilli());
+        try (LifecycleRounds rounds =
+                new LifecycleRounds(cluster, new RuleSource.OfBucket(), () -> time, Thread::new)) {
+            rounds.walkIfDue(cluster.bucketInfo(bucket));
+        }
+    }
+}
