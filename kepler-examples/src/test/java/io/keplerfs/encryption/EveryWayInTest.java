@@ -35,9 +35,12 @@ import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.net.http.HttpRequest;
 import java.nio.ByteBuffer;
+import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -200,8 +203,11 @@ class EveryWayInTest {
         bucket.beginParts("unfinished", PutOptions.defaults()).put(1, planted(5000));
         String control = "the plain bucket shows that the search works";
         bucket("control", BucketSettings.DEFAULTS).put("a", control.getBytes(UTF_8));
-        await().until(() -> bucket.stream("fast").count() == 2);
-        ClusterAdmin.of(ways.embedded).mirrors().add("payroll", "offsite", MirrorOptions.defaults());
+        await().atMost(LocalCluster.PATIENCE).until(() -> bucket.stream("fast").count() == 2);
+        // A pause does not end the step that has begun, which could pass on the deletes below.
+        ClusterAdmin.of(ways.embedded)
+                .mirrors()
+                .add("payroll", "offsite", MirrorOptions.defaults().withDeletes(false));
         Bucket copies = offsite.a().cluster().bucket("payroll");
         List<FileInfo> files = bucket.stream("").toList();
         await().atMost(LocalCluster.PATIENCE)
@@ -294,16 +300,26 @@ class EveryWayInTest {
     }
 
     private static List<Path> filesWith(String text) throws IOException {
-        try (Stream<Path> all = Files.walk(home.resolve("data"))) {
-            List<Path> found = new ArrayList<>();
-            for (Path file : all.filter(Files::isRegularFile).toList()) {
+        List<Path> found = new ArrayList<>();
+        Files.walkFileTree(home.resolve("data"), new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
                 // Reading a lock file would end the lock of this process.
-                if (!file.toString().matches(".*(lock|LOCK|-shm)") && has(file, text)) {
+                if (attributes.isRegularFile() && !file.toString().matches(".*(lock|LOCK|-shm)") && has(file, text)) {
                     found.add(file);
                 }
+                return FileVisitResult.CONTINUE;
             }
-            return found;
-        }
+
+            /** The nodes rename and delete files meanwhile. */
+            @Override
+            public FileVisitResult visitFileFailed(Path file, IOException failure) throws IOException {
+                return failure instanceof NoSuchFileException
+                        ? FileVisitResult.CONTINUE
+                        : super.visitFileFailed(file, failure);
+            }
+        });
+        return found;
     }
 
     private static boolean has(Path file, String text) throws IOException {
@@ -423,7 +439,7 @@ class EveryWayInTest {
     @Test
     void objectsOfAnotherStoreAreEncryptedOnTheirWayIn() throws Exception {
         Bucket bucket = bucket("moved-in", ENCRYPTED);
-        offsite.a().cluster().createBucket("moved-in").put("a", planted(70));
+        offsite.a().cluster().createBucket("moved-in").put("a", random(70, 1));
         try (MirrorCopy copy = MirrorCopy.open(ways.remote, "moved-in", target)) {
             assertThat(copy.restore(MirrorCopy.RestoreOptions.defaults(), finding -> {})
                             .count(MirrorCopy.Outcome.RESTORED))
@@ -432,7 +448,13 @@ class EveryWayInTest {
                             .count(MirrorCopy.Outcome.EQUAL))
                     .isEqualTo(1);
         }
-        assertThat(bucket.get("a")).isEqualTo(planted(70)).isNotEqualTo(stored(bucket, "a"));
+        assertThat(bucket.get("a")).isEqualTo(random(70, 1)).isNotEqualTo(stored(bucket, "a"));
+    }
+
+    /** Only the start of encryption waits for a node that is slow to hear of it. */
+    private static void awaitKeyOf(String bucket, Optional<String> key) {
+        await().atMost(LocalCluster.PATIENCE)
+                .until(() -> ways.embedded.bucketInfo(bucket).settings().encryptionKey(), key::equals);
     }
 
     @Test
@@ -455,6 +477,7 @@ class EveryWayInTest {
                                         rule -> rule.sseAlgorithm(ServerSideEncryption.AES256))
                                 .build())))
                 .get();
+        awaitKeyOf("set", Optional.of("default"));
         assertThat(ways.embedded
                         .bucket("set")
                         .put("a", planted(30))
@@ -467,6 +490,7 @@ class EveryWayInTest {
                 .isNotEmpty()
                 .doesNotContain(PLANTED);
         assertThat(ways.run(List.of("buckets", "--stop-encrypting", "set"))).doesNotContain("encrypted");
+        awaitKeyOf("set", Optional.empty());
         assertThat(ways.embedded.bucket("set").put("b", new byte[1]).isEncrypted())
                 .isFalse();
         assertThat(ways.terminal()
