@@ -13,6 +13,7 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.OutOfMemory;
+import io.keplerfs.files.content.EmbeddedFileSnapshot;
 import io.keplerfs.files.context.BufferBudget;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -184,8 +185,17 @@ class StrainedNodeTest {
         files.put("large", content);
         CompletableFuture<byte[]> other = new CompletableFuture<>();
         inside.calls().budget().arrays().inTurn(inside.loop(), Integer.MAX_VALUE, Duration.ofMinutes(1), () -> other);
-        var file = files.snapshotAsync("large", GetOptions.defaults().withTimeout(Duration.ofSeconds(1)))
-                .get();
+        var found = (EmbeddedFileSnapshot) files.snapshot("large", GetOptions.defaults());
+        // Only the read has the short timeout, which the lookup could miss.
+        GetOptions quick = GetOptions.defaults().withTimeout(Duration.ofSeconds(1));
+        var file = new EmbeddedFileSnapshot(
+                found.reader(),
+                found.partLists(),
+                found.info(),
+                found.manifest(),
+                quick,
+                found.calls(),
+                found.recheck());
 
         assertThatThrownBy(() -> file.readAsync(0, content.length).get()).hasMessageContaining("read into arrays");
         other.complete(CONTENT);

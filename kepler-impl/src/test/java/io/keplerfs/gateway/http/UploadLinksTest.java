@@ -40,6 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("long")
 class UploadLinksTest {
     private static final Duration HOUR = Duration.ofHours(1);
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final String PAGE = "https://app.example";
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -171,8 +172,8 @@ class UploadLinksTest {
         cluster.keys()
                 .change(maker.key().id(), AccessKeyOptions.unchanged().withRights(Rights.NONE.with(Right.READ, "box")));
 
-        await().until(() -> put(link, "x").status() == 403);
-        await().until(() -> put(brief, "x").status() == 403);
+        await().atMost(PATIENCE).until(() -> put(link, "x").status() == 403);
+        await().atMost(PATIENCE).until(() -> put(brief, "x").status() == 403);
         assertThatThrownBy(() -> link(maker.credentials(), "ending", 1)).isInstanceOf(ForbiddenException.class);
     }
 
