@@ -56,7 +56,8 @@ public interface MirrorCopy extends AutoCloseable {
      *
      * <p>A bucket that is missing is made with the settings of the original, without its mirrors, webhooks and quota. One that exists gets
      * the settings that it lacks. A bucket with another name gets no policy, and files keep their grants as {@link
-     * io.keplerfs.CopyAccess} says.
+     * io.keplerfs.CopyAccess} says. A restore {@linkplain RestoreOptions#withTime to a time} sets no expiry or lifecycle rules, because
+     * they could delete the files again.
      *
      * @throws io.keplerfs.NotFoundException if the bucket at the target is missing or empty
      * @throws io.keplerfs.PreconditionFailedException if the copy is of a bucket with another name, and this bucket has files, unless

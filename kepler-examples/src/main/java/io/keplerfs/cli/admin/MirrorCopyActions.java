@@ -95,7 +95,8 @@ final class MirrorCopyActions {
                     .orElse(plain);
             Optional<Instant> time =
                     to.map(text -> Words.named("--to", () -> TimeText.restorePoint(text, Instant.now())));
-            time.ifPresent(then -> output.note("Restoring what the target had at " + then));
+            time.ifPresent(then -> output.note(
+                    "Restoring what the target had at " + then + ", without its expiry and lifecycle rules"));
             return time.map(options::withTime).orElse(options);
         }
     }

@@ -69,7 +69,8 @@ final class RepairControlMessages {
 
     static RepairStatus readAnswer(WireReader in, NodeId node, String label) {
         if (in.u8() == REFUSED) {
-            throw new CompletionException(new InvalidRequestException("node " + node + " refused: " + in.text()));
+            throw new CompletionException(
+                    new InvalidRequestException("node " + (label.isEmpty() ? node : label) + " refused: " + in.text()));
         }
         List<JobProgress> jobs = in.list(JobMessages::readJob);
         List<Backlog> backlog = in.list(

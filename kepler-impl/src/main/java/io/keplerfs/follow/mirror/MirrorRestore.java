@@ -76,7 +76,10 @@ record MirrorRestore(
             copies.restoreCurrent();
         }
         MirrorCopy.Report report = walk.report(proof.completeAt());
-        addSettings(settings, settings.notes());
+        // The claim has only the latest rules, and one of them may have deleted what this restore has brought back.
+        if (options.time().isEmpty()) {
+            addSettings(settings, settings.notes());
+        }
         return report;
     }
 

@@ -14,6 +14,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.CorruptFileException;
+import io.keplerfs.ExpiryRule;
 import io.keplerfs.FileInfo;
 import io.keplerfs.GetOptions;
 import io.keplerfs.InMemoryNetwork;
@@ -37,6 +38,7 @@ import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.values.Target;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -312,6 +314,25 @@ class SiteCopyTest {
         assertThat(text(restored, "changed")).isEqualTo("changed");
         assertThat(two.keys(Outcome.LATER)).containsExactly("new");
         assertThat(two.keys(Outcome.MISSING)).isEmpty();
+    }
+
+    @Test
+    void aRestoreToATimeSetsNoRuleThatCouldDeleteTheFilesAgain() throws IOException {
+        two.mirror("tmp/a");
+        Instant then = Instant.now();
+        awaitLaterThan(then);
+        two.cluster.changeBucket(
+                two.source.name(),
+                now -> now.withExpiry(ExpiryRule.files("tmp/", Duration.ofMinutes(1)))
+                        .withNote("s3.lifecycle", "<LifecycleConfiguration/>")
+                        .withNote("colour", "red"));
+        two.begin(2).beforeChanges(List.of());
+
+        two.restore(restored.name(), RestoreOptions.defaults().withTime(then));
+
+        assertThat(keys(restored)).containsExactly("tmp/a");
+        assertThat(two.cluster.bucketInfo(restored.name()).settings().notes())
+                .containsOnlyKeys("colour", "kepler.restored-from");
     }
 
     @Test
