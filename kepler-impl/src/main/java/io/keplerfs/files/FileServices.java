@@ -51,6 +51,7 @@ import io.keplerfs.files.write.Parts;
 import io.keplerfs.files.write.RoomCheck;
 import io.keplerfs.values.NodeId;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -104,7 +105,8 @@ public final class FileServices {
         chunks = node.chunkReader();
         partLists = new PartLists(chunks);
         encryption = new FileEncryption(node.wrappingKeys(), views::level);
-        keyComparison = new KeyComparison(node, peers);
+        Supplier<Set<NodeId>> otherNodes = () -> otherNodes(node, peers.get());
+        keyComparison = new KeyComparison(node, otherNodes);
         keyComparison.serve();
 
         ManifestCatchUp catchUp =
@@ -123,7 +125,7 @@ public final class FileServices {
         committer = new ManifestCommitter(views, registers, node.rpc(), disk, catchUp);
         uploads = new RunningUploads(node, clock);
         historyWriter = new HistoryWriter(loop, committer, historyReader, uploads, views::level);
-        bucketChanges = new BucketChanges(node, clock, buckets, committer, peers);
+        bucketChanges = new BucketChanges(node, clock, buckets, committer, otherNodes);
 
         bucketRemoval = new BucketRemoval(node, buckets, bucketChanges, committer);
         conflicts = new ConflictStore(node, registerReader, versions, committer, events);
@@ -155,6 +157,14 @@ public final class FileServices {
         partUploads = new PartUploadRecords(
                 loop, registers, registerReader, limits.longestUpload(), versions, buckets, committer);
         parts = new Parts(loop, registerReader, partUploads, writer, joiner, lister);
+    }
+
+    /** The other nodes that may serve calls: those that are alive, also without data, and the owners that are down. */
+    private static Set<NodeId> otherNodes(NodeContext node, Set<NodeId> alive) {
+        Set<NodeId> others = new TreeSet<>(alive);
+        node.views().ownership().ifPresent(ownership -> others.addAll(ownership.allMembers()));
+        others.remove(node.rpc().self());
+        return others;
     }
 
     StreamCalls streams(AsyncCalls async) {

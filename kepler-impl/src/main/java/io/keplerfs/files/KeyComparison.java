@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Supplier;
@@ -28,7 +27,7 @@ import java.util.function.Supplier;
  * FIRST_KEYS   no fields      answer: list of (text name | text fingerprint of its first key)
  * </pre>
  *
- * @param peers the nodes that may serve calls, also those that own nothing
+ * @param peers the other nodes that may serve calls, also those that own nothing
  */
 record KeyComparison(NodeContext node, Supplier<Set<NodeId>> peers) {
     /** A member asks its key service before it answers. */
@@ -62,12 +61,9 @@ record KeyComparison(NodeContext node, Supplier<Set<NodeId>> peers) {
         if (own.isEmpty() || !node.views().level().has(FormatLevel.THREE)) {
             return completedFuture(List.of());
         }
-        Set<NodeId> others = new TreeSet<>(peers.get());
-        node.views().ownership().ifPresent(ownership -> others.addAll(ownership.allMembers()));
-        others.remove(node.rpc().self());
         Set<String> found = new ConcurrentSkipListSet<>();
         return Futures.all(
-                        others,
+                        peers.get(),
                         other -> compare(other, own)
                                 .thenAccept(problem -> problem.ifPresent(
                                         text -> found.add(node.rpc().nameOf(other) + " " + text))))

@@ -47,7 +47,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -93,7 +92,7 @@ public final class BucketChanges {
     /** Spaces of which every node is known to know that they keep versions. */
     private final Set<String> spread = ConcurrentHashMap.newKeySet();
 
-    /** @param peers the nodes that may serve calls, also those that own nothing yet */
+    /** @param peers the other nodes that may serve calls, also those that own nothing yet */
     public BucketChanges(
             NodeContext node,
             HybridClock clock,
@@ -369,9 +368,7 @@ public final class BucketChanges {
 
     /** Completes with the time of the highest ballot of all nodes. Empty if one that may own data has not confirmed. */
     CompletableFuture<Optional<Long>> tell(String name, RegisterValue value, long ballotTime) {
-        Set<NodeId> others = new TreeSet<>(peers.get());
-        node.views().ownership().ifPresent(ownership -> others.addAll(ownership.allMembers()));
-        others.remove(node.rpc().self());
+        Set<NodeId> others = peers.get();
         WireWriter message = MessageKind.BUCKET_CHANGED
                 .request()
                 .text(name)
