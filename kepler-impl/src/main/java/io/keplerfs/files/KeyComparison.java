@@ -57,6 +57,11 @@ record KeyComparison(NodeContext node, Supplier<Set<NodeId>> peers) {
 
     /** Completes with a sentence for each such member. Below format level 3, it asks nobody. */
     CompletableFuture<List<String>> differences() {
+        // A node that has just started knows the level and the members only with its first view.
+        return node.views().awaitOwnership(TIMEOUT).thenCompose(joined -> askAll());
+    }
+
+    private CompletableFuture<List<String>> askAll() {
         Map<String, String> own = node.wrappingKeys().fingerprints();
         if (own.isEmpty() || !node.views().level().has(FormatLevel.THREE)) {
             return completedFuture(List.of());

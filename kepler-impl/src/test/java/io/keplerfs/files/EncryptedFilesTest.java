@@ -294,6 +294,25 @@ class EncryptedFilesTest {
     }
 
     @Test
+    void aNodeThatHasNotJoinedYetComparesTheKeysToo() throws Exception {
+        InMemoryNetwork network = InMemoryNetwork.create();
+        try (KeplerNode owner =
+                KeplerNode.start(withKeys("owner", network, OLD, NEW).build())) {
+            assertThat(owner.awaitReady(Duration.ofMinutes(1))).isTrue();
+            try (KeplerNode joining = KeplerNode.start(
+                    withKeys("joining", network, NEW, OLD).expectedNodes(2).build())) {
+                var step = joining.cluster().admin().dataKeys().rewrapStepAsync(Optional.empty());
+
+                assertThat(step.get().counts().left()).isOne();
+            }
+        }
+    }
+
+    private static KeplerOptions.Builder withKeys(String label, InMemoryNetwork network, SecretKey... own) {
+        return KeplerOptions.inMemory(label, network).encryptionKeys(() -> Map.of("default", List.of(own)));
+    }
+
+    @Test
     void aLostKeyFailsReadsAndIsReported() throws IOException {
         secret.put("a", random(20));
         keys = List.of(NEW);
