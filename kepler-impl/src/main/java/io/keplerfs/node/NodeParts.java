@@ -104,6 +104,7 @@ public final class NodeParts {
     private final CopyReporter copyReporter;
     private final CompressionJob compression;
     private final HealthService health;
+    private final NodeContext nodeContext;
     private final EmbeddedCluster cluster;
     private final Repair repair;
 
@@ -116,7 +117,12 @@ public final class NodeParts {
     private volatile Optional<URI> s3Uri = Optional.empty();
 
     /** @param jobs starts the jobs that work by themselves, in this order, on the loop */
-    private record Repair(OwnershipChange ownershipChange, RepairControlServer server, List<Runnable> jobs) {}
+    record Repair(
+            RepairContext context,
+            OwnershipChange ownershipChange,
+            ManifestAudit audit,
+            RepairControlServer server,
+            List<Runnable> jobs) {}
 
     /**
      * What a node gets from the machine, or from the simulator.
@@ -210,7 +216,8 @@ public final class NodeParts {
                 () -> views.level().has(FormatLevel.THREE));
         health = buildHealth(redundancy);
         environment.calls().refuseWhile(health::refusal);
-        cluster = buildFiles(replication, buildAdmin(replication, antiEntropy, redundancy));
+        nodeContext = buildContext(replication);
+        cluster = buildFiles(buildAdmin(replication, antiEntropy, redundancy));
         repair = buildRepair(replication, antiEntropy);
         tellViewChanges();
     }
@@ -309,9 +316,9 @@ public final class NodeParts {
         return new MirrorAdmin(files, files::followedBuckets, targets, trials, loop.time()::millis);
     }
 
-    private EmbeddedCluster buildFiles(RepairContext replication, EmbeddedCluster.Admin admin) {
+    private NodeContext buildContext(RepairContext replication) {
         ChunkWriter writer = new ChunkWriter(loop, rpc, replication.bandwidth());
-        NodeContext node = new NodeContext(
+        return new NodeContext(
                 loop,
                 rpc,
                 store,
@@ -323,8 +330,11 @@ public final class NodeParts {
                 environment.workers(),
                 environment.limits(),
                 environment.wrappingKeys());
-        EmbeddedCluster files =
-                new EmbeddedCluster(node, environment.clock(), admin, environment.calls(), environment.callbacks());
+    }
+
+    private EmbeddedCluster buildFiles(EmbeddedCluster.Admin admin) {
+        EmbeddedCluster files = new EmbeddedCluster(
+                nodeContext, environment.clock(), admin, environment.calls(), environment.callbacks());
         new ChunkServer(rpc, store, files.uploadRetention(), compression::copied).start();
         return files;
     }
@@ -351,7 +361,8 @@ public final class NodeParts {
                 compression::start,
                 antiEntropy::start,
                 new DamagedRegisters(loop, store, registers)::start);
-        return new Repair(new OwnershipChange(views, transfer, antiEntropy, handover, drain, former), server, jobs);
+        OwnershipChange change = new OwnershipChange(views, transfer, antiEntropy, handover, drain, former);
+        return new Repair(context, change, audit, server, jobs);
     }
 
     private void tellViewChanges() {
@@ -394,6 +405,11 @@ public final class NodeParts {
 
     /** @param seeds the seeds as messages name them. Empty if this node needs none */
     void start(MemberInfo self, int replication, List<String> seeds, Membership.Local local) {
+        ClusterEntry founder = startMembership(self, replication, seeds, local);
+        loop.execute(() -> startJobs(founder));
+    }
+
+    ClusterEntry startMembership(MemberInfo self, int replication, List<String> seeds, Membership.Local local) {
         Membership membership = environment.membership();
         ClusterFounding.Rules rules = new ClusterFounding.Rules(
                 seeds,
@@ -409,19 +425,21 @@ public final class NodeParts {
         ClusterMerge merge =
                 new ClusterMerge(loop, views, proposer, new Survivors(loop, store, views, membership::seeds));
         membership.start(local, new Members.Host(loop, disk, members, guard, founder, merge));
-        loop.execute(() -> {
-            founder.start();
-            disk.start();
-            views.start();
-            guard.start();
-            repair.ownershipChange().start();
-            proposer.start();
-            viewAdmin.rejoin();
-            levels.start();
-            queue.start();
-            repair.jobs().forEach(Runnable::run);
-            cluster.start();
-        });
+        return founder;
+    }
+
+    private void startJobs(ClusterEntry founder) {
+        founder.start();
+        disk.start();
+        views.start();
+        guard.start();
+        repair.ownershipChange().start();
+        proposer.start();
+        viewAdmin.rejoin();
+        levels.start();
+        queue.start();
+        repair.jobs().forEach(Runnable::run);
+        cluster.start();
     }
 
     /** Names the targets of this node, by name, so that a new mirror is checked against them. Thread-safe. */
@@ -494,6 +512,22 @@ public final class NodeParts {
 
     Environment environment() {
         return environment;
+    }
+
+    NodeContext nodeContext() {
+        return nodeContext;
+    }
+
+    NodeRpc rpc() {
+        return rpc;
+    }
+
+    Repair repair() {
+        return repair;
+    }
+
+    ViewAdmin viewAdmin() {
+        return viewAdmin;
     }
 
     TombstoneSweep tombstoneSweep() {

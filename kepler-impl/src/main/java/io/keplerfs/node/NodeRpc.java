@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -74,6 +75,11 @@ final class NodeRpc implements Rpc, Transport.Handler {
         if (servers.put(kind.code(), server) != null) {
             throw new IllegalStateException(kind + " already has a server");
         }
+    }
+
+    /** Replaces each server, by the code of its kind. So a simulator also sees the calls that no transport carries. */
+    void wrapServers(BiFunction<Integer, Server, Server> wrapper) {
+        servers.replaceAll(wrapper);
     }
 
     @Override

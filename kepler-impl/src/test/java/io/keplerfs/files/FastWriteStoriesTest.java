@@ -554,9 +554,6 @@ class FastWriteStoriesTest {
 
     private static void rejoin(VirtualCluster cluster, int number) {
         VirtualNode back = cluster.node(number);
-        VirtualNode first = cluster.node(1);
-        cluster.until(() -> back.parts != null && !back.parts.rpc().equals(first.rpc));
-        back.founding.met(first.info(), first.founding.card());
         cluster.until(() -> ownership(cluster).next().isEmpty()
                 && ownership(cluster).current().has(back.id()));
     }

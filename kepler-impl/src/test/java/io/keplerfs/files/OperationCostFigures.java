@@ -1,5 +1,6 @@
 package io.keplerfs.files;
 
+import io.keplerfs.cluster.rpc.MessageKind;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -26,7 +27,9 @@ class OperationCostFigures {
                 .toArray();
     }
 
+    /** Leaves out the first contact of two nodes, which they have once in their runs. */
     private static void print(String name, OperationCosts.Cost cost) {
+        cost.requests().remove(MessageKind.RUNS);
         System.out.println(name + ": " + cost.total() + " " + cost.requests());
     }
 }

@@ -42,6 +42,8 @@ import java.util.stream.IntStream;
 public final class VirtualCluster {
     static final String BUCKET = "files";
     private static final Duration PATIENCE = Duration.ofMinutes(2);
+    /** In a settled cluster of up to so many nodes, each pair has had its first contact, which costs a round trip. */
+    private static final int MOST_ACQUAINTED = 50;
     /** An hour of a real cluster is a minute here, and a day is ten minutes, because days make long traces. */
     static final Duration HOUR = Duration.ofMinutes(1);
 
@@ -85,7 +87,7 @@ public final class VirtualCluster {
     private VirtualCluster(int size, String fault, UnaryOperator<Store> disk, FormatLevel level) {
         loop = new SimLoop(1);
         network = new SimNetwork(loop, Weather.FINE);
-        world = new VirtualNode.World(loop, network, AGES, this::members, fault, disk);
+        world = new VirtualNode.World(loop, network, AGES, new VirtualMembers(), fault, disk);
         if (fault.equals(VirtualNode.NO_PERIODIC_JOBS)) {
             startSettled(size, level);
         }
@@ -129,9 +131,16 @@ public final class VirtualCluster {
             });
             return world.disk().apply(store);
         };
-        VirtualNode.World founded = new VirtualNode.World(loop, network, AGES, this::members, world.fault(), prepared);
+        VirtualNode.World founded =
+                new VirtualNode.World(loop, network, AGES, world.members(), world.fault(), prepared);
+        world.members().introduces = false;
         members.forEach(member -> nodes.add(new VirtualNode(founded, member, false, 0)));
-        pass(Duration.ofSeconds(1));
+        pass(Duration.ofMillis(500));
+        world.members().introduces = true;
+        if (size <= MOST_ACQUAINTED) {
+            nodes.forEach(node -> node.rpc.compareRuns());
+        }
+        pass(Duration.ofMillis(500));
     }
 
     /** Adds a node, and waits until it owns its share. */
@@ -141,32 +150,12 @@ public final class VirtualCluster {
         NodeId id = info.id();
         VirtualNode joined = new VirtualNode(world, info, nodes.isEmpty(), 0);
         nodes.add(joined);
-        until(() -> joined.cluster != null);
-        if (number > 1) {
-            VirtualNode first = nodes.get(0);
-            joined.founding.met(first.info(), first.founding.card());
-        }
         until(() -> nodes.stream()
                 .filter(VirtualNode::isUp)
                 .allMatch(node -> node.views.ownership().isPresent()
                         && node.views.ownership().get().next().isEmpty()
                         && node.views.ownership().get().current().has(id)));
         return joined;
-    }
-
-    private List<MemberInfo> members() {
-        return nodes.stream()
-                .map(node -> node.isUp()
-                        ? node.info()
-                        : new MemberInfo(
-                                node.id(),
-                                node.info().label(),
-                                "",
-                                1,
-                                node.info().address(),
-                                1,
-                                MemberState.DEAD))
-                .toList();
     }
 
     public VirtualNode node(int number) {

@@ -1,72 +1,54 @@
 package io.keplerfs.files;
 
-import static org.mockito.Mockito.mock;
-
 import io.keplerfs.Bucket;
 import io.keplerfs.access.SignedLink;
-import io.keplerfs.admin.ClusterRepair;
-import io.keplerfs.admin.ClusterUpgrade;
-import io.keplerfs.admin.ClusterViews;
-import io.keplerfs.admin.Mirrors;
 import io.keplerfs.backend.memory.MemoryStore;
+import io.keplerfs.base.async.Listeners;
 import io.keplerfs.base.encryption.WrappingKeys;
-import io.keplerfs.cluster.register.AcceptorServer;
-import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.TombstoneRemovalRpc;
 import io.keplerfs.cluster.register.value.HybridClock;
-import io.keplerfs.cluster.repair.ChunkExplainer;
-import io.keplerfs.cluster.repair.Drain;
-import io.keplerfs.cluster.repair.GarbageCollector;
-import io.keplerfs.cluster.repair.Handover;
 import io.keplerfs.cluster.repair.ManifestAudit;
-import io.keplerfs.cluster.repair.OwnershipChange;
 import io.keplerfs.cluster.repair.compare.AntiEntropy;
-import io.keplerfs.cluster.repair.context.RepairContext;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
 import io.keplerfs.cluster.replication.Bandwidth;
-import io.keplerfs.cluster.replication.ChunkHandoff;
-import io.keplerfs.cluster.replication.ChunkServer;
-import io.keplerfs.cluster.replication.ChunkWriter;
-import io.keplerfs.cluster.replication.ReplicationQueue;
-import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.run.Run;
-import io.keplerfs.cluster.view.ClusterFounding;
-import io.keplerfs.cluster.view.FormerRegisters;
-import io.keplerfs.cluster.view.Ownership;
-import io.keplerfs.cluster.view.RegisterTransfer;
-import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.ViewAdmin;
-import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.cluster.view.ViewPolicy;
-import io.keplerfs.cluster.view.ViewProposer;
 import io.keplerfs.cluster.view.Views;
-import io.keplerfs.files.cleanup.ReplacedVersionCleanup;
 import io.keplerfs.files.context.AsyncSemaphore;
 import io.keplerfs.files.context.ChunkBufferPool;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.context.TestCalls;
+import io.keplerfs.node.NodeInternals;
+import io.keplerfs.node.NodeParts;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimNetwork;
 import io.keplerfs.sim.SimProcess;
 import io.keplerfs.spi.MemberInfo;
+import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Store;
+import io.keplerfs.spi.Transport;
+import io.keplerfs.values.MemberState;
+import io.keplerfs.values.Network;
 import io.keplerfs.values.NodeId;
-import java.lang.reflect.Proxy;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.Set;
+import java.util.Queue;
 import java.util.SplittableRandom;
-import java.util.concurrent.Executor;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
-/** Runs a whole node without sockets, disk and gateway, under virtual time. Its store survives restarts. */
+/** Runs the {@link NodeParts} of a real node without sockets, disk and gateway, under virtual time. Its store survives restarts. */
 public final class VirtualNode {
+    private static final int REPLICATION = 3;
     private static final ViewPolicy POLICY = new ViewPolicy(Duration.ofMinutes(10), true, OptionalInt.empty());
 
     static final int CHUNK = 100;
@@ -81,7 +63,7 @@ public final class VirtualNode {
             SimLoop loop,
             SimNetwork network,
             RetentionTimes ages,
-            Supplier<List<MemberInfo>> members,
+            VirtualMembers members,
             String fault,
             UnaryOperator<Store> disk) {}
 
@@ -89,14 +71,16 @@ public final class VirtualNode {
     private final MemberInfo info;
     private final long skewMillis;
     private final Store store;
+    private final Queue<Runnable> diskWork = new ArrayDeque<>();
+    /** Whether the store answers at once, because a start waits for it. */
     private boolean direct = true;
+
     private int runs;
     /** Duration of every read of a caller's stream. */
     Duration readDelay = Duration.ZERO;
 
     SimProcess process;
     Views views;
-    ClusterFounding founding;
     Rpc rpc;
     Bandwidth bandwidth;
     TombstoneRemovalRpc tombstones;
@@ -110,136 +94,136 @@ public final class VirtualNode {
         this.world = world;
         this.info = info;
         this.skewMillis = skewMillis;
-        Executor work = task -> {
-            if (direct) {
-                task.run();
-            } else {
-                world.loop().after(Duration.ofNanos(50_000), task);
-            }
-        };
         this.process = new SimProcess(world.loop(), skewMillis);
         this.store = world.disk()
-                .apply(new MemoryStore(info.id(), work, () -> process.time().millis()));
+                .apply(new MemoryStore(
+                        info.id(), this::onDisk, () -> process.time().millis()));
         boot(founds);
+    }
+
+    private void onDisk(Runnable work) {
+        diskWork.add(work);
+        if (direct) {
+            finishDiskWork();
+        } else {
+            world.loop().after(Duration.ofNanos(50_000), this::finishDiskWork);
+        }
+    }
+
+    /** The store hands over one piece of work at a time. */
+    private void finishDiskWork() {
+        Runnable work = diskWork.poll();
+        if (work != null) {
+            work.run();
+        }
+    }
+
+    /** Takes the steps of a real start. The parts exist when it returns, and serve as soon as they have found no twin. */
+    private void boot(boolean founds) {
+        direct = true;
+        finishDiskWork();
+        process = new SimProcess(world.loop(), skewMillis);
+        long incarnation = store.write(NodeParts::nextIncarnation).join();
+        Transport transport = world.network().transport(id(), process);
+        NodeParts built = new NodeParts(
+                environment(transport),
+                new NodeParts.Policy(POLICY, 1 << 30, world.ages(), 0, Duration.ofSeconds(30), true, true, false));
+        direct = false;
+        NodeInternals internals = new NodeInternals(built);
+        show(internals);
+        internals.wrapServers((kind, server) -> world.network().watchOwnCalls(id(), process, kind, server));
+        try {
+            transport.start(new Transport.Local(id(), "", 0, "", Thread::new), built.handler());
+        } catch (IOException impossible) {
+            throw new UncheckedIOException(impossible);
+        }
+        Membership.Local local = local(incarnation, founds);
+        built.isAlone(info.address().host(), info.address().transferPort())
+                .thenRunAsync(
+                        () -> {
+                            if (world.fault().equals(NO_PERIODIC_JOBS)) {
+                                internals.startQuietly(REPLICATION, local);
+                            } else {
+                                built.start(local.self(), REPLICATION, local);
+                            }
+                        },
+                        process::execute);
+    }
+
+    private NodeParts.Environment environment(Transport transport) {
+        SimProcess loop = process;
+        Run run = Run.begin(store, ++runs).join();
+        CompletableFuture<HybridClock> clock = HybridClock.open(loop, store, id());
+        if (!world.loop().runUntil(clock::isDone, Duration.ofSeconds(10))) {
+            throw new IllegalStateException("the clock of " + info.label() + " has not opened");
+        }
+        return new NodeParts.Environment(
+                loop,
+                store,
+                clock.join(),
+                run,
+                transport,
+                world.members().of(loop),
+                new Listeners(task -> {
+                    throw new IllegalStateException("virtual nodes have no event listeners");
+                }),
+                new NodeContext.Workers(loop::execute, read -> loop.schedule(readDelay, read), loop::execute),
+                limits(),
+                TestCalls.of(info.label()),
+                SignedLink.Signer.NONE,
+                Runnable::run,
+                new WrappingKeys(Optional.empty(), new SplittableRandom(1)));
+    }
+
+    private NodeContext.Limits limits() {
+        return new NodeContext.Limits(
+                10,
+                10,
+                OptionalInt.empty(),
+                new ChunkBufferPool(CHUNK, 64, TEMPORARY),
+                new Semaphore(64),
+                new AsyncSemaphore(64, "too many reads"),
+                new AsyncSemaphore(2, "too many listings"),
+                commitsWhenever() ? Duration.ofDays(10_000) : world.ages().upload(),
+                Duration.ofDays(7),
+                VirtualCluster.DAY,
+                VirtualCluster.WEEK);
     }
 
     /** Plants a bug in the first node: as a coordinator it ignores the ballot limits of its uploads. */
     private boolean commitsWhenever() {
-        return world.fault().equals(COMMITS_WHENEVER);
+        return world.fault().equals(COMMITS_WHENEVER) && info.label().equals("n1");
     }
 
-    private void boot(boolean founds) {
-        boolean commitsWhenever = commitsWhenever() && info.label().equals("n1");
-        direct = true;
-        process = new SimProcess(world.loop(), skewMillis);
-        rpc = world.network().attach(info.id(), process);
-        views = new Views(process, rpc, store, Release.THIS, true);
-        views.load();
-        ReplicationQueue queue = new ReplicationQueue(
-                process,
-                rpc,
-                store,
-                () -> views.ownership().map(Ownership::allMembers).orElse(Set.of()),
-                Long.MAX_VALUE);
-        ReplacedVersionCleanup replaced = new ReplacedVersionCleanup(rpc, views, queue);
-        Run run = Run.begin(store, ++runs).join();
-        new AcceptorServer(rpc, store, views, replaced, new HiddenValues(views), Optional.of(run)).start();
-        tombstones = new TombstoneRemovalRpc(process, rpc, store, views, views, VirtualCluster.WEEK);
-        tombstones.start();
-        bandwidth = new Bandwidth(process, 1 << 30);
-        ChunkHandoff delivery = new ChunkHandoff(process, rpc, store, queue, views, bandwidth);
-        RegisterTransfer sync = new RegisterTransfer(process, rpc, store, views, delivery::turnToFetch);
-        RepairContext repair = new RepairContext(
-                process, rpc, store, views, delivery, queue, bandwidth, world.ages(), () -> cluster.uploadNeedCheck());
-        ClusterFounding.Rules rules = new ClusterFounding.Rules(
-                founds ? List.of() : List.of("seed:1"), List::of, 0, Duration.ofSeconds(30), Optional.empty());
-        founding = new ClusterFounding(process, store, views, ViewMember.of(info), 3, rules, () -> {});
-        rpc.serve(MessageKind.COMPARE, (from, head, body, responder) -> responder.fail("still starting"));
-        direct = false;
-        HybridClock.open(process, store, info.id()).thenAccept(clock -> {
-            Registers registers = new Registers(process, rpc, clock, views);
-            ViewProposer proposer = new ViewProposer(process, rpc, views, registers, world.members(), POLICY);
-            parts = new NodeContext(
-                    process,
-                    rpc,
-                    store,
-                    views,
-                    registers,
-                    new ChunkWriter(process, rpc, bandwidth),
-                    delivery,
-                    queue,
-                    new NodeContext.Workers(
-                            process::execute, read -> process.schedule(readDelay, read), process::execute),
-                    new NodeContext.Limits(
-                            10,
-                            10,
-                            OptionalInt.empty(),
-                            new ChunkBufferPool(CHUNK, 64, TEMPORARY),
-                            new Semaphore(64),
-                            new AsyncSemaphore(64, "too many reads"),
-                            new AsyncSemaphore(2, "too many listings"),
-                            commitsWhenever
-                                    ? Duration.ofDays(10_000)
-                                    : world.ages().upload(),
-                            Duration.ofDays(7),
-                            VirtualCluster.DAY,
-                            VirtualCluster.WEEK),
-                    new WrappingKeys(Optional.empty(), new SplittableRandom(1)));
-            antiEntropy = new AntiEntropy(repair, registers);
-            cluster = new EmbeddedCluster(
-                    parts,
-                    clock,
-                    new EmbeddedCluster.Admin(
-                            new ChunkExplainer(repair, antiEntropy),
-                            noStatus(),
-                            mock(ClusterViews.class),
-                            mock(ClusterUpgrade.class),
-                            mock(ClusterRepair.class),
-                            SignedLink.Signer.NONE,
-                            files -> mock(Mirrors.class)),
-                    TestCalls.of(info.label()),
-                    Runnable::run);
-            new ChunkServer(rpc, store, cluster.uploadRetention()).start();
-            audit = new ManifestAudit(repair, cluster.versionChunks());
-            if (world.fault().equals(NO_PERIODIC_JOBS)) {
-                queue.start();
-                cluster.start();
-                return;
-            }
-            founding.start();
-            views.start();
-            viewAdmin = new ViewAdmin(process, rpc, views, proposer, world.members(), POLICY);
-            Handover handover = new Handover(repair, antiEntropy);
-            Drain drain = new Drain(repair, antiEntropy, handover, viewAdmin);
-            FormerRegisters former = new FormerRegisters(
-                    process, store, views, registers, world.ages().surplusCopy());
-            new OwnershipChange(views, sync, antiEntropy, handover, drain, former).start();
-            proposer.start();
-            queue.start();
-            cluster.start();
-            process.execute(audit::start);
-            antiEntropy.start();
-            process.execute(new GarbageCollector(repair, antiEntropy, handover)::start);
-        });
+    private Membership.Local local(long incarnation, boolean founds) {
+        return new Membership.Local(
+                new MemberInfo(
+                        id(), info.label(), info.zone(), info.weight(), info.address(), incarnation, MemberState.ALIVE),
+                founds ? List.of() : List.of("seed:1"),
+                List.of(),
+                "",
+                Network.LAN,
+                Duration.ofSeconds(1),
+                Duration.ofMillis(500),
+                process.random(),
+                Thread::new);
     }
 
-    /** These tests ask for no status and listen to no events. */
-    private static ClusterStatusSource noStatus() {
-        return (ClusterStatusSource) Proxy.newProxyInstance(
-                ClusterStatusSource.class.getClassLoader(),
-                new Class<?>[] {ClusterStatusSource.class},
-                (self, method, arguments) -> {
-                    if (method.getName().equals("emit")) {
-                        return null;
-                    } else if (method.getName().equals("peers")) {
-                        return Set.of();
-                    }
-                    throw new UnsupportedOperationException(method.getName());
-                });
+    private void show(NodeInternals internals) {
+        cluster = internals.parts().cluster();
+        parts = internals.context();
+        views = parts.views();
+        rpc = parts.rpc();
+        bandwidth = internals.bandwidth();
+        tombstones = internals.tombstones();
+        antiEntropy = internals.antiEntropy();
+        viewAdmin = internals.viewAdmin();
+        audit = internals.audit();
     }
 
     void crash() {
         process.kill();
+        world.members().crashed(id());
     }
 
     void restart() {

@@ -5,8 +5,10 @@ import io.keplerfs.base.wire.LentBuffer;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
+import io.keplerfs.spi.Peer;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.spi.TransportException;
 import io.keplerfs.values.NodeId;
@@ -104,6 +106,36 @@ public final class SimNetwork {
         return port;
     }
 
+    /** The transport of a whole node. When it starts, it replaces the run before. */
+    public Transport transport(NodeId id, SimProcess process) {
+        return new PortTransport(new Port(id, process));
+    }
+
+    /** Shows the courier and the counters the calls of a whole node to itself, which never reach its transport. */
+    public Rpc.Server watchOwnCalls(NodeId id, SimProcess process, int code, Rpc.Server server) {
+        MessageKind kind = kind(code);
+        return (from, head, body, responder) -> {
+            if (!from.equals(id)) {
+                server.handle(from, head, body, responder);
+                return;
+            }
+            courier.delayMillis(id, id, kind);
+            bytes.merge(kind, 1L + head.remaining(), Long::sum);
+            process.whenAwake(() -> server.handle(id, head, body, new Transport.Responder() {
+                @Override
+                public void respond(Message response) {
+                    bytes.merge(kind, (long) response.head().remaining(), Long::sum);
+                    process.whenAwake(() -> responder.respond(response));
+                }
+
+                @Override
+                public void fail(String reason) {
+                    process.whenAwake(() -> responder.fail(reason));
+                }
+            }));
+        };
+    }
+
     /** Cuts the link in this direction. */
     public void cut(NodeId from, NodeId to) {
         cut.add(new Link(from, to));
@@ -157,6 +189,7 @@ public final class SimNetwork {
         private final NodeId id;
         private final SimProcess process;
         private final Map<MessageKind, Server> servers = new EnumMap<>(MessageKind.class);
+        private Transport.Handler handler = this::dispatch;
 
         Port(NodeId id, SimProcess process) {
             this.id = id;
@@ -176,7 +209,7 @@ public final class SimNetwork {
         @Override
         public boolean reachable(NodeId node) {
             Port port = ports.get(node);
-            return port != null && !port.process.isDead() && isOpen(id, node);
+            return port != null && !port.process.isDead() && !port.handler.silent() && isOpen(id, node);
         }
 
         @Override
@@ -217,15 +250,19 @@ public final class SimNetwork {
             return answer;
         }
 
+        private void dispatch(NodeId from, Message request, Transport.Responder responder) {
+            WireReader head = new WireReader(request.head());
+            MessageKind kind = kind(head.u8());
+            Objects.requireNonNull(servers.get(kind), () -> "node " + id + " serves no " + kind)
+                    .handle(from, head, request.body(), responder);
+        }
+
         private void handle(Port caller, ByteBuffer head, ByteBuffer body, CompletableFuture<Message> answer) {
             MessageKind kind = kind(head);
             note(caller.id, " > ", id, kind, head);
             bytes.merge(kind, (long) head.remaining(), Long::sum);
             bytesBetweenNodes += caller.id.equals(id) ? 0 : head.remaining() + body.remaining();
-            WireReader reader = new WireReader(head);
-            reader.u8();
-            Server server = Objects.requireNonNull(servers.get(kind), () -> "node " + id + " serves no " + kind);
-            server.handle(caller.id, reader, body, new Transport.Responder() {
+            handler.handle(caller.id, new Message(head, body), new Transport.Responder() {
                 private boolean answered;
 
                 @Override
@@ -262,8 +299,48 @@ public final class SimNetwork {
         }
     }
 
+    /** A port for a node that brings its own {@link Rpc}. */
+    private final class PortTransport implements Transport {
+        private final Port port;
+
+        PortTransport(Port port) {
+            this.port = port;
+        }
+
+        @Override
+        public int start(Local local, Handler handler) {
+            port.handler = handler;
+            ports.put(port.id, port);
+            return 1;
+        }
+
+        @Override
+        public CompletableFuture<Message> call(Peer to, Lane lane, Message request, Duration timeout) {
+            return port.call(to.id(), lane, request, timeout);
+        }
+
+        @Override
+        public boolean reachable(Peer peer) {
+            return port.reachable(peer.id());
+        }
+
+        @Override
+        public Optional<Duration> silence(Peer peer, Lane lane) {
+            return port.silence(peer.id(), lane);
+        }
+
+        @Override
+        public void use(Keyring keys) {}
+
+        @Override
+        public void close() {}
+    }
+
     private static MessageKind kind(ByteBuffer head) {
-        int code = head.get(head.position());
+        return kind(head.get(head.position()));
+    }
+
+    private static MessageKind kind(int code) {
         for (MessageKind kind : KINDS) {
             if (kind.code() == code) {
                 return kind;

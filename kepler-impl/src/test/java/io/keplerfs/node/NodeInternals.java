@@ -1,0 +1,49 @@
+package io.keplerfs.node;
+
+import io.keplerfs.cluster.register.TombstoneRemovalRpc;
+import io.keplerfs.cluster.repair.ManifestAudit;
+import io.keplerfs.cluster.repair.compare.AntiEntropy;
+import io.keplerfs.cluster.replication.Bandwidth;
+import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.cluster.view.ViewAdmin;
+import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.spi.Membership;
+import java.util.function.BiFunction;
+
+/** Opens the parts of a node to the tests of other packages. */
+public record NodeInternals(NodeParts parts) {
+    public NodeContext context() {
+        return parts.nodeContext();
+    }
+
+    public ViewAdmin viewAdmin() {
+        return parts.viewAdmin();
+    }
+
+    public TombstoneRemovalRpc tombstones() {
+        return parts.tombstoneSweep().tombstones();
+    }
+
+    public Bandwidth bandwidth() {
+        return parts.repair().context().bandwidth();
+    }
+
+    public AntiEntropy antiEntropy() {
+        return parts.repair().ownershipChange().antiEntropy();
+    }
+
+    public ManifestAudit audit() {
+        return parts.repair().audit();
+    }
+
+    public void wrapServers(BiFunction<Integer, Rpc.Server, Rpc.Server> wrapper) {
+        parts.rpc().wrapServers(wrapper);
+    }
+
+    /** Starts a node that has a view, without the jobs that gossip, compare and check by the clock. Call it on the loop. */
+    public void startQuietly(int replication, Membership.Local local) {
+        parts.startMembership(local.self(), replication, local.seeds(), local);
+        parts.queue().start();
+        parts.cluster().start();
+    }
+}
