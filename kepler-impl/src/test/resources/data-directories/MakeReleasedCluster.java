@@ -6,6 +6,7 @@ import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Conflict;
 import io.keplerfs.Durability;
+import io.keplerfs.ExpiryRule;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Hold;
 import io.keplerfs.InMemoryNetwork;
@@ -30,6 +31,7 @@ import io.keplerfs.admin.User;
 import io.keplerfs.folder.FolderOptions;
 import io.keplerfs.folder.PastFolder;
 import io.keplerfs.values.MemberState;
+import io.keplerfs.values.RepairJob;
 import io.keplerfs.values.Target;
 import java.io.Writer;
 import java.net.InetSocketAddress;
@@ -97,9 +99,12 @@ public final class MakeReleasedCluster {
         accessKeys();
         versions();
         holds();
+        compressed();
         parts();
         partsOverS3();
         encrypted();
+        encryptedBucket();
+        expiry();
         bucketMadeAnew();
         quota();
         smallFiles();
@@ -316,6 +321,32 @@ public final class MakeReleasedCluster {
         complete("encrypted/parts", upload("encrypted/parts", List.of(content(63, 800)), SSE, "AES256"));
     }
 
+    /** A small file and all chunks so far, among them a page of versions. Later chunks stay uncompressed. */
+    static void compressed() throws Exception {
+        Bucket bucket = cluster().createBucket("compressed");
+        bucket.put("small", content(130, 20_000));
+        bucket.put("chunks", content(131, 200_000), PutOptions.defaults().withDurability(Durability.ALL));
+        cluster().admin().repair().start(RepairJob.COMPRESSION);
+        until("every node has compressed chunks", () -> cluster().admin().repair().status().nodes().stream()
+                .filter(node -> node.compression().orElseThrow().compressedChunks() >= 4)
+                .count() == 3);
+    }
+
+    static void encryptedBucket() throws Exception {
+        cluster().createBucket("sealed", VERSIONED.withEncryption("payroll"));
+        Bucket bucket = cluster().bucket("sealed");
+        remember("sealed", bucket.put("file", content(140, 70_000)));
+        bucket.put("file", content(141, 500));
+    }
+
+    static void expiry() throws Exception {
+        BucketSettings settings = VERSIONED
+                .withExpiry(ExpiryRule.files("tmp/", Duration.ofHours(2)))
+                .withExpiry(ExpiryRule.oldVersions("logs/", Duration.ofDays(30)));
+        cluster().createBucket("expiring", settings);
+        cluster().bucket("expiring").put("kept", content(150, 100));
+    }
+
     static void conflicts() throws Exception {
         cluster().createBucket("conflicts");
         writeOnBothSides("found", 70, 70_000);
@@ -435,6 +466,7 @@ public final class MakeReleasedCluster {
                             .seeds(number == 0 ? List.of() : List.of("127.0.0.1:23200", "127.0.0.1:23201"))
                             .clusterSecret("correct horse battery staple")
                             .chunkSizeBytes(64 * 1024)
+                            .compress(true)
                             .targets(targets)
                             .evictAfter(Duration.ofHours(1))
                             .s3(s3 -> s3.withPort(0).withSignatureV2(true).withKeyFile(home.resolve("s3.keys")))

@@ -9,10 +9,12 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.primitives.Bytes;
 import com.sun.net.httpserver.HttpServer;
 import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.Change;
 import io.keplerfs.Conflict;
 import io.keplerfs.Credentials;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.ExpiryRule;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.FileVersion;
@@ -112,7 +114,8 @@ class ReleasedClusterTest {
         EB7BE69E(FormatLevel.ONE),
         LEVEL_2(FormatLevel.TWO),
         DED580AC(FormatLevel.TWO),
-        LEVEL_3(FormatLevel.THREE);
+        LEVEL_3(FormatLevel.THREE),
+        COMMIT_9536AA84(FormatLevel.THREE);
 
         final FormatLevel level;
 
@@ -184,7 +187,8 @@ class ReleasedClusterTest {
     }
 
     private static FileSystem openZip(Fixture fixture) throws Exception {
-        String name = fixture.name().toLowerCase(Locale.ROOT).replace('_', '-');
+        String name =
+                fixture.name().toLowerCase(Locale.ROOT).replace("commit_", "").replace('_', '-');
         return FileSystems.newFileSystem(Path.of(Objects.requireNonNull(
                         ReleasedClusterTest.class.getResource("/data-directories/cluster-" + name + ".zip"))
                 .toURI()));
@@ -273,6 +277,57 @@ class ReleasedClusterTest {
         PastFolder past =
                 PastFolder.of(NODES.get(0).cluster(), "small", "restored", Instant.parse(written("restored.to")));
         assertThat(past.restore(FolderOptions.defaults()).unchanged()).isOne();
+    }
+
+    @Test
+    void compressedFilesAndChunksAreWholeOnEveryNode() throws IOException {
+        assumeSince(Fixture.COMMIT_9536AA84);
+
+        for (KeplerNode node : NODES) {
+            Bucket compressed = node.cluster().bucket("compressed");
+            assertBytes(compressed.get("small"), content(130, 20_000));
+            assertBytes(compressed.get("chunks"), content(131, 200_000));
+        }
+        assertThat(NODES.get(0).cluster().admin().repair().status().nodes())
+                .isNotEmpty()
+                .allSatisfy(node -> assertThat(node.compression().orElseThrow().compressedChunks())
+                        .isPositive());
+    }
+
+    @Test
+    void anEncryptedBucketKeepsItsKeyAndItsVersions() throws IOException {
+        assumeSince(Fixture.COMMIT_9536AA84);
+        Bucket sealed = bucket("sealed");
+        List<FileVersion> versions = new ArrayList<>();
+        sealed.versions().list("file").forEach(versions::add);
+        FileInfo older = versions.get(1).file();
+
+        assertThat(settingsOf("sealed").encryptionKey()).contains("payroll");
+        assertBytes(sealed.get("file"), content(141, 500));
+        assertWritten(older, "sealed");
+        assertBytes(sealed.versions().snapshot("file", older.version(), GetOptions.defaults()), content(140, 70_000));
+        try (InputStream stored = sealed.open("file", GetOptions.defaults().withStoredBytes())) {
+            assertThat(stored.readAllBytes()).hasSize(500).isNotEqualTo(content(141, 500));
+        }
+    }
+
+    @Test
+    void aBucketKeepsItsExpiryRules() throws IOException {
+        assumeSince(Fixture.COMMIT_9536AA84);
+
+        assertThat(settingsOf("expiring").expiry())
+                .containsExactlyInAnyOrder(
+                        ExpiryRule.files("tmp/", Duration.ofHours(2)),
+                        ExpiryRule.oldVersions("logs/", Duration.ofDays(30)));
+        assertBytes(bucket("expiring").get("kept"), content(150, 100));
+    }
+
+    private static BucketSettings settingsOf(String bucket) throws IOException {
+        return NODES.get(0).cluster().buckets().stream()
+                .filter(one -> one.name().equals(bucket))
+                .findFirst()
+                .orElseThrow()
+                .settings();
     }
 
     @Test
