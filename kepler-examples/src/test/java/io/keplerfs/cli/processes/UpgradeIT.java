@@ -32,15 +32,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Takes three processes of the last release, and three of the first, through an update, back, and through the update again, while {@link MixedWrites} runs.
- * It follows docs/operating/upgrading.md. All nodes have COMPRESS, which must wait for the rise of the level.
+ * Takes three processes of each release in {@code .ci/releases} through an update, back, and through the update again, while {@link MixedWrites} runs.
+ * It follows docs/operating/upgrading.md. All nodes have COMPRESS, which must wait for format level 3.
  */
 @Tag("long")
 class UpgradeIT {
     private static final Map<String, String> SECRET =
             Map.of("CLUSTER_SECRET", "the secret of the cluster that is updated");
 
-    private static final String OF_LEVEL_ONE = "eb7be69eae3870022c205a53895ba4025b2745b9";
+    private static final int LEVEL_OF_COMPRESSION = 3;
 
     @TempDir
     Path home;
@@ -49,14 +49,15 @@ class UpgradeIT {
     private Daemons nodes;
     private MixedWrites writes;
 
-    static List<String> releases() throws IOException {
-        return List.of(Files.readString(Path.of("../.ci/last-release")).strip(), OF_LEVEL_ONE);
+    static List<String> releases() throws IOException, InterruptedException {
+        return outputOf("../.ci/releases").lines().toList();
     }
 
     @ParameterizedTest
     @MethodSource("releases")
     void nodesAreUpdatedGoBackAndAreUpdatedAgainUnderWritesOfEveryKind(String commit) throws Exception {
-        lastRelease = build(commit);
+        lastRelease = Path.of(outputOf("../.ci/build-last-release", "--path", commit));
+        ToolCheck.require(Files.exists(lastRelease), "build the release first: .ci/build-last-release " + commit);
         nodes = Daemons.prepare(home, 3, SECRET);
         nodes.all()
                 .forEach(node ->
@@ -67,11 +68,13 @@ class UpgradeIT {
             nodes.awaitRedundant();
             writes.roundThrough(nodes.a());
 
-            update();
+            UpgradeStatus updated = update();
             goBack();
             updateAgain();
-            finish();
-            theLastReleaseIsRefused();
+            if (updated.level() < updated.targetLevel()) {
+                finish();
+                theLastReleaseIsRefused();
+            }
 
             for (Daemon node : nodes.all()) {
                 writes.verifyThrough(node);
@@ -83,28 +86,24 @@ class UpgradeIT {
         }
     }
 
-    private static Path build(String commit) throws IOException, InterruptedException {
-        ToolCheck.program("mvn");
-        Process lookUp = new ProcessBuilder(ToolCheck.program("git"), "cat-file", "-e", commit).start();
-        ToolCheck.require(lookUp.waitFor() == 0, "the git history lacks the release " + commit);
-
-        Process build = new ProcessBuilder("../.ci/build-last-release", commit)
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(build.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-        assertThat(build.waitFor()).as(output).isZero();
-        return Path.of(output);
+    private static String outputOf(String... command) throws IOException, InterruptedException {
+        Process script = new ProcessBuilder(command).redirectErrorStream(true).start();
+        String output = new String(script.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+        assertThat(script.waitFor()).as(output).isZero();
+        return output;
     }
 
-    private void update() throws Exception {
+    private UpgradeStatus update() throws Exception {
         replace(nodes.a(), Daemon.JAR);
         UpgradeStatus mixed = call(nodes.a(), ClusterUpgrade::hold);
         assertThat(mixed.members())
                 .extracting(UpgradeStatus.Member::newestLevel)
                 .containsExactly(mixed.targetLevel(), mixed.level(), mixed.level());
-        assertThatThrownBy(() -> call(nodes.a(), ClusterUpgrade::finish))
-                .isInstanceOf(PreconditionFailedException.class)
-                .hasMessageContainingAll("node-b", "node-c");
+        if (mixed.level() < mixed.targetLevel()) {
+            assertThatThrownBy(() -> call(nodes.a(), ClusterUpgrade::finish))
+                    .isInstanceOf(PreconditionFailedException.class)
+                    .hasMessageContainingAll("node-b", "node-c");
+        }
         assertThat(kepler(nodes.b(), "status", "--await-redundant", "3"))
                 .contains("any one of these nodes may be stopped");
 
@@ -114,6 +113,16 @@ class UpgradeIT {
         assertThat(updated.level()).isEqualTo(mixed.level());
         assertThat(updated.held()).isTrue();
         assertThat(updated.risesIn()).isEmpty();
+        if (updated.level() < LEVEL_OF_COMPRESSION) {
+            compressionWaitsForItsLevel();
+        } else {
+            assertThat(compressesASmallFile(nodes.c())).isTrue();
+            writes.verifyThrough(nodes.c());
+        }
+        return updated;
+    }
+
+    private void compressionWaitsForItsLevel() throws Exception {
         assertThat(compressesASmallFile(nodes.c())).isFalse();
         assertThat(nodes.c().log()).contains("COMPRESS waits for format level 3");
         assertThat(startCompression())
@@ -174,7 +183,8 @@ class UpgradeIT {
         assertThat(call(nodes.b(), ClusterUpgrade::status).held())
                 .as("the hold has outlasted the way back")
                 .isTrue();
-        assertThat(call(nodes.b(), ClusterUpgrade::resume).risesIn()).isPresent();
+        UpgradeStatus resumed = call(nodes.b(), ClusterUpgrade::resume);
+        assertThat(resumed.risesIn().isPresent()).isEqualTo(resumed.level() < resumed.targetLevel());
     }
 
     private void finish() throws Exception {
