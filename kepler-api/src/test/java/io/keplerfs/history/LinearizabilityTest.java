@@ -3,10 +3,13 @@ package io.keplerfs.history;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.sim.SeedReplay;
+import io.keplerfs.sim.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 class LinearizabilityTest {
     private static Operation<Integer> write(long called, long returned, int value) {
@@ -96,8 +99,9 @@ class LinearizabilityTest {
     }
 
     @Test
+    @ExtendWith(SeedReplay.class)
     void everySmallHistoryIsJudgedAsByTryingAllOrders() {
-        SplittableRandom random = new SplittableRandom(1);
+        SplittableRandom random = new SplittableRandom(Seeds.one(1));
         int held = 0;
         for (int i = 0; i < 20_000; i++) {
             List<Operation<Integer>> operations = history(random);

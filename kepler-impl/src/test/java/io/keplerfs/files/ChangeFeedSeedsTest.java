@@ -7,6 +7,8 @@ import io.keplerfs.Change;
 import io.keplerfs.ChangePage;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.PutOptions;
+import io.keplerfs.sim.SeedReplay;
+import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.SimNetwork.Weather;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
@@ -16,8 +18,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -37,13 +40,14 @@ class ChangeFeedSeedsTest {
     private Optional<String> cursor = Optional.empty();
     private Random random;
 
-    static IntStream seeds() {
-        return IntStream.range(0, Integer.getInteger("seeds.times", 1));
+    static LongStream seeds() {
+        return Seeds.range(Seeds.count(1));
     }
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void theMirrorNeverGoesBackAndEndsAsTheBucketIs(int seed) {
+    @ExtendWith(SeedReplay.class)
+    void theMirrorNeverGoesBackAndEndsAsTheBucketIs(long seed) {
         random = new Random(seed);
         for (int round = 0; round < 4; round++) {
             VirtualNode victim = cluster.nodes.get(random.nextInt(cluster.nodes.size()));

@@ -15,6 +15,8 @@ import io.keplerfs.IndeterminateException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.files.VersionModel.Write;
+import io.keplerfs.sim.SeedReplay;
+import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.SimNetwork.Weather;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
@@ -24,8 +26,9 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -50,14 +53,14 @@ class VersionSeedsTest {
 
     private boolean sawPages;
 
-    static IntStream seeds() {
-        int first = Integer.getInteger("seeds.first", 0);
-        return IntStream.range(first, first + Integer.getInteger("seeds.times", 1));
+    static LongStream seeds() {
+        return Seeds.range(Seeds.count(1));
     }
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void noVersionIsLostOrComesBackAndNoChunkIsLeft(int seed) {
+    @ExtendWith(SeedReplay.class)
+    void noVersionIsLostOrComesBackAndNoChunkIsLeft(long seed) {
         random = new Random(seed);
         FileInfo unversioned = cluster.put(1, KEY, VirtualCluster.content(-1));
         model.acknowledge(model.begin(unversioned.version(), Optional.of(VirtualCluster.content(-1))), false);
@@ -70,7 +73,9 @@ class VersionSeedsTest {
                 cluster.join();
             }
         }
-        assertThat(sawPages).isTrue();
+        if (Seeds.areFixed()) {
+            assertThat(sawPages).isTrue();
+        }
 
         cluster.pass(DAY.plus(HOUR.multipliedBy(4)));
         List<FileVersion> kept = bucket.list(KEY);

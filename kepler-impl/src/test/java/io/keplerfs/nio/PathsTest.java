@@ -3,6 +3,8 @@ package io.keplerfs.nio;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.sim.SeedReplay;
+import io.keplerfs.sim.Seeds;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.URI;
@@ -20,6 +22,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Paths, globs and URIs. The default file system of Unix says what is right. */
@@ -133,9 +136,10 @@ class PathsTest {
     }
 
     @Test
+    @ExtendWith(SeedReplay.class)
     void randomGlobsMatchAsOnUnix() {
         String characters = "aab-^![[]]{},*?/\\&";
-        Random random = new Random(1);
+        Random random = new Random(Seeds.one(1));
         for (int round = 0; round < 5000; round++) {
             StringBuilder text = new StringBuilder();
             random.ints(1 + random.nextInt(6), 0, characters.length())

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 @Tag("busy")
 @Tag("long")
 class ForcedViewTest {
-    private static final int SEEDS = Integer.getInteger("seeds", 6);
+    private static final int SEEDS = 6;
     private static final int SIZE = 5;
     private static final int SURVIVORS = 3;
     private static final int SHARDS = 8;
@@ -40,19 +40,13 @@ class ForcedViewTest {
 
     @Test
     void aForcedViewServesTheDataOfEverySurvivorAndDoesNotFork() {
-        for (int seed = 0; seed < SEEDS; seed++) {
-            assertThat(new Story(seed).wrongAnswers()).as("seed %d", seed).isEmpty();
-        }
+        Seeds.each(SEEDS, seed -> assertThat(new Story(seed).wrongAnswers()).isEmpty());
     }
 
     @Test
     void withoutTheBridgeItIsNot() {
         String bug = "FORCES_WITHOUT_BRIDGE";
-        long found = Patch.named(bug)
-                .plant()
-                .call(() -> Seeds.hunt(bug, 4, SEEDS * 8L, seed -> new Story(seed).wrongAnswers()));
-
-        assertThat(found).as("a seed that finds %s", bug).isNotNegative();
+        Patch.named(bug).plant().run(() -> Seeds.hunt(bug, 4, SEEDS * 8L, seed -> new Story(seed).wrongAnswers()));
     }
 
     /** The run of one seed. */

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("long")
 class FoundingTest {
     private static final int SEEDS = 200;
-    private static final int SCHEDULES = Integer.getInteger("seeds", 50);
+    private static final int SCHEDULES = 50;
     private static final long SLOW_DISK_NANOS = Duration.ofMillis(50).toNanos();
 
     private static final Membership.Seed SILENT = new Membership.Seed("10.0.0.8:1", Optional.empty(), false);
@@ -78,27 +78,25 @@ class FoundingTest {
 
     @Test
     void nodesWithOneNameForAllFoundOneCluster() {
-        for (int seed = 0; seed < SCHEDULES; seed++) {
+        Seeds.each(SCHEDULES, seed -> {
             FoundingSchedule schedule = new FoundingSchedule(seed);
 
             assertThat(schedule.run()).as("seed %d: %s", seed, schedule).hasSize(1);
             assertThat(schedule.allHaveWritten())
                     .as("seed %d: %s", seed, schedule)
                     .isTrue();
-        }
+        });
     }
 
     @Test
     void aSecondClusterIsFoundedIfVotesAreTakenBack() {
         String bug = "TAKES_VOTES_BACK";
-        long found = Patch.named(bug)
+        Patch.named(bug)
                 .plant()
-                .call(() -> Seeds.hunt(bug, 26, SEEDS, seed -> {
+                .run(() -> Seeds.hunt(bug, 26, SEEDS, seed -> {
                     int clusters = new FoundingSchedule(seed).run().size();
                     return clusters > 1 ? List.of(clusters + " clusters") : List.of();
                 }));
-
-        assertThat(found).as("a seed that finds %s", bug).isNotNegative();
     }
 
     @Test
@@ -332,7 +330,7 @@ class FoundingTest {
 
     @Test
     void oneOfTwoNewClustersStaysAndTheOtherNodeWantsToJoinIt() {
-        for (int seed = 1; seed <= SEEDS; seed++) {
+        Seeds.each(SEEDS, seed -> {
             SimLoop loop = new SimLoop(seed);
             SimNetwork network = new SimNetwork(loop, Weather.FINE);
             Founder one = new Founder(loop, network, 1);
@@ -346,6 +344,6 @@ class FoundingTest {
             assertThat(one.views.ownership().isPresent())
                     .as("seed %d", seed)
                     .isNotEqualTo(other.views.ownership().isPresent());
-        }
+        });
     }
 }

@@ -225,7 +225,7 @@ class ListingTest {
 
     @Test
     void aFolderIsShownIfAndOnlyIfAFileIsInIt() {
-        for (int seed = 1; seed <= 4; seed++) {
+        Seeds.each(4, seed -> {
             Random random = new Random(seed);
             TreeSet<String> files = new TreeSet<>();
             for (int round = 0; round < 6; round++) {
@@ -251,7 +251,7 @@ class ListingTest {
                 }
             }
             files.forEach(file -> write(file, ChangeFunction.toTombstone(new byte[0])));
-        }
+        });
     }
 
     private void putOrDelete(String file, Random random, Set<String> files) {

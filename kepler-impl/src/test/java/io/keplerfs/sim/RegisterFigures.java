@@ -131,8 +131,8 @@ class RegisterFigures {
     }
 
     private static long firstSeed(String bug, LongFunction<RegisterSimulation> simulation) {
-        return Seeds.hunt(
-                bug, 0, SEEDS_TO_FIND_A_BUG, seed -> simulation.apply(seed).run());
+        return Seeds.search(
+                bug, SEEDS_TO_FIND_A_BUG, seed -> simulation.apply(seed).run());
     }
 
     private static void report(String name, long firstSeed) {

@@ -22,7 +22,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("long")
 class RegisterSimulationTest {
     private static final long SEEDS = Seeds.count(60);
-    private static final long SEED = Long.getLong("seed", -1);
 
     /**
      * The rarest of these bugs shows up once in a few hundred seeds. RegisterScenarioTest has scenarios for rarer ones.
@@ -46,21 +45,17 @@ class RegisterSimulationTest {
 
     private static void runAll(String name, LongFunction<RegisterSimulation> ofSeed) {
         long[] results = new long[Result.values().length];
-        for (long seed = SEED >= 0 ? SEED : 0; seed < (SEED >= 0 ? SEED + 1 : SEEDS); seed++) {
+        Seeds.each(SEEDS, seed -> {
             RegisterSimulation simulation = ofSeed.apply(seed);
             List<String> violations = simulation.run();
-            if (SEED >= 0) {
+            if (Seeds.isReplay()) {
                 System.out.println(simulation.history());
             }
-            assertThat(violations)
-                    .as(
-                            "seed %d; replay with -Dtest=RegisterSimulationTest -Dseed=%d%n%s",
-                            seed, seed, simulation.history())
-                    .isEmpty();
+            assertThat(violations).as("%s", simulation.history()).isEmpty();
             for (Result result : Result.values()) {
                 results[result.ordinal()] += simulation.history().count(result);
             }
-        }
+        });
         for (Result result : Result.values()) {
             System.out.println(name + " " + result + ": " + results[result.ordinal()]);
         }
@@ -91,52 +86,44 @@ class RegisterSimulationTest {
         "DELETE_AT_OWN_TIME, 1"
     })
     void aBugOfTheProtocolIsFound(String bug, long knownSeed) {
-        long found = Patch.named(bug)
+        Patch.named(bug)
                 .plant()
-                .call(() -> Seeds.hunt(
+                .run(() -> Seeds.hunt(
                         bug,
                         knownSeed,
                         SEEDS_TO_FIND_A_BUG,
                         seed -> new RegisterSimulation(seed, false, PlantedBugs.NONE).run()));
-
-        assertThat(found).as("a seed that finds %s", bug).isNotNegative();
     }
 
     @Test
     void aDeltaOnAnotherBaseIsFound() {
         String bug = "DELTA_ON_ANY_BASE";
-        long found = Patch.named(bug)
+        Patch.named(bug)
                 .plant()
-                .call(() -> Seeds.hunt(
+                .run(() -> Seeds.hunt(
                         bug,
                         16,
                         SEEDS_TO_FIND_A_BUG,
                         seed -> RegisterSimulation.crowded(seed, false).run()));
-
-        assertThat(found).as("a seed that finds %s", bug).isNotNegative();
     }
 
     @ParameterizedTest
     @CsvSource({"ACK_BEFORE_DURABLE, 4", "PROMISE_DROPPED, 0", "MEMORY_DROPPED, 12"})
     void aBugOfTheDisksIsFound(DiskBug bug, long knownSeed) {
-        long found = Seeds.hunt(
+        Seeds.hunt(
                 bug,
                 knownSeed,
                 SEEDS_TO_FIND_A_BUG,
                 seed -> new RegisterSimulation(seed, false, PlantedBugs.of(bug)).run());
-
-        assertThat(found).as("a seed that finds %s", bug).isNotNegative();
     }
 
     @ParameterizedTest
     @CsvSource({"OLD_MAJORITY_ONLY, 56", "ONE_OLD_OWNER, 397", "HEEDS_PROMISES, 88"})
     void aBugOfTheMoveIsFound(TransferBug bug, long knownSeed) {
-        long found = Seeds.hunt(
+        Seeds.hunt(
                 bug,
                 knownSeed,
                 SEEDS_TO_FIND_A_BUG,
                 seed -> new RegisterSimulation(seed, true, PlantedBugs.of(bug)).run());
-
-        assertThat(found).as("a seed that finds %s", bug).isNotNegative();
     }
 }

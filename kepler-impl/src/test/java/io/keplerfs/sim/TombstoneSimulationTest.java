@@ -2,6 +2,7 @@ package io.keplerfs.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,28 +20,28 @@ class TombstoneSimulationTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void nothingDeletedComesBackWhenItsTombstoneGoes(boolean moves) {
-        int removedTombstones = 0;
-        for (long seed = 0; seed < SEEDS; seed++) {
+        AtomicInteger removedTombstones = new AtomicInteger();
+        Seeds.each(SEEDS, seed -> {
             RegisterSimulation simulation = new RegisterSimulation(seed, moves, PlantedBugs.NONE, true);
             assertThat(simulation.run())
                     .as("seed %d, moves %s%n%s", seed, moves, simulation.history())
                     .isEmpty();
-            removedTombstones += simulation.removedTombstones();
+            removedTombstones.addAndGet(simulation.removedTombstones());
+        });
+        if (Seeds.areFixed()) {
+            assertThat(removedTombstones).hasValueGreaterThan((int) SEEDS / 12);
         }
-        assertThat(removedTombstones).isGreaterThan((int) SEEDS / 12);
     }
 
     @ParameterizedTest
     @CsvSource({"SWEEP_WITHOUT_ALL, 24", "SWEEP_WITHOUT_FLOOR, 57"})
     void aTombstoneDroppedTooSoonIsFound(String bug, long knownSeed) {
-        long found = Patch.named(bug)
+        Patch.named(bug)
                 .plant()
-                .call(() -> Seeds.hunt(
+                .run(() -> Seeds.hunt(
                         bug,
                         knownSeed,
                         SEEDS_TO_FIND_A_BUG,
                         seed -> new RegisterSimulation(seed, false, PlantedBugs.NONE, true).run()));
-
-        assertThat(found).as("a seed that finds %s", bug).isNotNegative();
     }
 }

@@ -6,6 +6,7 @@ import io.keplerfs.sim.History.Result;
 import io.keplerfs.sim.ViewNode.ViewBug;
 import io.keplerfs.sim.ViewSimulation.Extent;
 import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,37 +20,34 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("long")
 class ViewSimulationTest {
     private static final long SEEDS = Seeds.count(25);
-    private static final long SEED = Long.getLong("seed", -1);
     private static final long SEEDS_TO_FIND_A_BUG = 600;
 
     @Test
     void ownershipMovesWithoutLosingWritesHoweverNodesComeAndFail() {
-        long epochs = 0;
-        long done = 0;
-        long evictions = 0;
-        long replacements = 0;
-        long minorities = 0;
-        for (long seed = SEED >= 0 ? SEED : 0; seed < (SEED >= 0 ? SEED + 1 : SEEDS); seed++) {
+        LongAdder epochs = new LongAdder();
+        LongAdder done = new LongAdder();
+        LongAdder evictions = new LongAdder();
+        LongAdder replacements = new LongAdder();
+        LongAdder minorities = new LongAdder();
+        Seeds.each(SEEDS, seed -> {
             ViewSimulation simulation = new ViewSimulation(seed, ViewBug.NONE);
             List<String> violations = simulation.run();
-            if (SEED >= 0) {
+            if (Seeds.isReplay()) {
                 System.out.println(simulation.story());
             }
-            assertThat(violations)
-                    .as("seed %d; replay with -Dtest=ViewSimulationTest -Dseed=%d", seed, seed)
-                    .isEmpty();
-            epochs += simulation.epochs();
-            evictions += simulation.evictions();
-            replacements += simulation.replacements();
-            minorities += simulation.minoritiesWatched();
-            done += simulation.histories().stream()
+            assertThat(violations).isEmpty();
+            epochs.add(simulation.epochs());
+            evictions.add(simulation.evictions());
+            replacements.add(simulation.replacements());
+            minorities.add(simulation.minoritiesWatched());
+            done.add(simulation.histories().stream()
                     .mapToLong(history -> history.count(Result.DONE))
-                    .sum();
-        }
+                    .sum());
+        });
         System.out.println("views: " + epochs + ", of them evictions: " + evictions + ", replaced nodes: "
                 + replacements + ", minorities watched: "
                 + minorities + ", operations done: " + done);
-        assertThat(epochs).isGreaterThan(1);
+        assertThat(epochs.sum()).isGreaterThan(1);
     }
 
     @Test
@@ -73,15 +71,13 @@ class ViewSimulationTest {
         "MINORITY_DECIDES, 111, ', others '"
     })
     void aBugOfTheProtocolIsFound(String bug, long knownSeed, String symptom) {
-        long found = Patch.named(bug)
+        Patch.named(bug)
                 .plant()
-                .call(() -> Seeds.hunt(
+                .run(() -> Seeds.hunt(
                         bug,
                         knownSeed,
                         SEEDS_TO_FIND_A_BUG,
                         seed -> violations(new ViewSimulation(seed, ViewBug.NONE), symptom)));
-
-        assertThat(found).as("a seed that finds %s", bug).isNotNegative();
     }
 
     @ParameterizedTest
@@ -91,13 +87,11 @@ class ViewSimulationTest {
         "DRAINS_UNSEEN, 8, LARGE, of the drained"
     })
     void aBugAroundTheProtocolIsFound(ViewBug bug, long knownSeed, Extent extent, String symptom) {
-        long found = Seeds.hunt(
+        Seeds.hunt(
                 bug,
                 knownSeed,
                 SEEDS_TO_FIND_A_BUG,
                 seed -> violations(new ViewSimulation(seed, bug, extent), symptom));
-
-        assertThat(found).as("a seed that finds %s", bug).isNotNegative();
     }
 
     private static List<String> violations(ViewSimulation simulation, String symptom) {

@@ -12,6 +12,8 @@ import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.cli.Terminal;
+import io.keplerfs.sim.SeedReplay;
+import io.keplerfs.sim.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +29,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -382,13 +385,13 @@ class FolderCommandsTest {
     }
 
     static LongStream seeds() {
-        Long one = Long.getLong("seed");
-        return one != null ? LongStream.of(one) : LongStream.range(0, Long.getLong("seeds", 5));
+        return Seeds.range(5);
     }
 
     @ParameterizedTest(name = "-Dseed={0}")
     @MethodSource("seeds")
     @Tag("long")
+    @ExtendWith(SeedReplay.class)
     void anyKeySurvivesARoundTripOrIsReported(long seed) throws IOException {
         Random random = new Random(seed);
         Set<String> keys = new HashSet<>();

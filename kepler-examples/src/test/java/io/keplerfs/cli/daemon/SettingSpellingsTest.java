@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.cli.daemon.NodeSettings.BadSettingsException;
 import io.keplerfs.settings.Settings;
+import io.keplerfs.sim.SeedReplay;
+import io.keplerfs.sim.Seeds;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -17,9 +19,13 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Any spelling of any setting, from any source, gives the value of the clean one, or a message with the name of the setting. */
 @Tag("seeds")
@@ -110,28 +116,30 @@ class SettingSpellingsTest {
         return choices.get(random.nextInt(choices.size()));
     }
 
-    @Test
-    void everySpellingMeansTheCleanValue() throws IOException {
+    static LongStream seeds() {
+        return Seeds.range(Seeds.count(4));
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    @ExtendWith(SeedReplay.class)
+    void everySpellingMeansTheCleanValue(long seed) throws IOException {
         assertThat(NodeVariable.all()).map(NodeVariable::name).hasSameElementsAs(VALUES.keySet());
         String expected = meaning(NodeSettings.read(ConfigFile.NONE, clean(), Map.of()));
-        int seeds = Integer.getInteger("seeds", 4 * Integer.getInteger("seeds.times", 1));
-        for (int seed = 0; seed < seeds; seed++) {
-            Random random = new Random(seed);
-            for (NodeVariable variable : NodeVariable.all()) {
-                boolean slips = random.nextInt(4) == 0;
-                String spelling = spell(variable.name(), slips, random);
-                String where = "seed " + seed + ", " + variable.name() + "=<" + spelling + ">";
-                try {
-                    assertThat(meaning(read(variable, spelling, random)))
-                            .as(where)
-                            .isEqualTo(expected);
-                } catch (BadSettingsException refused) {
-                    assertThat(slips).as("%s: %s", where, refused).isTrue();
-                    assertThat(refused)
-                            .as(where)
-                            .hasMessageContaining(variable.name())
-                            .hasMessageNotContaining(SECRET);
-                }
+
+        Random random = new Random(seed);
+        for (NodeVariable variable : NodeVariable.all()) {
+            boolean slips = random.nextInt(4) == 0;
+            String spelling = spell(variable.name(), slips, random);
+            String where = "seed " + seed + ", " + variable.name() + "=<" + spelling + ">";
+            try {
+                assertThat(meaning(read(variable, spelling, random))).as(where).isEqualTo(expected);
+            } catch (BadSettingsException refused) {
+                assertThat(slips).as("%s: %s", where, refused).isTrue();
+                assertThat(refused)
+                        .as(where)
+                        .hasMessageContaining(variable.name())
+                        .hasMessageNotContaining(SECRET);
             }
         }
     }

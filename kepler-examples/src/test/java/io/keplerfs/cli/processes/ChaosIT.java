@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.sim.SeedReplay;
+import io.keplerfs.sim.Seeds;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,10 +22,12 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kills, pauses, adds and removes nodes while eight clients increment counters, and checks that the answers are linearizable. */
 @Tag("long")
+@ExtendWith(SeedReplay.class)
 class ChaosIT {
     private static final String BUCKET = "counters";
     private static final int FILES = 20;
@@ -43,7 +47,7 @@ class ChaosIT {
 
     @Test
     void incrementsAreLinearizableWhileNodesAreKilledPausedJoinedAndDrained() throws Exception {
-        long seed = Long.getLong("kepler.it.chaos.seed", System.nanoTime());
+        long seed = Seeds.one(0);
         try (Daemons daemons = Daemons.start(home, 5)) {
             new Http().createBucket(daemons.a(), BUCKET);
             targets.addAll(daemons.all());

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.folder.NameFilter;
+import io.keplerfs.sim.SeedReplay;
+import io.keplerfs.sim.Seeds;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,6 +19,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -80,12 +83,12 @@ class GitPatternsTest {
     private Path work;
 
     static LongStream seeds() {
-        Long one = Long.getLong("seed");
-        return one != null ? LongStream.of(one) : LongStream.range(0, Long.getLong("seeds", 2));
+        return Seeds.range(2);
     }
 
     @ParameterizedTest(name = "-Dseed={0}")
     @MethodSource("seeds")
+    @ExtendWith(SeedReplay.class)
     void aPatternMatchesWhatGitIgnoresOrIsRefused(long seed) throws Exception {
         Random random = new Random(seed);
         Map<String, String[]> globsByPath = new LinkedHashMap<>();
@@ -112,8 +115,10 @@ class GitPatternsTest {
             }
         });
         assertThat(wrong.stream().limit(20)).isEmpty();
-        assertThat(globsByPath.size()).as("names of accepted patterns").isGreaterThan(CASES * NAMES_PER_CASE / 3);
-        assertThat(ignored.size()).as("names that git ignores").isGreaterThan(globsByPath.size() / 20);
+        if (Seeds.areFixed()) {
+            assertThat(globsByPath.size()).as("names of accepted patterns").isGreaterThan(CASES * NAMES_PER_CASE / 3);
+            assertThat(ignored.size()).as("names that git ignores").isGreaterThan(globsByPath.size() / 20);
+        }
     }
 
     private static String[] globs(Random random) {

@@ -12,6 +12,8 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
 import io.keplerfs.cli.content.Sha256;
+import io.keplerfs.sim.SeedReplay;
+import io.keplerfs.sim.Seeds;
 import java.io.IOException;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
@@ -36,6 +38,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,12 +50,13 @@ import org.junit.jupiter.params.provider.ValueSource;
  * cut loses all that was not synced. The rest lose a random part of it. A failed test keeps its logs and disk images.
  */
 @Tag("long")
+@ExtendWith(SeedReplay.class)
 class PowerCutIT {
     /** Multiplies the number of cuts. */
     private static final int ROUNDS = Integer.getInteger("kepler.it.powercut.rounds", 1);
 
     /** Chooses steps and contents. The timing of real processes does not repeat. */
-    private static final long SEED = Long.getLong("seed", System.currentTimeMillis());
+    private static final long SEED = Seeds.one(0);
 
     private static final int CUTS_OF_A_START = 3;
 

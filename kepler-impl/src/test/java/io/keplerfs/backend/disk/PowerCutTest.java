@@ -22,6 +22,8 @@ import io.keplerfs.backend.disk.log.LogFile;
 import io.keplerfs.backend.disk.tables.RegisterCache;
 import io.keplerfs.backend.disk.tables.SqlConnection;
 import io.keplerfs.sim.Patch;
+import io.keplerfs.sim.SeedReplay;
+import io.keplerfs.sim.Seeds;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.PendingWriteRow;
@@ -56,6 +58,7 @@ import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -125,7 +128,9 @@ class PowerCutTest {
     }
 
     @Test
+    @ExtendWith(SeedReplay.class)
     void everyTableKeepsWhatWasAcknowledgedInALongRun() throws IOException {
+        random.setSeed(Seeds.one(1));
         run(100);
     }
 

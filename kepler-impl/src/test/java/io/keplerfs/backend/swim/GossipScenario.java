@@ -130,7 +130,7 @@ enum GossipScenario {
         GossipNetwork network = new GossipNetwork(seed, SwimTimings.of(Network.LAN), secret);
         network.watchedBy(
                 Invariants.ofEveryRun(network),
-                "mvn -B test -pl kepler-api,kepler-impl -Dtest=SwimSimulationTest -Dseed=" + seed
+                "mvn -B -Plong test -pl kepler-api,kepler-impl -Dtest=SwimSimulationTest -Dseed=" + seed
                         + " -Dsurefire.failIfNoSpecifiedTests=false (" + this + ")");
         play(network);
         return network;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.keplerfs.sim.Patch;
+import io.keplerfs.sim.Seeds;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -53,24 +54,25 @@ class SwimMistakesTest {
     @ParameterizedTest
     @MethodSource("bugs")
     void eachPlantedBugIsFound(String bug, GossipScenario knownScenario, long knownSeed) {
-        Patch.named(bug).plant().run(() -> {
-            Failure found = failure(bug, knownScenario, knownSeed)
-                    .or(() -> search(bug))
-                    .orElseThrow(() -> new AssertionError(bug + " is not found within " + ENOUGH_SEEDS + " seeds"));
-
-            assertThat(found.message())
-                    .contains("of seed " + found.seed())
-                    .contains("-Dseed=" + found.seed())
-                    .contains("the last events");
-        });
+        Patch.named(bug)
+                .plant()
+                .run(() -> Seeds.hunt(bug, knownSeed, ENOUGH_SEEDS, seed -> {
+                    Optional<String> found = failure(knownScenario, seed).map(Failure::message);
+                    found.ifPresent(message -> assertThat(message)
+                            .contains("of seed " + seed)
+                            .contains("-Dseed=" + seed)
+                            .contains("the last events"));
+                    return found.stream().toList();
+                }));
     }
 
     /** Tries all scenarios with each seed from 1 on. */
     static Optional<Failure> search(String bug) {
         for (long seed = 1; seed <= ENOUGH_SEEDS; seed++) {
             for (GossipScenario scenario : CHEAPEST_FIRST) {
-                Optional<Failure> found = failure(bug, scenario, seed);
+                Optional<Failure> found = failure(scenario, seed);
                 if (found.isPresent()) {
+                    System.out.println(bug + " found by seed " + seed + " of " + scenario);
                     return found;
                 }
             }
@@ -78,15 +80,12 @@ class SwimMistakesTest {
         return Optional.empty();
     }
 
-    private static Optional<Failure> failure(String bug, GossipScenario scenario, long seed) {
+    private static Optional<Failure> failure(GossipScenario scenario, long seed) {
         try {
             scenario.run(seed);
             return Optional.empty();
         } catch (AssertionError caught) {
-            String message = String.valueOf(caught.getMessage());
-            System.out.println(bug + " found by seed " + seed + " of " + scenario + ": "
-                    + message.lines().findFirst().orElse(""));
-            return Optional.of(new Failure(seed, message));
+            return Optional.of(new Failure(seed, String.valueOf(caught.getMessage())));
         }
     }
 }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.sim.SeedReplay;
+import io.keplerfs.sim.Seeds;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Transport;
@@ -19,6 +21,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -211,8 +214,9 @@ class FrameTest {
     }
 
     @Test
+    @ExtendWith(SeedReplay.class)
     void mutatedFramesAreReadOrRefused() throws Exception {
-        long seed = Long.getLong("seed", 20260729L);
+        long seed = Seeds.one(20260729L);
         Random random = new Random(seed);
         for (int i = 0; i < 5; i++) {
             writer.add(

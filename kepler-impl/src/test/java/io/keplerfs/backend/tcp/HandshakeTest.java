@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.sim.SeedReplay;
+import io.keplerfs.sim.Seeds;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Peer;
@@ -33,6 +35,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class HandshakeTest {
@@ -255,8 +258,9 @@ class HandshakeTest {
     }
 
     @Test
+    @ExtendWith(SeedReplay.class)
     void randomGreetingsAreRefused() {
-        long seed = Long.getLong("seed", 20260730L);
+        long seed = Seeds.one(20260730L);
         Random mutations = new Random(seed);
         byte[] hello = new Greeting.Hello(Lane.CONTROL, CALLER, CALLED, new byte[Greeting.NONCE_BYTES])
                 .encode()

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
+import io.keplerfs.sim.SeedReplay;
+import io.keplerfs.sim.Seeds;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.time.Instant;
@@ -16,6 +18,7 @@ import java.util.Random;
 import java.util.TreeSet;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 class ListingPageBuilderTest {
     private static FileInfo file(String key) {
@@ -42,8 +45,9 @@ class ListingPageBuilderTest {
     }
 
     @Test
+    @ExtendWith(SeedReplay.class)
     void pagesOfAnySizeTogetherNameEverythingOnceAndInOrder() {
-        Random random = new Random(7);
+        Random random = new Random(Seeds.one(7));
         for (int round = 0; round < 200; round++) {
             TreeSet<String> keys = new TreeSet<>(RegisterKey::compareKeys);
             for (int i = 0; i < 40; i++) {

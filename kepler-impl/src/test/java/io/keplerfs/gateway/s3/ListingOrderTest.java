@@ -22,6 +22,7 @@ import io.keplerfs.admin.AccessKeyPage;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.base.wire.PercentEncoding;
 import io.keplerfs.nio.KeplerFileSystems;
+import io.keplerfs.sim.SeedReplay;
 import io.keplerfs.sim.Seeds;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
@@ -43,6 +44,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -124,12 +126,13 @@ class ListingOrderTest {
     }
 
     static LongStream seeds() {
-        return Long.getLong("seed") == null ? LongStream.range(0, Seeds.count(2)) : LongStream.of(Long.getLong("seed"));
+        return Seeds.range(Seeds.count(2));
     }
 
     /** Even seeds use one node with a disk, and odd ones three nodes in memory. */
     @ParameterizedTest
     @MethodSource("seeds")
+    @ExtendWith(SeedReplay.class)
     void filesVersionsAndUploads(long seed) throws IOException {
         random.setSeed(seed);
         boolean alone = seed % 2 == 0;
@@ -327,6 +330,7 @@ class ListingOrderTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
+    @ExtendWith(SeedReplay.class)
     void bucketsAndAccessKeys(long seed) throws IOException {
         random.setSeed(seed);
         String begin = "seed" + seed + "-";
@@ -379,6 +383,7 @@ class ListingOrderTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
+    @ExtendWith(SeedReplay.class)
     void parts(long seed) throws IOException {
         random.setSeed(seed);
         String bucket = node.s3().newBucket();

@@ -6,8 +6,6 @@ import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.Seeds;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,37 +15,35 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("seeds")
 @Tag("long")
 class BucketSimulationTest {
-    private static final long SEED = Long.getLong("seed", -1);
     private static final long SEEDS_TO_FIND_A_BUG = 40;
 
     @Test
     void aNewBucketIsEmptyAndLosesNothing() {
-        assertThat(firstViolation(SEED >= 0 ? LongStream.of(SEED) : LongStream.range(0, Seeds.count(2))))
-                .isEmpty();
+        Seeds.each(Seeds.count(2), seed -> assertThat(violations(seed)).isEmpty());
     }
 
     @Tag("busy")
     @ParameterizedTest
     @CsvSource(delimiter = ';', textBlock = """
-            FastWriteTarget; !isBefore(written, record.sinceMillis()); true; is of a deleted bucket
-            FastWriteTarget; !isBefore(written, record.sinceMillis()); record.sinceMillis() == 0; a fast put, is lost
-            BucketRemoval; left -> requireEmpty(name, record); left -> completedFuture(left); is lost
+            FastWriteTarget; !isBefore(written, record.sinceMillis()); true; 0; is of a deleted bucket
+            FastWriteTarget; !isBefore(written, record.sinceMillis()); record.sinceMillis() == 0; 1; a fast put, is lost
+            BucketRemoval; left -> requireEmpty(name, record); left -> completedFuture(left); 4; is lost
             """)
-    void aPlantedBugIsFound(String file, String right, String wrong, String violation) {
-        Optional<String> found = Patch.replacing(file, right, wrong)
+    void aPlantedBugIsFound(String file, String right, String wrong, long knownSeed, String violation) {
+        Patch.replacing(file, right, wrong)
                 .plant()
-                .call(() -> firstViolation(LongStream.range(0, SEEDS_TO_FIND_A_BUG)));
-
-        assertThat(found).get().asString().contains(violation);
+                .run(() -> Seeds.hunt(
+                        wrong,
+                        knownSeed,
+                        SEEDS_TO_FIND_A_BUG,
+                        seed -> violations(seed).stream()
+                                .filter(found -> found.contains(violation))
+                                .toList()));
     }
 
-    private static Optional<String> firstViolation(LongStream seeds) {
+    private static List<String> violations(long seed) {
         List<String> found = new ArrayList<>();
-        SeedRuns.quietly(() -> seeds.takeWhile(seed -> found.isEmpty())
-                .forEach(seed -> new BucketSimulation(seed)
-                        .run()
-                        .forEach(violation ->
-                                found.add(violation + ", replay with -Dtest=BucketSimulationTest -Dseed=" + seed))));
-        return found.stream().findFirst();
+        SeedRuns.quietly(() -> found.addAll(new BucketSimulation(seed).run()));
+        return found;
     }
 }

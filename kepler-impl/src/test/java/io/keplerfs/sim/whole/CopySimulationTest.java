@@ -13,14 +13,13 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs {@link WholeSimulation} with many restored nodes and twins among its faults. {@code -Dseed=4711} replays one seed. */
 @Tag("long")
 @Tag("seeds")
 class CopySimulationTest {
-    private static final long FIRST = Long.getLong("seed", 0);
-    private static final long SEEDS = Long.getLong("seed") == null ? Seeds.count(3) : 1;
+    private static final long SEEDS = Seeds.count(3);
     private static final long SEEDS_TO_FIND_A_BUG = 10;
 
     private static List<String> run(long seed, Map<String, Long> faults) {
@@ -29,7 +28,7 @@ class CopySimulationTest {
         simulation.faults().insistOn(FaultInjector.Kind.RESTORE, Duration.ofSeconds(3));
         simulation.faults().insistOn(FaultInjector.Kind.TWIN, Duration.ofSeconds(7));
         List<String> violations = new ArrayList<>();
-        SeedRuns.quietly(() -> simulation.run().forEach(what -> violations.add("seed " + seed + ": " + what)));
+        SeedRuns.quietly(() -> violations.addAll(simulation.run()));
         simulation.faults().counts().forEach((what, count) -> faults.merge(what, count, Long::sum));
         return violations;
     }
@@ -37,28 +36,17 @@ class CopySimulationTest {
     @Test
     void noCopyOfADiskLosesAnAcknowledgedWrite() {
         Map<String, Long> faults = new TreeMap<>();
-        List<String> violations = new ArrayList<>();
-        for (long seed = FIRST; seed < FIRST + SEEDS; seed++) {
-            violations.addAll(run(seed, faults));
-        }
-        Figure.print("copies.seeds", SEEDS);
+        Seeds.each(SEEDS, seed -> assertThat(run(seed, faults)).isEmpty());
+        Figure.print("copies.seeds", Seeds.range(SEEDS).count());
         Figure.print("copies.snapshots_put_back", faults.getOrDefault("snapshots put back", 0L));
         Figure.print("copies.twins_kept_out", faults.getOrDefault("twins kept out", 0L));
-
-        assertThat(violations).isEmpty();
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"restore-is-not-noticed", "old-marks-are-dropped"})
-    void aRestoreThatIsNotNoticedIsFound(String bug) {
-        List<String> violations = Patch.named(bug).plant().call(() -> {
-            List<String> found = List.of();
-            for (long seed = 0; seed < SEEDS_TO_FIND_A_BUG && found.isEmpty(); seed++) {
-                found = run(seed, new TreeMap<>());
-            }
-            return found;
-        });
-
-        assertThat(violations).isNotEmpty();
+    @CsvSource({"restore-is-not-noticed, 1", "old-marks-are-dropped, 5"})
+    void aRestoreThatIsNotNoticedIsFound(String bug, long knownSeed) {
+        Patch.named(bug)
+                .plant()
+                .run(() -> Seeds.hunt(bug, knownSeed, SEEDS_TO_FIND_A_BUG, seed -> run(seed, new TreeMap<>())));
     }
 }

@@ -11,24 +11,15 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class MergeSimulationTest {
     private static final long SEEDS = Seeds.count(2);
-    private static final long SEED = Long.getLong("seed", -1);
 
     @Test
     void clustersThatMeetBecomeOneAndLoseNothing() {
-        if (SEED >= 0) {
-            run(SEED);
+        Runnable all = () -> Seeds.each(
+                SEEDS, seed -> assertThat(new MergeSimulation(seed).run()).isEmpty());
+        if (Seeds.isReplay()) {
+            all.run();
         } else {
-            SeedRuns.quietly(() -> {
-                for (long seed = 0; seed < SEEDS; seed++) {
-                    run(seed);
-                }
-            });
+            SeedRuns.quietly(all);
         }
-    }
-
-    private static void run(long seed) {
-        assertThat(new MergeSimulation(seed).run())
-                .as("seed %d, replay with -Dtest=MergeSimulationTest -Dseed=%d", seed, seed)
-                .isEmpty();
     }
 }

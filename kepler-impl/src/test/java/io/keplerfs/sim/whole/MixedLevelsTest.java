@@ -19,42 +19,38 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("busy")
 class MixedLevelsTest {
     private static final long SEEDS = Seeds.count(2);
-    private static final long SEED = Long.getLong("seed", -1);
     private static final Duration LENGTH = Duration.ofSeconds(20);
 
     @ParameterizedTest
     @CsvSource({"eb7be69e, 1", "ded580ac, 2"})
     void nodesAreUpdatedAndGoBackWithoutLoss(String release, int newestLevel) {
         Map<String, Long> faults = new TreeMap<>();
-        List<String> failures = new ArrayList<>();
-        for (long seed = Math.max(0, SEED); seed < (SEED >= 0 ? SEED + 1 : SEEDS); seed++) {
+        Seeds.each(SEEDS, seed -> {
             WholeSimulation world = new WholeSimulation(seed, LENGTH, PlantedNodeBug.NONE).withCompression();
-            for (String violation : violations(world, new Release(release, 1, newestLevel))) {
-                failures.add("replay with -Plong -Dtest=MixedLevelsTest -Dseed=" + seed + ": " + violation);
-            }
+            List<String> violations = violations(world, new Release(release, 1, newestLevel));
             world.faults().counts().forEach((what, count) -> faults.merge(what, count, Long::sum));
-            if (SEED >= 0) {
+            if (Seeds.isReplay()) {
                 world.trace().tail().forEach(System.out::println);
             }
-        }
+            assertThat(violations).isEmpty();
+        });
         System.out.println(faults);
 
-        assertThat(failures).isEmpty();
-        assertThat(faults).containsKey("nodes updated");
+        if (Seeds.areFixed()) {
+            assertThat(faults).containsKey("nodes updated");
+        }
     }
 
     @ParameterizedTest
     @CsvSource({"RISES_WITHOUT_PROMISES, 2", "ADMITS_WITHOUT_PROMISE, 51", "SUMMARY_AT_LEVEL_ONE, 0"})
     void aPlantedBugIsFound(String bug, long knownSeed) {
-        long found = Patch.named(bug)
+        Patch.named(bug)
                 .plant()
-                .call(() -> Seeds.hunt(
+                .run(() -> Seeds.hunt(
                         bug,
                         knownSeed,
                         60,
                         seed -> violations(new WholeSimulation(seed, LENGTH, PlantedNodeBug.NONE), Release.FIRST)));
-
-        assertThat(found).as("a seed that finds %s", bug).isNotNegative();
     }
 
     private static List<String> violations(WholeSimulation world, Release older) {

@@ -16,10 +16,7 @@ import org.junit.jupiter.api.Test;
 class NonOwnerSimulationTest {
     @Test
     void nothingThatTheyHaveAcknowledgedEndsWithThem() {
-        long first = Long.getLong("seed", 0);
-        for (long seed = first; seed < first + Seeds.count(1); seed++) {
-            assertThat(violationsOf(seed)).as("-Dseed=%d", seed).isEmpty();
-        }
+        Seeds.each(Seeds.count(1), seed -> assertThat(violationsOf(seed)).isEmpty());
     }
 
     private static List<String> violationsOf(long seed) {

@@ -171,7 +171,7 @@ class OneKeyTest {
         "true, true, SWAPS"
     })
     void noPlainPutFails(boolean chunked, boolean versioned, Beside beside) {
-        for (long seed = 0; seed < Seeds.count(1); seed++) {
+        Seeds.each(Seeds.count(1), seed -> {
             Crowd crowd = new Crowd(seed);
             if (versioned) {
                 crowd.keepVersions();
@@ -190,7 +190,7 @@ class OneKeyTest {
 
             assertThat(crowd.failedPuts).as("seed %d", seed).isEmpty();
             assertThat(crowd.failedBeside).as("seed %d", seed).isEmpty();
-        }
+        });
     }
 
     /** A busy machine does this to a healthy node. */

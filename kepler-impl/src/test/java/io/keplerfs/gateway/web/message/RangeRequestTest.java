@@ -2,6 +2,7 @@ package io.keplerfs.gateway.web.message;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.sim.Seeds;
 import io.keplerfs.text.ByteRange;
 import io.keplerfs.text.RangeRequest;
 import java.util.BitSet;
@@ -24,7 +25,7 @@ class RangeRequestTest {
     /** Compares random requests with a simple model that has one bit for each byte. */
     @Test
     void mergedRangesCoverEachRequestedByteOnce() {
-        for (long seed = 0; seed < 500; seed++) {
+        Seeds.each(500, seed -> {
             Random random = new Random(seed);
             BitSet wanted = new BitSet();
             StringBuilder header = new StringBuilder("bytes=");
@@ -46,6 +47,6 @@ class RangeRequestTest {
 
             assertThat(sent).as("seed %d: %s", seed, header).isEqualTo(wanted);
             assertThat(total).as("seed %d: %s", seed, header).isEqualTo(wanted.cardinality());
-        }
+        });
     }
 }
