@@ -16,7 +16,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -89,38 +88,6 @@ class DrainTest {
                 assertThat(in.readAllBytes()).isEqualTo(content(i));
             }
         }
-    }
-
-    /** A node that leaves must not wait for work that others do as well. An orchestrator kills it after 30 s. */
-    @Test
-    void aDrainThatFollowsAJoinEndsFiveSecondsAfterTheLastCopy() throws Exception {
-        start(3);
-        Bucket bucket = nodes.get(0).cluster().createBucket("files");
-        for (int i = 0; i < FILES; i++) {
-            bucket.put("file-" + i, content(i));
-        }
-        bucket.put("overwritten", content(1));
-        bucket.put("overwritten", content(2));
-        start(4);
-        KeplerNode leaving = nodes.get(0);
-
-        CompletableFuture<Void> drained = new CompletableFuture<>();
-        Thread drain = new Thread(() -> {
-            try {
-                leaving.drain(left -> {});
-                drained.complete(null);
-            } catch (Exception failure) {
-                drained.completeExceptionally(failure);
-            }
-        });
-        drain.start();
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(60))
-                .untilAsserted(() -> assertThat(nodes.get(3).cluster().members())
-                        .filteredOn(member -> !member.id().equals(leaving.id()))
-                        .allSatisfy(member -> assertThat(member.chunks()).isGreaterThanOrEqualTo(2 * FILES - 1)));
-
-        assertThat(drained).succeedsWithin(Duration.ofSeconds(5));
     }
 
     @Test

@@ -88,7 +88,7 @@ class VirtualTimeLimitsTest {
         assertThat(bugs).isEmpty();
     }
 
-    private static void startMirror(ClustersApart apart, SimThreads threads, List<Throwable> bugs)
+    static void startMirror(ClustersApart apart, SimThreads threads, List<Throwable> bugs)
             throws ReflectiveOperationException {
         WholeNode first = apart.clusters.get(0).get(0);
         KeplerCluster site = threads.blocking(apart.clusters.get(1).get(0).cluster());
