@@ -27,7 +27,7 @@
             <goals><goal>test-jar</goal></goals>
             <configuration>
               <!-- These would configure the tests of every project that uses the suites. -->
-              <excludes><exclude>junit-platform.properties</exclude><exclude>logback-test.xml</exclude></excludes>
+              <excludes><exclude>junit-platform.properties</exclude><exclude>logback-test.xml</exclude><exclude>META-INF/services/**</exclude></excludes>
             </configuration>
           </execution>
         </executions>

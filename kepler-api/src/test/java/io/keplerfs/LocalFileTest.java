@@ -13,7 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -79,7 +78,7 @@ class LocalFileTest {
 
         LocalFile.replace(pipe, new ByteArrayInputStream(new byte[] {1}));
 
-        assertThat(reader).succeedsWithin(Duration.ofSeconds(10)).isEqualTo(new byte[] {1});
+        assertThat(reader).succeedsWithin(DefaultWait.PATIENCE).isEqualTo(new byte[] {1});
         assertThat(Files.readAttributes(pipe, BasicFileAttributes.class).isOther())
                 .isTrue();
     }

@@ -1,5 +1,6 @@
 package io.keplerfs.lock;
 
+import static io.keplerfs.DefaultWait.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -256,7 +257,7 @@ class LeaseTest {
                 lease.keepRenewing(executor, failure -> told.countDown());
                 clock.pass(LeaseOptions.SHORTEST_TTL);
 
-                assertThat(told.await(10, TimeUnit.SECONDS)).isTrue();
+                assertThat(told.await(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
             }
         } finally {
             executor.shutdownNow();

@@ -1,5 +1,6 @@
 package io.keplerfs.client;
 
+import static io.keplerfs.DefaultWait.PATIENCE;
 import static io.keplerfs.client.GatewaysOnLoopback.file;
 import static io.keplerfs.client.GatewaysOnLoopback.head;
 import static io.keplerfs.client.GatewaysOnLoopback.request;
@@ -31,6 +32,9 @@ import org.junit.jupiter.api.Test;
 
 /** Tests what closing a client does to its calls, and how many calls run at the same time. */
 class CloseTest {
+    /** An idle thread ends by itself after this time. */
+    private static final Duration IDLE = Duration.ofSeconds(10);
+
     private static final MockResponse SILENCE = new MockResponse.Builder()
             .onResponseStart(SocketEffect.Stall.INSTANCE)
             .build();
@@ -56,16 +60,10 @@ class CloseTest {
         gateways.cluster.close();
         gateways.cluster.close();
 
-        assertThat(read)
-                .failsWithin(Duration.ofSeconds(10))
-                .withThrowableThat()
-                .withCauseInstanceOf(UnavailableException.class);
-        assertThat(write)
-                .failsWithin(Duration.ofSeconds(10))
-                .withThrowableThat()
-                .withCauseInstanceOf(IndeterminateException.class);
-        assertThat(listening).succeedsWithin(Duration.ofSeconds(10));
-        await().until(() -> gateways.threads.stream().noneMatch(Thread::isAlive));
+        assertThat(read).failsWithin(PATIENCE).withThrowableThat().withCauseInstanceOf(UnavailableException.class);
+        assertThat(write).failsWithin(PATIENCE).withThrowableThat().withCauseInstanceOf(IndeterminateException.class);
+        assertThat(listening).succeedsWithin(PATIENCE);
+        await().atMost(IDLE).until(() -> gateways.threads.stream().noneMatch(Thread::isAlive));
         await().until(() -> gateways.connections.open() == 0);
     }
 
@@ -88,10 +86,7 @@ class CloseTest {
 
         gateways.cluster.close();
 
-        assertThat(rest)
-                .failsWithin(Duration.ofSeconds(10))
-                .withThrowableThat()
-                .withCauseInstanceOf(UnavailableException.class);
+        assertThat(rest).failsWithin(PATIENCE).withThrowableThat().withCauseInstanceOf(UnavailableException.class);
         await().until(() -> gateways.connections.open() == 0);
     }
 
@@ -119,10 +114,7 @@ class CloseTest {
         gateways.cluster.close();
 
         for (CompletableFuture<FileInfo> call : calls) {
-            assertThat(call)
-                    .failsWithin(Duration.ofSeconds(10))
-                    .withThrowableThat()
-                    .withCauseInstanceOf(UnavailableException.class);
+            assertThat(call).failsWithin(PATIENCE).withThrowableThat().withCauseInstanceOf(UnavailableException.class);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.keplerfs.client;
 
+import static io.keplerfs.DefaultWait.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.UnavailableException;
@@ -35,10 +36,7 @@ class GatewayClientTest {
 
         client.close();
 
-        assertThat(waiting)
-                .failsWithin(Duration.ofSeconds(10))
-                .withThrowableThat()
-                .withCauseInstanceOf(UnavailableException.class);
+        assertThat(waiting).failsWithin(PATIENCE).withThrowableThat().withCauseInstanceOf(UnavailableException.class);
     }
 
     @Test
@@ -60,7 +58,7 @@ class GatewayClientTest {
             client.async(() -> await(end));
         }
 
-        assertThat(client.direct().async(() -> true)).succeedsWithin(Duration.ofSeconds(10));
+        assertThat(client.direct().async(() -> true)).succeedsWithin(PATIENCE);
     }
 
     private static boolean await(CountDownLatch latch) throws InterruptedException {

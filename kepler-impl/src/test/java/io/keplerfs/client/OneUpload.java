@@ -1,5 +1,7 @@
 package io.keplerfs.client;
 
+import static io.keplerfs.DefaultWait.PATIENCE;
+
 import io.keplerfs.Credentials;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -42,7 +44,7 @@ final class OneUpload implements AutoCloseable {
 
     /** Waits for the end of the connection and returns all that was received. */
     String received() throws Exception {
-        return received.get(10, TimeUnit.SECONDS);
+        return received.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
     }
 
     private void serve() {

@@ -1,5 +1,6 @@
 package io.keplerfs.client;
 
+import static io.keplerfs.DefaultWait.PATIENCE;
 import static io.keplerfs.client.GatewaysOnLoopback.ETAG;
 import static io.keplerfs.client.GatewaysOnLoopback.problem;
 import static io.keplerfs.client.GatewaysOnLoopback.request;
@@ -151,11 +152,11 @@ class OutcomesTest {
                         .build());
 
         assertThat(gateways.reports().putAsync("q3", new byte[5], PutOptions.ifAbsent()))
-                .failsWithin(Duration.ofSeconds(10))
+                .failsWithin(PATIENCE)
                 .withThrowableThat()
                 .withCauseInstanceOf(PreconditionFailedException.class);
         assertThat(gateways.reports().listPageAsync(ListOptions.prefix("")))
-                .failsWithin(Duration.ofSeconds(10))
+                .failsWithin(PATIENCE)
                 .withThrowableThat()
                 .withCauseInstanceOf(CorruptFileException.class);
     }

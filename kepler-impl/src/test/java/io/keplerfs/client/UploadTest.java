@@ -1,5 +1,6 @@
 package io.keplerfs.client;
 
+import static io.keplerfs.DefaultWait.PATIENCE;
 import static io.keplerfs.client.GatewaysOnLoopback.problem;
 import static io.keplerfs.client.GatewaysOnLoopback.request;
 import static io.keplerfs.client.GatewaysOnLoopback.stored;
@@ -20,7 +21,6 @@ import java.io.SequenceInputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -217,11 +217,7 @@ class UploadTest {
 
         CompletableFuture<?> put = gateways.reports().putAsync("q3", throwing(own), PutOptions.defaults());
 
-        assertThat(put)
-                .failsWithin(Duration.ofSeconds(10))
-                .withThrowableThat()
-                .havingCause()
-                .isSameAs(own);
+        assertThat(put).failsWithin(PATIENCE).withThrowableThat().havingCause().isSameAs(own);
     }
 
     @Test

@@ -20,7 +20,6 @@ import io.keplerfs.work.PartBuffer;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -112,8 +111,7 @@ class BucketWriteTest {
                 .isSameAs(failure);
 
         assertThat(new String(bucket.get("a.zip"), UTF_8).equals("old")).isTrue();
-        await().atMost(Duration.ofSeconds(20))
-                .until(() -> !bucket.partUploads().list("").iterator().hasNext());
+        await().until(() -> !bucket.partUploads().list("").iterator().hasNext());
     }
 
     @ParameterizedTest

@@ -46,9 +46,6 @@ class FollowersTest {
     private static final MirrorOptions OPTIONS = MirrorOptions.defaults().withHistory(false);
     private static final byte[] CONTENT = {1};
 
-    /** A put that a busy machine stalls for a second needs further rounds. */
-    private static final int MAX_STALLED_PUTS = 3;
-
     private static Mirrors mirrors(KeplerCluster cluster) {
         return ClusterAdmin.of(cluster).mirrors();
     }
@@ -135,8 +132,8 @@ class FollowersTest {
                             .contains("to silent");
                     assertThat(threadsOf("held")).isNotEmpty();
                     node.close();
-                    await().atMost(Duration.ofSeconds(5))
-                            .until(() -> threadsOf("held").isEmpty());
+                    // The default wait is shorter than the timeout of the request.
+                    await().until(() -> threadsOf("held").isEmpty());
                 }
             }
         }
@@ -162,12 +159,11 @@ class FollowersTest {
             cluster.bucket("followed").put("first", CONTENT);
             await().atMost(PATIENCE).until(() -> copy.exists("first"));
 
-            long usual = Collections.min(messagesOfEachPut(without));
-            assertThat(usual).isPositive();
-            assertThat(messagesOfEachPut(with))
-                    .filteredOn(messages -> messages != usual)
-                    .as("puts that did not take %d messages", usual)
-                    .hasSizeLessThanOrEqualTo(MAX_STALLED_PUTS);
+            // A put that a busy machine stalls needs further rounds. FollowerCostTest counts every put, in virtual
+            // time.
+            assertThat(Collections.min(messagesOfEachPut(with)))
+                    .isPositive()
+                    .isEqualTo(Collections.min(messagesOfEachPut(without)));
 
             FollowerStatus status = mirrors(cluster).list().get(0);
             KeplerNode holder = source.nodes.stream()

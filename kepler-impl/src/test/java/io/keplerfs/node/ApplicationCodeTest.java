@@ -44,6 +44,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -62,7 +63,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -72,6 +72,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -511,21 +512,29 @@ class ApplicationCodeTest {
 
     /** Its caller may start a node in the same directory next. */
     @Test
-    void aSecondCloseWaitsForTheFirst() throws Exception {
+    void aSecondCloseWaitsForTheFirst(@TempDir Path directory) throws Exception {
+        KeplerOptions options = KeplerOptions.local("app-disk", directory)
+                .httpPort(KeplerOptions.NO_HTTP)
+                .build();
         CountDownLatch reading = new CountDownLatch(1);
         CountDownLatch end = new CountDownLatch(1);
-        Place.STREAM.give(node.cluster(), () -> {
-            reading.countDown();
-            Uninterruptibles.awaitUninterruptibly(end);
-        });
-        reading.await();
-        Future<?> first = callers.submit(node::close);
-        Awaitility.await().until(() -> !node.health().live());
+        try (KeplerNode closing = KeplerNode.start(options)) {
+            closing.cluster().createBucket("files");
+            Place.STREAM.give(closing.cluster(), () -> {
+                reading.countDown();
+                Uninterruptibles.awaitUninterruptibly(end);
+            });
+            reading.await();
+            var unused = callers.submit(closing::close);
+            Awaitility.await().until(() -> !closing.health().live());
+            // The end of this block is the second close.
+        }
 
-        node.close();
-
-        assertThat(first).succeedsWithin(Duration.ofSeconds(1));
-        end.countDown();
+        try (KeplerNode next = KeplerNode.start(options)) {
+            assertThat(next.awaitReady(BOUND)).isTrue();
+        } finally {
+            end.countDown();
+        }
     }
 
     @Test
@@ -542,20 +551,20 @@ class ApplicationCodeTest {
         end(calls);
     }
 
+    /** {@code FileRangeReaderTest} shows in virtual time that the other read does not even wait. */
     @Test
     void streamsThatNobodyReadsOnHoldUpNoOtherRead() throws Exception {
         Bucket files = node.cluster().bucket("files");
         byte[] content = new byte[300_000];
         files.put("large", content);
-        GetOptions hasty = GetOptions.defaults().withTimeout(Duration.ofMillis(900));
         List<InputStream> stalled = new ArrayList<>();
         for (int i = 0; i < 1000; i++) {
-            InputStream stream = files.open("large", hasty);
+            InputStream stream = files.open("large");
             assertThat(stream.read()).isZero();
             stalled.add(stream);
         }
 
-        try (InputStream another = files.open("large", hasty)) {
+        try (InputStream another = files.open("large")) {
             assertThat(another.readAllBytes()).isEqualTo(content);
         }
 

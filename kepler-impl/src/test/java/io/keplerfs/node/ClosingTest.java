@@ -1,5 +1,6 @@
 package io.keplerfs.node;
 
+import static io.keplerfs.DefaultWait.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
@@ -133,7 +134,7 @@ class ClosingTest {
         assertTimeoutPreemptively(BOUND, a::close);
 
         for (Future<Throwable> end : ends) {
-            assertThat(end.get(10, TimeUnit.SECONDS)).isInstanceOf(KeplerException.class);
+            assertThat(end.get(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isInstanceOf(KeplerException.class);
         }
         awaitNoThreadOf("closing-a");
     }
@@ -171,17 +172,20 @@ class ClosingTest {
         network.isolate(nodes.get(1).id());
         network.isolate(nodes.get(2).id());
         List<CompletableFuture<?>> running = new ArrayList<>();
+        // Only the close can end these calls.
+        PutOptions put = PutOptions.defaults().withTimeout(Duration.ofHours(1));
+        GetOptions get = GetOptions.defaults().withTimeout(Duration.ofHours(1));
         for (int i = 0; i < 20; i++) {
-            running.add(files.putAsync("small-" + i, new byte[1], PutOptions.defaults()));
-            running.add(files.putAsync("large-" + i, random(3 * CHUNK), PutOptions.defaults()));
-            running.add(files.snapshotAsync("small-" + i, GetOptions.defaults()));
+            running.add(files.putAsync("small-" + i, new byte[1], put));
+            running.add(files.putAsync("large-" + i, random(3 * CHUNK), put));
+            running.add(files.snapshotAsync("small-" + i, get));
         }
 
         assertTimeoutPreemptively(BOUND, a::close);
 
         assertThat(running)
                 .allSatisfy(call -> assertThat(call)
-                        .failsWithin(Duration.ofSeconds(1))
+                        .failsWithin(PATIENCE)
                         .withThrowableOfType(ExecutionException.class)
                         .withCauseInstanceOf(KeplerException.class));
     }
@@ -217,15 +221,15 @@ class ClosingTest {
         assertTimeoutPreemptively(BOUND, lonely::close);
 
         assertThat(read)
-                .failsWithin(Duration.ofSeconds(5))
+                .failsWithin(PATIENCE)
                 .withThrowableOfType(ExecutionException.class)
                 .withCauseInstanceOf(UnavailableException.class);
         assertThat(write)
-                .failsWithin(Duration.ofSeconds(5))
+                .failsWithin(PATIENCE)
                 .withThrowableOfType(ExecutionException.class)
                 .withCauseInstanceOf(IndeterminateException.class)
                 .withMessageContaining("may still appear");
-        assertThat(blocked.get(5, TimeUnit.SECONDS)).isFalse();
+        assertThat(blocked.get(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isFalse();
     }
 
     @Test
@@ -242,11 +246,11 @@ class ClosingTest {
         assertTimeoutPreemptively(BOUND, a::close);
 
         assertThat(onCaller)
-                .failsWithin(Duration.ofSeconds(10))
+                .failsWithin(PATIENCE)
                 .withThrowableOfType(ExecutionException.class)
                 .withCauseInstanceOf(UnavailableException.class);
         assertThat(onWorker)
-                .failsWithin(Duration.ofSeconds(10))
+                .failsWithin(PATIENCE)
                 .withThrowableOfType(ExecutionException.class)
                 .withCauseInstanceOf(UnavailableException.class);
         assertThat(interrupts).hasValue(2);

@@ -46,10 +46,12 @@ class HugeUploadTest {
 
     private void confirmAndRelease(int chunks) throws Exception {
         try (DiskStore store = DiskStore.open(DiskFixture.withoutCheckpoints(root))) {
-            done(store.write(tables -> {
-                fill(((SqlTransaction) tables).sql(), chunks);
-                return true;
-            }));
+            // This one transaction has all the rows, so it takes minutes on a busy machine.
+            store.write(tables -> {
+                        fill(((SqlTransaction) tables).sql(), chunks);
+                        return true;
+                    })
+                    .join();
 
             othersGoOn("confirm", store, chunks, UploadReferences.confirm(limited(store), List.of(UPLOAD)));
             assertThat(count(store, "REF")).isEqualTo(chunks);

@@ -18,13 +18,16 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class CallbackExecutorTest {
+    /** An idle thread ends by itself after this time. */
+    private static final Duration IDLE = Duration.ofSeconds(10);
+
     private final List<Thread> threads = new CopyOnWriteArrayList<>();
     private final CountDownLatch release = new CountDownLatch(1);
 
     @AfterEach
     void endThreads() {
         release.countDown();
-        await().until(() -> threads.stream().noneMatch(Thread::isAlive));
+        await().atMost(IDLE).until(() -> threads.stream().noneMatch(Thread::isAlive));
     }
 
     private CallbackExecutor executor(Executor chosen) {

@@ -1,5 +1,6 @@
 package io.keplerfs.base.async;
 
+import static io.keplerfs.DefaultWait.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -28,6 +29,9 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ListenersTest {
+    /** An idle thread ends by itself after this time. */
+    private static final Duration IDLE = Duration.ofSeconds(10);
+
     private final List<Thread> threads = new CopyOnWriteArrayList<>();
     private final Listeners listeners = new Listeners(this::thread);
     private final List<KeplerEvent> heard = Collections.synchronizedList(new ArrayList<>());
@@ -38,7 +42,7 @@ class ListenersTest {
     void close() {
         release.countDown();
         listeners.close();
-        await().until(() -> threads.stream().noneMatch(Thread::isAlive));
+        await().atMost(IDLE).until(() -> threads.stream().noneMatch(Thread::isAlive));
     }
 
     @Test
@@ -111,7 +115,7 @@ class ListenersTest {
         tell(1, 1);
         blocked.await();
 
-        assertTimeoutPreemptively(Duration.ofSeconds(10), () -> tell(2, ListenerQueue.MAX_WAITING + 2));
+        assertTimeoutPreemptively(PATIENCE, () -> tell(2, ListenerQueue.MAX_WAITING + 2));
     }
 
     @Test
@@ -144,7 +148,7 @@ class ListenersTest {
 
         List<KeplerEvent> atTheEnd = List.copyOf(heard);
         tell(3, 4);
-        await().until(() -> threads.stream().noneMatch(Thread::isAlive));
+        await().atMost(IDLE).until(() -> threads.stream().noneMatch(Thread::isAlive));
         assertThat(heard).isEqualTo(atTheEnd);
         assertThat(atTheEnd).contains(event(1));
     }
@@ -192,7 +196,7 @@ class ListenersTest {
 
         listeners.close();
 
-        await().until(() -> threads.stream().noneMatch(Thread::isAlive));
+        await().atMost(IDLE).until(() -> threads.stream().noneMatch(Thread::isAlive));
         listeners.add(heard::add);
         tell(2, 2);
         assertThat(heard).isEmpty();

@@ -274,8 +274,7 @@ class ConnectionTest {
         try (Raw dripping = http.raw()) {
             dripping.say("GET /health/live HTTP/1.1\r\nX-Slow: ");
 
-            await().atMost(Duration.ofSeconds(20))
-                    .pollInterval(Duration.ofMillis(100))
+            await().pollInterval(Duration.ofMillis(100))
                     .untilAsserted(
                             () -> assertThatThrownBy(() -> dripping.say("x")).isInstanceOf(IOException.class));
         }

@@ -1,5 +1,6 @@
 package io.keplerfs.gateway.http;
 
+import static io.keplerfs.DefaultWait.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -383,7 +384,7 @@ class RemoteClientTest {
         fixture.bucket.reading = whole -> tearing(whole, 0);
 
         assertThatThrownBy(() -> box.get("q3", directory.resolve("q3"))).isInstanceOf(UnavailableException.class);
-        assertThat(box.getAsync("q3")).failsWithin(Duration.ofSeconds(10));
+        assertThat(box.getAsync("q3")).failsWithin(PATIENCE);
 
         assertThat(directory).isEmptyDirectory();
     }

@@ -130,7 +130,8 @@ class SignedLinksTest {
                     AccessKeyOptions.named("next").withRights(maker.key().rights()));
             assertThat(cluster.call("GET", link).status()).isEqualTo(403);
 
-            await().until(() -> cluster.call("GET", brief).status() == 403);
+            await().atMost(Duration.ofSeconds(10))
+                    .until(() -> cluster.call("GET", brief).status() == 403);
             assertThatThrownBy(() -> link(cluster, ROOT, "file", Optional.empty(), 604_801))
                     .isInstanceOf(InvalidRequestException.class);
         }

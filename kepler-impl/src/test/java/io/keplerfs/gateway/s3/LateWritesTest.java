@@ -239,14 +239,11 @@ class LateWritesTest {
     private void assertNothingChangesAfter(AutoCloseable givingUp) throws Exception {
         holding = true;
         writes.values().forEach(callers::submit);
-        await().atMost(Duration.ofSeconds(20))
-                .untilAsserted(() -> assertThat(writes.keySet())
-                        .allMatch(name -> held.stream().anyMatch(request -> request.contains(name))));
+        await().untilAsserted(() -> assertThat(writes.keySet())
+                .allMatch(name -> held.stream().anyMatch(request -> request.contains(name))));
         givingUp.close();
-        await().atMost(Duration.ofSeconds(20))
-                .until(() -> nodes.get(0).measures().stream()
-                        .anyMatch(measure ->
-                                measure.name().equals("kepler_http_requests_in_flight") && measure.value() == 0));
+        await().until(() -> nodes.get(0).measures().stream()
+                .anyMatch(measure -> measure.name().equals("kepler_http_requests_in_flight") && measure.value() == 0));
         for (String key : overwritten) {
             files.put(key, "later".getBytes(UTF_8));
         }
