@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -38,7 +37,7 @@ public final class Authenticator {
 
     private volatile Optional<Admin> admin = Optional.empty();
 
-    private volatile Function<String, CompletableFuture<String>> spaces = CompletableFuture::completedFuture;
+    private volatile Supplier<KnownBuckets> buckets = () -> new KnownBuckets() {};
 
     private record Derived(Credentials root, HashFunction linkKey) {}
 
@@ -68,14 +67,18 @@ public final class Authenticator {
         admin = Optional.of(new Admin(key, file));
     }
 
-    /** Looks up the {@linkplain BucketNames spaces} of buckets here from now on. */
-    public void useSpaces(Function<String, CompletableFuture<String>> lookUp) {
-        spaces = lookUp;
+    /** Looks up buckets here from now on. */
+    public void useBuckets(Supplier<KnownBuckets> ofNode) {
+        buckets = ofNode;
+    }
+
+    public KnownBuckets buckets() {
+        return buckets.get();
     }
 
     /** Completes with what a link to this bucket has in place of its name. */
     public CompletableFuture<String> spaceOf(String bucket) {
-        return spaces.apply(bucket);
+        return buckets().spaceOf(bucket);
     }
 
     public Optional<Path> adminKeyFile() {

@@ -18,6 +18,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.Subscription;
 import io.keplerfs.Waiting;
 import io.keplerfs.access.KeyTable;
+import io.keplerfs.access.KnownBuckets;
 import io.keplerfs.access.SignedLink;
 import io.keplerfs.access.StoredKey;
 import io.keplerfs.admin.AccessKeys;
@@ -48,6 +49,7 @@ import io.keplerfs.files.context.ApplicationCalls;
 import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.files.context.Demand;
 import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.files.expiry.WriteTimes;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.StoredVersion;
@@ -59,6 +61,7 @@ import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -66,7 +69,11 @@ import java.util.function.Function;
 
 /** Serves the cluster to the process that runs this node. Thread-safe. */
 public final class EmbeddedCluster
-        implements KeplerCluster, ClusterAdmin, Waiting.Direct<EmbeddedCluster>, Patience.Follower<EmbeddedCluster> {
+        implements KeplerCluster,
+                ClusterAdmin,
+                KnownBuckets,
+                Waiting.Direct<EmbeddedCluster>,
+                Patience.Follower<EmbeddedCluster> {
 
     /** The limit that {@link ClusterAdmin#chunksAsync} promises. */
     private static final int MOST_CHUNKS = 1000;
@@ -262,9 +269,19 @@ public final class EmbeddedCluster
         return StoredVersion.idOf(value);
     }
 
-    /** Completes with the space of a bucket for a link. */
+    @Override
     public CompletableFuture<String> spaceOf(String bucket) {
         return services.buckets.spaceOrName(bucket);
+    }
+
+    @Override
+    public CompletableFuture<String> spaceAfterRead(String bucket) {
+        return services.buckets.spaceAfterRead(bucket);
+    }
+
+    @Override
+    public Optional<BucketInfo> guess(String bucket) {
+        return services.buckets.guess(bucket);
     }
 
     /** Finds the register that holds the manifest of a file. */
@@ -346,6 +363,11 @@ public final class EmbeddedCluster
     /** Completes with the buckets that have a note, and the short value of another one. It reads only those that have changed. */
     public CompletableFuture<Map<String, String>> bucketsWithNote(String note, String shown) {
         return services.notedBuckets.with(note, shown);
+    }
+
+    /** For expiry, which waits for each call. */
+    public WriteTimes writeTimes() {
+        return new EmbeddedWriteTimes(services, calls.direct());
     }
 
     /** Completes with the buckets that have mirrors or webhooks. It reads only those that have changed. */

@@ -2,6 +2,7 @@ package io.keplerfs.files;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.keplerfs.Consistency;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
@@ -17,6 +18,7 @@ import io.keplerfs.VersionPage;
 import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
 import io.keplerfs.base.encryption.FileKey;
+import io.keplerfs.base.expiry.TimedVersions;
 import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.commit.HistoryEdit;
@@ -39,6 +41,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** Serves the versions of a bucket from this node. Thread-safe. */
 record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
@@ -55,14 +58,21 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
 
     @Override
     public CompletableFuture<VersionPage> listPageAsync(ListOptions options, Optional<VersionId> afterVersion) {
+        return list(options, lister -> lister.run(afterVersion));
+    }
+
+    CompletableFuture<TimedVersions> listTimed(ListOptions options, Optional<VersionId> afterVersion) {
+        return list(options, lister -> lister.runTimed(afterVersion));
+    }
+
+    private <T> CompletableFuture<T> list(ListOptions options, Function<VersionLister, CompletableFuture<T>> run) {
         return calls.read(Demand.LISTING.named("list", bucket, options.prefix()), () -> {
             NameRules.checkBucket(bucket);
             NameRules.checkListing(options);
             return services.buckets
                     .require(bucket, TIMEOUT)
-                    .thenCompose(record -> services.lister.inTurn(() -> new VersionLister(
-                                    services.loop, services.registerReader, services.versions, bucket, record, options)
-                            .run(afterVersion)));
+                    .thenCompose(record -> services.lister.inTurn(() -> run.apply(new VersionLister(
+                            services.loop, services.registerReader, services.versions, bucket, record, options))));
         });
     }
 
@@ -70,7 +80,8 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
     public CompletableFuture<Optional<FileVersion>> findAsync(String key, Optional<VersionId> version) {
         return calls.read(Demand.of(Demand.Kind.HEAD, TIMEOUT), () -> {
             NameRules.checkFile(bucket, key);
-            return services.buckets.registerOf(bucket, key, TIMEOUT).thenCompose(register -> find(register, version));
+            return services.buckets.read(
+                    bucket, Consistency.QUORUM, TIMEOUT, record -> find(record.registerOf(bucket, key), version));
         });
     }
 
@@ -111,8 +122,9 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
                 throw new InvalidRequestException(
                         "the removal of a version cannot be fast. Use durability quorum or all");
             }
-            return services.buckets.registerOf(bucket, key, options.timeout()).thenCompose(register -> {
-                Removal removal = new Removal(new Holds(services.loop, register), version, options);
+            return requireWithDate(options.timeout()).thenCompose(record -> {
+                RegisterKey register = record.registerOf(bucket, key);
+                Removal removal = new Removal(new Holds(services.loop, services.date, register), version, options);
                 return services.quotas
                         .noted(
                                 register,
@@ -121,6 +133,15 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
                         .thenApply(done -> removal.removed);
             });
         });
+    }
+
+    /** Finds the bucket for a change that a retention may forbid. Its end depends on the date. */
+    private CompletableFuture<BucketRecord> requireWithDate(Duration timeout) {
+        return services.buckets
+                .require(bucket, timeout)
+                .thenCompose(record -> record.settings().holds()
+                        ? services.date.refresh().thenApply(agreed -> record)
+                        : completedFuture(record));
     }
 
     private static final class Removal implements HistoryEdit {
@@ -182,12 +203,16 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
         return calls.write(Demand.of(Demand.Kind.WRITE, TIMEOUT).named("", bucket, seen.key()), (write, patience) -> {
             NameRules.checkFile(bucket, seen.key());
             NameRules.checkNotes(notes);
-            return services.buckets
-                    .require(bucket, TIMEOUT)
+            return requireWithDate(TIMEOUT)
                     .thenCompose(record -> {
                         RegisterKey key = record.registerOf(bucket, seen.key());
                         Annotation edit = new Annotation(
-                                record, new Holds(services.loop, key), seen, notes, overrideHold, rewraps);
+                                record,
+                                new Holds(services.loop, services.date, key),
+                                seen,
+                                notes,
+                                overrideHold,
+                                rewraps);
                         return services.historyWriter.commitInTurn(key, write, edit, Terms.quorum(patience, TIMEOUT));
                     })
                     .thenApply(done -> seen.withNotes(notes));

@@ -18,6 +18,7 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** One get of a file, up to the snapshot from which the caller reads. */
@@ -37,21 +38,29 @@ record FileGet(
      * @param name empty for the current version
      */
     CompletableFuture<FileSnapshot> run(String bucket, String key, Optional<VersionId> name) {
-        return buckets.require(bucket, options.consistency(), options.timeout())
-                .thenApply(record -> record.registerOf(bucket, key))
-                .thenCompose(register -> readVersion(register, name)
-                        .thenCompose(found -> requireFile(register, name, found))
-                        .thenApply(version -> openSnapshot(register, version)))
+        return inBucket(
+                        bucket,
+                        key,
+                        register -> readVersion(register, name)
+                                .thenCompose(found -> requireFile(register, name, found))
+                                .thenApply(version -> openSnapshot(register, version)))
                 .thenCompose(encryption::open);
     }
 
     /** Describes the current version. No owner sends its content. */
     CompletableFuture<FileInfo> head(String bucket, String key) {
-        return buckets.require(bucket, options.consistency(), options.timeout())
-                .thenApply(record -> record.registerOf(bucket, key))
-                .thenCompose(register -> versions.summary(register, options.consistency(), options.timeout())
+        return inBucket(
+                bucket,
+                key,
+                register -> versions.summary(register, options.consistency(), options.timeout())
                         .thenCompose(value -> requireFile(register, Optional.empty(), StoredVersion.listed(value)))
                         .thenApply(version -> version.info(register)));
+    }
+
+    private <T> CompletableFuture<T> inBucket(
+            String bucket, String key, Function<RegisterKey, CompletableFuture<T>> read) {
+        return buckets.read(
+                bucket, options.consistency(), options.timeout(), record -> read.apply(record.registerOf(bucket, key)));
     }
 
     private CompletableFuture<Optional<StoredVersion>> readVersion(RegisterKey register, Optional<VersionId> name) {

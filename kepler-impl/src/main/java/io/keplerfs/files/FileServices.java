@@ -6,6 +6,7 @@ import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.view.Views;
+import io.keplerfs.files.commit.AgreedDate;
 import io.keplerfs.files.commit.BucketChanges;
 import io.keplerfs.files.commit.BucketRemoval;
 import io.keplerfs.files.commit.FileCommit;
@@ -91,6 +92,7 @@ public final class FileServices {
     final FormerClusterFiles formerClusterFiles;
     final RegisterMirror<KeyTable> accessKeys;
     final NotedBuckets notedBuckets;
+    final AgreedDate date;
     final QuotaGuard quotas;
     final UsageReports usage;
 
@@ -124,7 +126,8 @@ public final class FileServices {
         notedBuckets = new NotedBuckets(loop, views, registers);
         committer = new ManifestCommitter(views, registers, node.rpc(), disk, catchUp);
         uploads = new RunningUploads(node, clock);
-        historyWriter = new HistoryWriter(loop, committer, historyReader, uploads, views::level);
+        date = new AgreedDate(loop, node.rpc(), views);
+        historyWriter = new HistoryWriter(loop, date, committer, historyReader, uploads, views::level);
         bucketChanges = new BucketChanges(node, clock, buckets, committer, otherNodes);
 
         bucketRemoval = new BucketRemoval(node, buckets, bucketChanges, committer);

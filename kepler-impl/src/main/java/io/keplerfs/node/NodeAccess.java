@@ -52,7 +52,7 @@ final class NodeAccess implements SignedLink.Signer {
                 InstantSource.system(),
                 () -> parts.get().views().clusterId(),
                 options.httpAccess().auth().map(HttpAccess.Auth.OPEN::equals).orElse(!hasSecret));
-        authenticator.useSpaces(bucket -> parts.get().cluster().spaceOf(bucket));
+        authenticator.useBuckets(() -> parts.get().cluster());
         use(secrets);
     }
 

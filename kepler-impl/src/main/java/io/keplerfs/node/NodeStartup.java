@@ -10,7 +10,6 @@ import io.keplerfs.base.async.ClusterTime;
 import io.keplerfs.base.async.Listeners;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Scheduler;
-import io.keplerfs.base.expiry.LifecycleTime;
 import io.keplerfs.base.net.CertificateFiles;
 import io.keplerfs.base.net.TlsIdentity;
 import io.keplerfs.cluster.monitor.ClusterMonitor;
@@ -231,11 +230,12 @@ final class NodeStartup {
                 || parts.environment().store().read(RestoreDrill::isMarked).join()) {
             return;
         }
-        Supplier<LifecycleTime> clock = () -> new LifecycleTime(Instant.now(), time.millis());
+
         for (RuleSource source : List.of(
                 new RuleSource.OfBucket(), new RuleSource.OfS3(options.s3().lifecycleDay()))) {
             closeStack
-                    .add(new LifecycleRounds(parts.cluster(), source, clock, threads.of("expiry")))
+                    .add(new LifecycleRounds(
+                            parts.cluster(), source, parts.cluster().writeTimes(), threads.of("expiry")))
                     .start(parts.environment().loop(), parts.cluster()::bucketsWithNote);
         }
     }

@@ -2,6 +2,7 @@ package io.keplerfs.sim;
 
 import io.keplerfs.base.async.ClusterTime;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.async.Scheduler;
 import java.time.Duration;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
@@ -14,6 +15,7 @@ public final class SimProcess implements Loop {
     private final SimLoop world;
     private final SplittableRandom random;
     private final ClusterTime time;
+    private final Scheduler jobs = new Scheduler(this);
     private long skewMillis;
     private long pausedUntilNanos;
     private boolean dead;
@@ -98,6 +100,11 @@ public final class SimProcess implements Loop {
     @Override
     public long wallMillis() {
         return SimLoop.EPOCH_MILLIS + world.nowNanos() / 1_000_000 + skewMillis;
+    }
+
+    @Override
+    public Scheduler jobs() {
+        return jobs;
     }
 
     @Override

@@ -21,6 +21,10 @@ public final class ExpiredVersions {
     /** The version before this one in the listing, which has replaced it. */
     private @Nullable FileInfo successor;
 
+    /** The present for {@link #newest} and for {@link #successor}, which may be of an earlier page. */
+    private Instant nowOfNewest = Instant.MIN;
+
+    private Instant nowOfSuccessor = Instant.MIN;
     private long noncurrent;
 
     /**
@@ -36,17 +40,23 @@ public final class ExpiredVersions {
     }
 
     /** Judges the next page. The newest version of a key comes after the others, because only then is it known to be alone. */
-    public List<Expired> in(VersionPage page) {
+    public List<Expired> in(TimedVersions timed) {
+        VersionPage page = timed.page();
         List<Expired> expired = new ArrayList<>();
         for (FileVersion version : page.versions()) {
+            Long written = timed.writtenMillis().get(version.file());
+            Instant present =
+                    written == null ? now.wall() : now.since(version.file().modifiedAt(), written);
             if (version.newest()) {
                 endKey().ifPresent(expired::add);
                 newest = version;
+                nowOfNewest = present;
                 noncurrent = 0;
             } else {
                 judgeNoncurrent(version).ifPresent(expired::add);
             }
             successor = version.file();
+            nowOfSuccessor = present;
         }
         if (page.next().isEmpty()) {
             endKey().ifPresent(expired::add);
@@ -60,7 +70,7 @@ public final class ExpiredVersions {
             return Optional.empty();
         }
         Instant replacedAt = Times.max(successor.modifiedAt(), file.modifiedAt());
-        return lifecycle.hasNoncurrentExpired(file, replacedAt, noncurrent++, now.forVersion(successor))
+        return lifecycle.hasNoncurrentExpired(file, replacedAt, noncurrent++, nowOfSuccessor)
                 ? Optional.of(new Expired(version, newest.file()))
                 : Optional.empty();
     }
@@ -69,8 +79,8 @@ public final class ExpiredVersions {
     private Optional<Expired> endKey() {
         return Optional.ofNullable(newest)
                 .filter(last -> last.marker()
-                        ? noncurrent == 0 && lifecycle.hasLoneMarkerExpired(last.file(), now.forVersion(last.file()))
-                        : lifecycle.hasExpired(last.file(), now.forVersion(last.file())))
+                        ? noncurrent == 0 && lifecycle.hasLoneMarkerExpired(last.file(), nowOfNewest)
+                        : lifecycle.hasExpired(last.file(), nowOfNewest))
                 .map(last -> new Expired(last, last.file()));
     }
 }

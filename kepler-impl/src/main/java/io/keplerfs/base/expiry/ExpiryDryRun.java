@@ -12,6 +12,7 @@ import io.keplerfs.values.VersionId;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -50,7 +51,7 @@ public final class ExpiryDryRun {
                             page.next()));
         }
         // The caller has chosen the time, so that of the cluster does not hold it back.
-        ExpiredVersions expired = new ExpiredVersions(rules, new LifecycleTime(time, Long.MAX_VALUE / 2));
+        ExpiredVersions expired = new ExpiredVersions(rules, new LifecycleTime(time, 0));
         return new ExpiryDryRun(bucket, options, expired).read(options, Optional.empty(), Optional.empty());
     }
 
@@ -62,7 +63,7 @@ public final class ExpiryDryRun {
     private CompletableFuture<ExpiryPage> read(
             ListOptions from, Optional<VersionId> afterVersion, Optional<String> open) {
         return bucket.versions().listPageAsync(from, afterVersion).thenCompose(page -> {
-            expired.in(page).forEach(found -> items.add(item(found.version())));
+            expired.in(new TimedVersions(page, Map.of())).forEach(found -> items.add(item(found.version())));
             if (page.next().isEmpty()) {
                 return completedFuture(new ExpiryPage(items, Optional.empty()));
             }

@@ -8,14 +8,17 @@ import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.repair.RepairControlMessages.Command;
 import io.keplerfs.cluster.repair.context.RepairContext;
 import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.RepairJob;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -52,6 +55,18 @@ public record RepairControlClient(RepairContext node, Function<NodeId, String> l
     @Override
     public CompletableFuture<RepairReport> throttleAsync(long bytesPerSecond, List<NodeId> nodes) {
         return ask(Command.THROTTLE, "", bytesPerSecond, nodes);
+    }
+
+    /** Completes with what the wall clock of a member showed up to a second ago. Empty if the member does not tell. */
+    public static CompletableFuture<Optional<Instant>> wallClockOf(Rpc rpc, NodeId member) {
+        WireWriter request =
+                MessageKind.REPAIR.request().constant(Command.STATUS).text("").int64(0);
+        return rpc.ask(member, request, TIMEOUT, in -> RepairControlMessages.readAnswer(in, member, ""))
+                .thenApply(status -> status.recurringJobs().stream()
+                        .filter(job -> job.name().equals(RepairControlServer.REPORT_JOB))
+                        .findAny()
+                        .flatMap(job -> job.lastSuccess()))
+                .exceptionally(silent -> Optional.empty());
     }
 
     private CompletableFuture<RepairReport> ask(Command command, String job, long limit, List<NodeId> named) {

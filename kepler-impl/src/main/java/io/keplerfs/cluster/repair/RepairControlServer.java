@@ -46,6 +46,9 @@ import org.slf4j.LoggerFactory;
  * busy repairing still answers.
  */
 public final class RepairControlServer {
+    /** The name of a job that runs every second, in every release. So its last success shows the wall clock of its node. */
+    static final String REPORT_JOB = "repair-report";
+
     private static final Duration CHECK_EVERY = Duration.ofSeconds(1);
     private static final long REPORT_NANOS = Duration.ofSeconds(5).toNanos();
     /** Interval between two sums of the bytes that could be freed, which read a whole index. */
@@ -104,7 +107,7 @@ public final class RepairControlServer {
         loop.jobs()
                 .selfPaced("garbage-count", failures -> SPACE_EVERY, this::readSpace)
                 .start();
-        loop.jobs().every("repair-report", CHECK_EVERY, this::watch).start();
+        loop.jobs().every(REPORT_JOB, CHECK_EVERY, this::watch).start();
     }
 
     private void watch() {

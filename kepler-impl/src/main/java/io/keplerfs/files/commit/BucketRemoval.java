@@ -171,7 +171,7 @@ public record BucketRemoval(
         if (!closesFirst()) {
             return completedFuture(value);
         }
-        return buckets.requireForCommit(file.bucket(), timeout)
+        return buckets.requireAfterCommit(file.bucket(), timeout)
                 .thenCompose(record -> record.isClosing() && !value.absent()
                         ? setClosing(file.bucket(), false)
                         : completedFuture(value))

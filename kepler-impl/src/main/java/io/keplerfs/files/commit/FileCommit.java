@@ -32,7 +32,7 @@ public final class FileCommit {
         this.buckets = buckets;
         this.history = history;
         this.request = request;
-        this.edit = new NewVersion(buckets, history.loop, request);
+        this.edit = new NewVersion(buckets, history.loop, history.date, request);
         this.begunNanos = history.loop.nanoTime();
     }
 

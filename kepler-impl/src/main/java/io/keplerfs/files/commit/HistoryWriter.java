@@ -43,6 +43,7 @@ public final class HistoryWriter {
     private static final Logger log = LoggerFactory.getLogger(HistoryWriter.class);
 
     public final Loop loop;
+    public final AgreedDate date;
     public final ManifestCommitter committer;
     public final HistoryReader reader;
     final Supplier<FormatLevel> level;
@@ -52,12 +53,14 @@ public final class HistoryWriter {
 
     public HistoryWriter(
             Loop loop,
+            AgreedDate date,
             ManifestCommitter committer,
             HistoryReader reader,
             RunningUploads uploads,
             Supplier<FormatLevel> level) {
         this.level = level;
         this.loop = loop;
+        this.date = date;
         this.committer = committer;
         this.reader = reader;
         this.uploads = uploads;

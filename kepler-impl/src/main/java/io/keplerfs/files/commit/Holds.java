@@ -12,7 +12,7 @@ import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.spi.RegisterKey;
 
 /** Says what a {@link Hold} forbids. */
-public record Holds(Loop loop, RegisterKey key) {
+public record Holds(Loop loop, AgreedDate date, RegisterKey key) {
     public static void requireAllowed(BucketRecord bucket, Notes notes) throws InvalidRequestException {
         if (!notes.hold().equals(Hold.NONE) && !bucket.settings().holds()) {
             throw new InvalidRequestException(
@@ -39,9 +39,9 @@ public record Holds(Loop loop, RegisterKey key) {
         }
     }
 
-    /** A wall clock that is set forward ends no hold: as much time of the cluster must have passed since the put. */
+    /** No wrong clock ends a hold: most members must have reached the date, and as much time of the cluster must have passed since the put. */
     private long nowMillis(WriteTime written) {
-        return Math.min(loop.wallMillis(), written.dateMillis() + loop.time().millis() - written.clusterMillis());
+        return Math.min(date.millis(), written.dateMillis() + loop.time().millis() - written.clusterMillis());
     }
 
     private ForbiddenException forbidden(StoredVersion version, String why) {

@@ -45,7 +45,7 @@ final class NewVersion implements HistoryEdit {
     private final VersionFindings kept;
     private final DeleteFindings findings = new DeleteFindings();
 
-    NewVersion(BucketCatalog buckets, Loop loop, CommitRequest request) {
+    NewVersion(BucketCatalog buckets, Loop loop, AgreedDate date, CommitRequest request) {
         this.buckets = buckets;
         this.loop = loop;
         this.excusedUntilNanos = loop.nanoTime();
@@ -53,7 +53,7 @@ final class NewVersion implements HistoryEdit {
         this.id = request.version();
         this.manifest = request.manifest();
         this.condition = request.condition();
-        this.holds = new Holds(loop, key);
+        this.holds = new Holds(loop, date, key);
         this.kept = new VersionFindings(id);
     }
 

@@ -10,6 +10,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.Waiting;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Scheduler;
 import io.keplerfs.base.async.Termination;
@@ -22,7 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.BiFunction;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,16 +40,15 @@ public final class LifecycleRounds implements AutoCloseable {
 
     private final KeplerCluster cluster;
     private final RuleSource source;
-    private final Supplier<LifecycleTime> clock;
+    private final WriteTimes times;
     private final ExecutorService walker;
     /** Confined to the walker. */
     private int failedSteps;
 
-    public LifecycleRounds(
-            KeplerCluster cluster, RuleSource source, Supplier<LifecycleTime> clock, ThreadFactory threads) {
+    public LifecycleRounds(KeplerCluster cluster, RuleSource source, WriteTimes times, ThreadFactory threads) {
         this.cluster = cluster;
         this.source = source;
-        this.clock = clock;
+        this.times = times;
         this.walker = Scheduler.threadForBlockingJob(threads);
     }
 
@@ -69,16 +68,20 @@ public final class LifecycleRounds implements AutoCloseable {
     private void walkDueBuckets(Map<String, String> rounds) {
         failedSteps = 0;
         rounds.forEach((name, round) -> {
-            if (!walker.isShutdown() && source.isDue(round, clock.get().wall())) {
-                attempt("bucket " + name, () -> walkIfDue(cluster.bucketInfo(name)));
+            if (!walker.isShutdown()) {
+                attempt("bucket " + name, () -> {
+                    if (source.isDue(round, Waiting.forResult(times.now()).wall())) {
+                        walkIfDue(cluster.bucketInfo(name));
+                    }
+                });
             }
         });
         checkState(failedSteps == 0, "the rules of some buckets wait for the next round");
     }
 
     /** Returns when the walk has ended. */
-    void walkIfDue(BucketInfo seen) throws KeplerException {
-        LifecycleTime now = clock.get();
+    public void walkIfDue(BucketInfo seen) throws KeplerException {
+        LifecycleTime now = Waiting.forResult(times.now());
         BucketSettings settings = seen.settings();
         if (!settings.notes().containsKey(source.rulesNote())
                 || !source.isDue(settings.notes().getOrDefault(source.roundNote(), ""), now.wall())) {
@@ -94,7 +97,7 @@ public final class LifecycleRounds implements AutoCloseable {
         }
         BucketInfo claimed = cluster.replaceSettings(
                 seen, settings.withNote(source.roundNote(), round.get().note()));
-        new LifecycleWalk(cluster, claimed, source.rulesNote(), rules, now).run(ListOptions.MAX_PAGE_SIZE);
+        new LifecycleWalk(cluster, times, claimed, source.rulesNote(), rules, now).run(ListOptions.MAX_PAGE_SIZE);
     }
 
     private interface Step {

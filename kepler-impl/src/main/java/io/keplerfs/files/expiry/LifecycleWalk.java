@@ -22,6 +22,8 @@ import io.keplerfs.base.expiry.ExpiredVersions;
 import io.keplerfs.base.expiry.Lifecycle;
 import io.keplerfs.base.expiry.LifecycleRule;
 import io.keplerfs.base.expiry.LifecycleTime;
+import io.keplerfs.base.expiry.TimedVersions;
+import io.keplerfs.values.VersionId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -47,6 +49,7 @@ final class LifecycleWalk {
     private static final int AT_A_TIME = 32;
 
     private final KeplerCluster cluster;
+    private final WriteTimes times;
     private final BucketInfo info;
     private final Bucket bucket;
     private final String rulesNote;
@@ -58,8 +61,15 @@ final class LifecycleWalk {
     private @Nullable KeplerException lastFailure;
 
     /** @param rulesNote the walk stops when this note of the bucket changes */
-    LifecycleWalk(KeplerCluster cluster, BucketInfo info, String rulesNote, Lifecycle lifecycle, LifecycleTime now) {
+    LifecycleWalk(
+            KeplerCluster cluster,
+            WriteTimes times,
+            BucketInfo info,
+            String rulesNote,
+            Lifecycle lifecycle,
+            LifecycleTime now) {
         this.cluster = cluster;
+        this.times = times;
         this.info = info;
         this.bucket = cluster.bucket(info.name());
         this.rulesNote = rulesNote;
@@ -88,10 +98,10 @@ final class LifecycleWalk {
 
     private void walkVersions(ListOptions options) throws KeplerException {
         ExpiredVersions expired = new ExpiredVersions(lifecycle, now);
-        Optional<VersionPage> page = Optional.of(bucket.versions().listPage(options, Optional.empty()));
+        Optional<TimedVersions> page = Optional.of(list(options, Optional.empty()));
         while (page.isPresent() && rulesStillHold()) {
             // The next page comes first, because it begins at a version that this page may remove.
-            Optional<VersionPage> next = pageAfter(page.get(), options);
+            Optional<TimedVersions> next = pageAfter(page.get().page(), options);
             for (List<ExpiredVersions.Expired> batch : Lists.partition(expired.in(page.get()), AT_A_TIME)) {
                 remove(batch, 1);
             }
@@ -99,23 +109,35 @@ final class LifecycleWalk {
         }
     }
 
-    private Optional<VersionPage> pageAfter(VersionPage page, ListOptions options) throws KeplerException {
+    private TimedVersions list(ListOptions options, Optional<VersionId> afterVersion) throws KeplerException {
+        return Waiting.forResult(times.versions(info.name(), options, afterVersion));
+    }
+
+    private Optional<TimedVersions> pageAfter(VersionPage page, ListOptions options) throws KeplerException {
         return page.next().isEmpty()
                 ? Optional.empty()
-                : Optional.of(
-                        bucket.versions().listPage(options.withAfter(page.next().get()), page.nextVersion()));
+                : Optional.of(list(options.withAfter(page.next().get()), page.nextVersion()));
     }
 
     private void walkUploads(ListOptions first) throws KeplerException {
         Optional<ListOptions> options = Optional.of(first);
         while (options.isPresent() && rulesStillHold()) {
             PartUploadPage page = bucket.partUploads().listPage(options.get());
-            List<PartUploadInfo> old = page.uploads().stream()
-                    .filter(upload -> lifecycle.hasUploadExpired(upload, now.wall()))
-                    .toList();
+            List<PartUploadInfo> old = new ArrayList<>();
+            for (PartUploadInfo upload : page.uploads()) {
+                if (lifecycle.hasUploadExpired(upload, now.wall()) && isOldInTheCluster(upload)) {
+                    old.add(upload);
+                }
+            }
             Lists.partition(old, AT_A_TIME).forEach(this::abort);
             options = page.next().map(first::withAfter);
         }
+    }
+
+    private boolean isOldInTheCluster(PartUploadInfo upload) throws KeplerException {
+        return Waiting.forResult(times.begun(info.name(), upload))
+                .filter(begun -> lifecycle.hasUploadExpired(upload, now.since(upload.begunAt(), begun.clusterMillis())))
+                .isPresent();
     }
 
     /** An operator who deletes a wrong rule expects the removals to stop. */

@@ -178,6 +178,11 @@ public record BucketRecord(
         return hasOwnSpace ? BucketNames.space(name, sinceMillis) : name;
     }
 
+    /** Whether a read finds the same files with either record. */
+    public boolean hasFilesOf(BucketRecord other) {
+        return space("").equals(other.space("")) && shards == other.shards && keepsVersions() == other.keepsVersions();
+    }
+
     public boolean hasSpace(String space) {
         return space.equals(space(BucketNames.bucketOf(space)));
     }

@@ -40,6 +40,9 @@ import org.slf4j.LoggerFactory;
  * every node that it reaches of a change. Other nodes follow the old settings for that while, or as long as a partition hides the new ones.
  * Thread-safe.
  *
+ * <p>Nobody waits for a member without data, so its cache proves nothing. Each of its calls reads the record first, or {@linkplain #read beside
+ * the file}. Only the later steps of that call use the cache.
+ *
  * <p>Of every bucket the catalog keeps the record without its notes, unless they are tiny, and of recently used ones the whole. So only
  * {@link #describe} tells the notes of a bucket. Any other record from here may lack some.
  */
@@ -47,6 +50,9 @@ public final class BucketCatalog {
     public static final Duration CACHE_TIME = Duration.ofSeconds(10);
     /** How long a caller waits for a newer record than the cached one. */
     public static final Duration CHECK_TIMEOUT = Duration.ofSeconds(2);
+    /** A member without data reads the record again before a commit, unless its call has done so within this time. */
+    private static final Duration JUST_READ = Duration.ofMillis(250);
+
     /** Prefix of a setting of the store per bucket: the bucket's record, or nothing after the bucket was deleted. */
     private static final String SETTING = "bucket/";
 
@@ -100,7 +106,38 @@ public final class BucketCatalog {
 
     /** Completes with the bucket. Fails with {@link NotFoundException}, which names the call that would create it. */
     public CompletableFuture<BucketRecord> require(String bucket, Duration timeout) {
+        return isAwaitedByChanges() || bucket.startsWith(PartUploadName.PARTS)
+                ? requireForRead(bucket, timeout)
+                : newest(bucket, timeout);
+    }
+
+    private CompletableFuture<BucketRecord> requireForRead(String bucket, Duration timeout) {
         return find(bucket, timeout, cached -> unlessDeleted(bucket, cached, timeout));
+    }
+
+    /**
+     * Reads from the files of a bucket. Fails like {@link #require}. A member without data begins with its cached record, and checks that
+     * meanwhile, so the check costs no round trip.
+     *
+     * @param read changes nothing, because it runs again if the record was outdated
+     */
+    public <T> CompletableFuture<T> read(
+            String bucket,
+            Consistency consistency,
+            Duration timeout,
+            Function<BucketRecord, CompletableFuture<T>> read) {
+        Optional<BucketRecord> guess = isAwaitedByChanges() ? Optional.empty() : cached(bucket);
+        if (guess.isEmpty()) {
+            return require(bucket, consistency, timeout).thenCompose(read);
+        }
+        CompletableFuture<BucketRecord> checked = requireForRead(bucket, timeout);
+        CompletableFuture<T> early = completedFuture(guess.get()).thenCompose(read);
+        return checked.thenCompose(record -> record.hasFilesOf(guess.get()) ? early : read.apply(record));
+    }
+
+    /** The bucket as a member without data has last read it. Empty on an owner, whose {@link #describe} is as quick. */
+    public Optional<BucketInfo> guess(String bucket) {
+        return isAwaitedByChanges() ? Optional.empty() : whole(bucket).map(record -> record.info(bucket));
     }
 
     /** @param ifUnread decides about an outdated record if no newer one can be read */
@@ -112,7 +149,7 @@ public final class BucketCatalog {
         Cached cached = cache.get(bucket);
         if (cached == null || cached.record().isEmpty()) {
             return newest(bucket, timeout);
-        } else if (isFresh(cached)) {
+        } else if (isAwaitedByChanges() && isFresh(cached)) {
             return completedFuture(cached.record().get());
         }
         return newest(bucket, Times.min(timeout, CHECK_TIMEOUT))
@@ -139,16 +176,33 @@ public final class BucketCatalog {
                         exists -> exists ? completedFuture(record) : newest(bucket, Times.min(timeout, CHECK_TIMEOUT)));
     }
 
-    /** As {@link #require}, for the bucket with this space. Fails with {@link NotFoundException} if a namesake has taken its place. */
+    /**
+     * As {@link #require}, for a later step of a call that has found this space. Fails with {@link NotFoundException} if a namesake has taken
+     * its place.
+     */
     public CompletableFuture<BucketRecord> requireSpace(String space, Duration timeout) {
-        return requireSpace(space, bucket -> require(bucket, timeout));
+        return requireSpace(space, CACHE_TIME, timeout);
+    }
+
+    private CompletableFuture<BucketRecord> requireSpace(String space, Duration maxAge, Duration timeout) {
+        return requireSpace(
+                space,
+                bucket -> Optional.ofNullable(cache.get(bucket))
+                        .filter(cached -> isYoungerThan(maxAge, cached))
+                        .flatMap(Cached::record)
+                        .filter(record -> record.hasSpace(space))
+                        .map(CompletableFuture::completedFuture)
+                        .orElseGet(() -> require(bucket, timeout)));
     }
 
     /** As {@link #requireSpace}, for a write that must follow each change of the bucket that has been acknowledged. */
     public CompletableFuture<BucketRecord> requireForCommit(String space, Duration timeout) {
-        return isAwaitedByChanges() || space.startsWith(PartUploadName.PARTS)
-                ? requireSpace(space, timeout)
-                : requireSpace(space, bucket -> newest(bucket, timeout));
+        return requireSpace(space, isAwaitedByChanges() ? CACHE_TIME : JUST_READ, timeout);
+    }
+
+    /** As {@link #requireSpace}, for a write that has committed. No delete of the bucket can have passed the record that it gets. */
+    public CompletableFuture<BucketRecord> requireAfterCommit(String space, Duration timeout) {
+        return requireSpace(space, bucket -> require(bucket, timeout));
     }
 
     /** Whether a change of a bucket waits until this node has heard it. Nobody waits for a node that is in no view. */
@@ -182,6 +236,14 @@ public final class BucketCatalog {
                 .exceptionallyCompose(Futures.fallback(NotFoundException.class, bucket));
     }
 
+    /** As {@link #spaceOrName}, for a call that has just read a file of the bucket, and so has checked its record. */
+    public CompletableFuture<String> spaceAfterRead(String bucket) {
+        return cached(bucket)
+                .filter(record -> !isAwaitedByChanges())
+                .map(record -> completedFuture(record.space(bucket)))
+                .orElseGet(() -> spaceOrName(bucket));
+    }
+
     /** Completes with whether the bucket with this space was deleted for certain. Never from the cache. */
     public CompletableFuture<Boolean> hasEnded(String space, Duration timeout) {
         String bucket = BucketNames.bucketOf(space);
@@ -212,7 +274,12 @@ public final class BucketCatalog {
 
     /** As {@link #require}, with all notes. If they were evicted and cannot be read again, the call fails. */
     public CompletableFuture<BucketInfo> describe(String bucket, Duration timeout) {
-        return find(bucket, timeout, cached -> completedFuture(cached.record().orElseThrow()))
+        return find(
+                        bucket,
+                        timeout,
+                        cached -> isAwaitedByChanges()
+                                ? completedFuture(cached.record().orElseThrow())
+                                : unlessDeleted(bucket, cached, timeout))
                 .thenCompose(exists -> whole(bucket)
                         .map(CompletableFuture::completedFuture)
                         .orElseGet(() -> readWhole(bucket, timeout)))
@@ -241,7 +308,11 @@ public final class BucketCatalog {
     }
 
     private boolean isFresh(Cached cached) {
-        return loop.nanoTime() - cached.atNanos() < CACHE_TIME.toNanos() && mayBeTrusted(cached);
+        return isYoungerThan(CACHE_TIME, cached);
+    }
+
+    private boolean isYoungerThan(Duration age, Cached cached) {
+        return loop.nanoTime() - cached.atNanos() < age.toNanos() && mayBeTrusted(cached);
     }
 
     private boolean mayBeTrusted(Cached cached) {

@@ -55,10 +55,10 @@ public record Lister(
 
     public CompletableFuture<ListPage> list(String bucket, ListOptions options) {
 
-        ListingPageBuilder page = new ListingPageBuilder(options);
-        return buckets.require(bucket, options.consistency(), PutOptions.DEFAULT_TIMEOUT)
-                .thenCompose(found -> inTurn(
-                        () -> fill(bucket, found, options, page, page.start().orElse(""), options.pageSize() + 1)));
+        return buckets.read(bucket, options.consistency(), PutOptions.DEFAULT_TIMEOUT, found -> {
+            ListingPageBuilder page = new ListingPageBuilder(options);
+            return inTurn(() -> fill(bucket, found, options, page, page.start().orElse(""), options.pageSize() + 1));
+        });
     }
 
     private CompletableFuture<ListPage> fill(

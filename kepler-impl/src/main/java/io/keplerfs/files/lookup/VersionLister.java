@@ -9,6 +9,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.VersionPage;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.expiry.TimedVersions;
 import io.keplerfs.cluster.register.value.ListResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.context.RegisterReader;
@@ -22,13 +23,16 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Builds one page of a listing of versions. It runs once, and each step waits for the one before. */
 public final class VersionLister {
@@ -43,6 +47,9 @@ public final class VersionLister {
     /** What is expected of a register before any was read. */
     private static final int USUAL_BYTES = 64 << 10;
 
+    /** Stands for a time of the cluster, as in a write that was taken over from another one. */
+    private static final long UNKNOWN = 0;
+
     private final CurrentVersionReader current;
     private final Loop loop;
     private final RegisterReader reader;
@@ -56,6 +63,9 @@ public final class VersionLister {
     private final List<FileInfo> offered = new ArrayList<>();
 
     private final List<String> prefixes = new ArrayList<>();
+    /** Null unless the caller wants the times. */
+    private @Nullable Map<FileInfo, Long> writtenMillis;
+
     private Optional<String> last = Optional.empty();
     private Optional<VersionId> lastVersion = Optional.empty();
     private final AtomicInteger largestRegister = new AtomicInteger();
@@ -76,6 +86,13 @@ public final class VersionLister {
         this.record = record;
         this.options = options;
         this.fold = new Fold(options.prefix(), options.delimiter().orElse(""));
+    }
+
+    /** As {@link #run}, for expiry. */
+    public CompletableFuture<TimedVersions> runTimed(Optional<VersionId> afterVersion) {
+        Map<FileInfo, Long> times = new HashMap<>();
+        writtenMillis = times;
+        return run(afterVersion).thenApply(page -> new TimedVersions(page, times));
     }
 
     public CompletableFuture<VersionPage> run(Optional<VersionId> afterVersion) {
@@ -127,7 +144,7 @@ public final class VersionLister {
                         .find(register, history, name)
                         .thenCompose(found -> {
                             if (found.isEmpty() && name.equals(VersionId.NONE)) {
-                                return addHistory(register, history, page -> true, version -> true);
+                                return addHistory(register, history, UNKNOWN, page -> true, version -> true);
                             }
                             AtomicBoolean begun = new AtomicBoolean();
                             Predicate<VersionId> begins =
@@ -136,11 +153,13 @@ public final class VersionLister {
                                     ? addHistory(
                                             register,
                                             history,
+                                            UNKNOWN,
                                             page -> begun.get() || page.mayHave(name),
                                             version -> begun.getAndSet(begun.get() || version.isNamed(name)))
                                     : addHistory(
                                             register,
                                             history,
+                                            UNKNOWN,
                                             page -> begins.test(page.ids().lowest()),
                                             version -> {
                                                 begun.set(begins.test(version.id()));
@@ -202,7 +221,18 @@ public final class VersionLister {
         CompletableFuture<History> history = listed.hasOlder()
                 ? readListed(register, entry.value())
                 : completedFuture(new History(List.of(listed.newest())));
-        return () -> history.thenCompose(found -> addHistory(register, found, page -> true, version -> true));
+        long arrivedMillis =
+                writtenMillis != null && listed.newest().manifest().written().fast()
+                        ? newestSinceMillis(entry.value())
+                        : UNKNOWN;
+        return () ->
+                history.thenCompose(found -> addHistory(register, found, arrivedMillis, page -> true, version -> true));
+    }
+
+    private static long newestSinceMillis(RegisterValue value) {
+        return new RegisterValue.PastWrite(
+                        value.id(), HistoryFormat.newestSince(value).orElse(value.time()))
+                .millis();
     }
 
     /** An owner mostly has the very value that the listing has found. Then no other node is asked. */
@@ -222,27 +252,39 @@ public final class VersionLister {
         return current.newest(register, TIMEOUT).thenApply(History::of);
     }
 
+    /**
+     * @param arrivedMillis when the newest version reached its register, if it was a fast write. The time of such a write can come from
+     *     its id, or from another cluster
+     */
     private CompletableFuture<Void> addHistory(
-            RegisterKey key, History history, Predicate<HistoryPage> needed, Predicate<StoredVersion> wanted) {
+            RegisterKey key,
+            History history,
+            long arrivedMillis,
+            Predicate<HistoryPage> needed,
+            Predicate<StoredVersion> wanted) {
         return loop.forEach(history.items(), item -> {
             CompletableFuture<List<StoredVersion>> some = item instanceof StoredVersion version
                     ? completedFuture(List.of(version))
                     : overflowed || !needed.test((HistoryPage) item)
                             ? completedFuture(List.of())
                             : current.history().read(key, (HistoryPage) item);
-            return some.thenAccept(found -> found.stream()
-                    .filter(wanted)
-                    .forEachOrdered(version ->
-                            add(version.describe(key, version == history.items().get(0)))));
+            return some.thenAccept(found -> found.stream().filter(wanted).forEachOrdered(version -> {
+                boolean isNewest = version == history.items().get(0);
+                long written = version.manifest().written().clusterMillis();
+                add(version.describe(key, isNewest), isNewest ? Math.max(written, arrivedMillis) : written);
+            }));
         });
     }
 
-    private void add(FileVersion version) {
+    private void add(FileVersion version, long clusterMillis) {
         if (!overflowed) {
             offered.add(version.file());
         }
         if (takes(version.file().key(), Optional.of(version.file().version()))) {
             versions.add(version);
+            if (writtenMillis != null && clusterMillis != UNKNOWN) {
+                writtenMillis.put(version.file(), clusterMillis);
+            }
             weight += ListingPageBuilder.weight(version.file());
         }
     }

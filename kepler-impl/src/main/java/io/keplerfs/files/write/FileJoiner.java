@@ -3,6 +3,7 @@ package io.keplerfs.files.write;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.keplerfs.Consistency;
 import io.keplerfs.CopyAccess;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
@@ -320,10 +321,12 @@ public final class FileJoiner {
 
     /** Reads the version that a piece names. */
     CompletableFuture<StoredRange> find(Piece piece, Duration timeout) {
-        return buckets.registerOf(piece.bucket(), piece.key(), timeout)
-                .thenCompose(register -> versions.newest(register, timeout)
-                        .thenCompose(value -> versions.find(register, value, piece.version()))
-                        .thenCompose(found -> range(piece, register, found)));
+        return buckets.read(piece.bucket(), Consistency.QUORUM, timeout, record -> {
+            RegisterKey register = record.registerOf(piece.bucket(), piece.key());
+            return versions.newest(register, timeout)
+                    .thenCompose(value -> versions.find(register, value, piece.version()))
+                    .thenCompose(found -> range(piece, register, found));
+        });
     }
 
     private static CompletableFuture<StoredRange> range(

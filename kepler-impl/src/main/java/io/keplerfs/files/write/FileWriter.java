@@ -14,6 +14,7 @@ import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.context.Demand;
 import io.keplerfs.files.context.UploadSource;
+import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.files.lookup.CurrentVersionReader;
@@ -87,9 +88,10 @@ public record FileWriter(
             PutOptions left = options.withTimeout(demand.timeLeft(loop, arrivedNanos));
             return committer
                     .requireBucketFromBefore(begunNanos, bucket, left)
-                    .thenCompose(same -> registers.chosenOrNewVersion(options.version()))
-                    .thenCompose(source::beginCommit)
-                    .thenCompose(version -> putSmall(bucket, key, copy, left, version, patience));
+                    .thenCompose(record -> registers
+                            .chosenOrNewVersion(options.version())
+                            .thenCompose(source::beginCommit)
+                            .thenCompose(version -> putSmall(bucket, record, key, copy, left, version, patience)));
         });
     }
 
@@ -98,14 +100,25 @@ public record FileWriter(
             String bucket, String key, byte[] content, PutOptions options, VersionId version, Patience patience) {
         return committer
                 .findBucket(bucket, options.durability(), options.timeout())
-                .thenCompose(record -> encryption
-                        .forNew(bucket, record, options)
-                        .thenCompose(write -> putStored(
-                                record.registerOf(bucket, key),
-                                new Manifest.Inline(write.encrypt(content)),
-                                write.options(),
-                                version,
-                                patience)));
+                .thenCompose(record -> putSmall(bucket, record, key, content, options, version, patience));
+    }
+
+    private CompletableFuture<FileInfo> putSmall(
+            String bucket,
+            BucketRecord record,
+            String key,
+            byte[] content,
+            PutOptions options,
+            VersionId version,
+            Patience patience) {
+        return encryption
+                .forNew(bucket, record, options)
+                .thenCompose(write -> putStored(
+                        record.registerOf(bucket, key),
+                        new Manifest.Inline(write.encrypt(content)),
+                        write.options(),
+                        version,
+                        patience));
     }
 
     /** Puts the stored bytes of a small file. */

@@ -10,9 +10,11 @@ import io.keplerfs.gateway.s3.browser.CorsRules;
 import io.keplerfs.gateway.s3.call.Call;
 import io.keplerfs.gateway.s3.call.S3Context;
 import io.keplerfs.gateway.s3.call.S3Exchange;
+import io.keplerfs.gateway.s3.object.ObjectRead;
 import io.keplerfs.gateway.s3.permission.Permissions;
 import io.keplerfs.gateway.s3.protocol.Inputs;
 import io.keplerfs.gateway.s3.protocol.Operation;
+import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.gateway.s3.protocol.S3Request;
 import io.keplerfs.gateway.s3.signature.Requester;
 import java.util.Optional;
@@ -39,7 +41,9 @@ record S3Dispatcher(S3Context context, S3Exchange exchange) {
             return;
         }
         // A page can read why its signature was refused only if that answer has the CORS headers of the bucket.
-        CompletableFuture<BucketInfo> lookup = findBucket(request, Requester.ANONYMOUS);
+        CompletableFuture<BucketInfo> lookup = context.guessBucket(request.bucket())
+                .map(CompletableFuture::completedFuture)
+                .orElseGet(() -> findBucket(request, Requester.ANONYMOUS));
         exchange.then(lookup.handle((bucket, missing) -> Optional.ofNullable(bucket)), found -> {
             found.ifPresent(bucket -> exchange.allowOrigin(Cors.headers(request, bucket)));
             route(request);
@@ -86,12 +90,36 @@ record S3Dispatcher(S3Context context, S3Exchange exchange) {
             admitUnlessSystem(new Call(context, exchange, request, operation, requester, null));
             return;
         }
-        exchange.then(findBucket(request, requester), bucket -> {
+        CompletableFuture<BucketInfo> lookup = findBucket(request, requester);
+        Optional<ObjectRead.Begun> early =
+                lookup.isDone() ? Optional.empty() : readEarly(request, operation, requester);
+        exchange.then(lookup, bucket -> {
             exchange.allowOrigin(Cors.headers(request, bucket));
             Call call = new Call(context, exchange, request, operation, requester, bucket);
             call.permissions().check();
-            admit(call);
+            admit(
+                    call,
+                    early.filter(read -> read.bucket().equals(bucket))
+                            .<Runnable>map(read -> read::answer)
+                            .orElse(() -> Handlers.serve(call)));
         });
+    }
+
+    /** A member without data reads the bucket for each request. So that a get takes no longer for it, the object is read meanwhile. */
+    private Optional<ObjectRead.Begun> readEarly(S3Request request, Operation operation, Requester requester) {
+        if (operation != Operation.GET_OBJECT && operation != Operation.HEAD_OBJECT) {
+            return Optional.empty();
+        }
+        try {
+            return context.guessBucket(request.bucket()).map(guess -> {
+                Call call = new Call(context, exchange, request, operation, requester, guess);
+                call.permissions().check();
+                S3Request.checkKey(request.key());
+                return ObjectRead.begin(call);
+            });
+        } catch (S3Exception refusedByGuess) {
+            return Optional.empty();
+        }
     }
 
     /** A user of an older release may have the name of the cluster's own bucket, and may create that bucket again. */
@@ -118,7 +146,11 @@ record S3Dispatcher(S3Context context, S3Exchange exchange) {
     }
 
     private void admit(Call call) {
+        admit(call, () -> Handlers.serve(call));
+    }
+
+    private void admit(Call call, Runnable handler) {
         S3Request.checkKey(call.request().key());
-        call.withGrantees(new byte[0], () -> exchange.admit(call.operation().body(), () -> Handlers.serve(call)));
+        call.withGrantees(new byte[0], () -> exchange.admit(call.operation().body(), handler));
     }
 }

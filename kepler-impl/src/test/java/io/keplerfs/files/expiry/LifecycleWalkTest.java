@@ -82,6 +82,7 @@ class LifecycleWalkTest {
                         method.getName().equals("bucket") ? disturbed : method.invoke(cluster, arguments));
         new LifecycleWalk(
                         around,
+                        ManualRounds.at(cluster, now),
                         info,
                         S3.rulesNote(),
                         S3.round(info.settings(), now.wall()).orElseThrow().rules(),
@@ -265,7 +266,8 @@ class LifecycleWalkTest {
 
     private static void round(int node, Bucket bucket, Instant now) throws IOException {
         KeplerCluster cluster = S3Cluster.NODES.get(node).cluster();
-        try (LifecycleRounds rounds = new LifecycleRounds(cluster, S3, () -> at(now), Thread::new)) {
+        try (LifecycleRounds rounds =
+                new LifecycleRounds(cluster, S3, ManualRounds.at(cluster, at(now)), Thread::new)) {
             rounds.walkIfDue(cluster.bucketInfo(bucket.name()));
         }
     }

@@ -119,7 +119,8 @@ final class FileDownload {
         return gateway.options
                 .access()
                 .authenticator()
-                .spaceOf(snapshot.info().bucket())
+                .buckets()
+                .spaceAfterRead(snapshot.info().bucket())
                 .thenCompose(space -> space.equals(link.bucket())
                         ? completedFuture(snapshot)
                         : failedFuture(new NotFoundException(

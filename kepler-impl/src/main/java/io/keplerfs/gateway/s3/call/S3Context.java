@@ -8,6 +8,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.access.Authenticator;
 import io.keplerfs.access.KeyCache;
+import io.keplerfs.access.KnownBuckets;
 import io.keplerfs.access.Users;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.encryption.WrappingKeys;
@@ -19,10 +20,12 @@ import io.keplerfs.gateway.web.WebServer;
 import io.keplerfs.values.S3Options;
 import io.keplerfs.values.VersionId;
 import java.util.HexFormat;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /** Holds what all requests to one endpoint share. Thread-safe. */
@@ -41,6 +44,7 @@ public final class S3Context {
     public final RequestLog log;
     private final Semaphore anonymousLookups = new Semaphore(MOST_ANONYMOUS_LOOKUPS);
     public final KeyCache keys;
+    private final Supplier<KnownBuckets> buckets;
     private final LongSupplier clusterMillis;
 
     /** Starts anywhere, so that the ids of nodes and of their runs differ. */
@@ -64,6 +68,7 @@ public final class S3Context {
         this.random = random;
         this.authentication = new Authentication(authenticator, server.options().wallClock(), options.signatureV2());
         this.keys = authenticator.keys();
+        this.buckets = authenticator::buckets;
         this.encryptionKeys = new EncryptionKeys(wrappingKeys);
         this.log = new RequestLog(server.audit(), auditsWrites);
         this.requestIds = new AtomicLong(random.nextLong());
@@ -81,6 +86,11 @@ public final class S3Context {
 
     String newRequestId() {
         return HexFormat.of().toHexDigits(requestIds.incrementAndGet());
+    }
+
+    /** See {@link KnownBuckets#guess}. */
+    public Optional<BucketInfo> guessBucket(String name) {
+        return buckets.get().guess(name);
     }
 
     /** Fails with NoSuchBucket, also for a name that no bucket can have. */

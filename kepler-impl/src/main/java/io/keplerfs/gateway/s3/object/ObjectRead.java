@@ -1,5 +1,6 @@
 package io.keplerfs.gateway.s3.object;
 
+import io.keplerfs.BucketInfo;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.gateway.s3.bucket.BucketLifecycle;
@@ -21,6 +22,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** Serves one GetObject or HeadObject, after the object was found and the caller may have it. */
@@ -60,15 +62,31 @@ public final class ObjectRead {
         this.conditions = new ObjectConditions(request, "", object);
     }
 
+    /** A search for the object that has begun. The client learns nothing of it before {@link #answer}. */
+    public record Begun(Call call, CompletableFuture<Supplier<ObjectRead>> found) {
+        public BucketInfo bucket() {
+            return call.bucketInfo();
+        }
+
+        public void answer() {
+            call.then(found, read -> read.get().answer());
+        }
+    }
+
     public static void serve(Call call) {
+        begin(call).answer();
+    }
+
+    public static Begun begin(Call call) {
         ObjectName name = ObjectName.of(call);
         if (call.request().method().equals("HEAD") && !call.request().hasParameter(PartNumber.PARAMETER)) {
-            call.then(
-                    name.head(call.permissions()),
-                    object -> new ObjectRead(call, name, object, Optional.empty()).answer());
-        } else {
-            call.then(name.open(call.permissions()), stored -> new ObjectRead(call, name, stored).answer());
+            return new Begun(
+                    call,
+                    name.head(call.permissions())
+                            .thenApply(object -> () -> new ObjectRead(call, name, object, Optional.empty())));
         }
+        return new Begun(
+                call, name.open(call.permissions()).thenApply(stored -> () -> new ObjectRead(call, name, stored)));
     }
 
     /** A read may bring the key of the client, but cannot ask for encryption. */

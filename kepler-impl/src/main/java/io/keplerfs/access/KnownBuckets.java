@@ -1,0 +1,23 @@
+package io.keplerfs.access;
+
+import io.keplerfs.BucketInfo;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Tells the gateways what their node knows of buckets, beyond the public API. The defaults are for a gateway without a node. */
+public interface KnownBuckets {
+    /** Completes with the {@linkplain io.keplerfs.base.wire.BucketNames space} of a bucket, which a link has in place of its name. */
+    default CompletableFuture<String> spaceOf(String bucket) {
+        return CompletableFuture.completedFuture(bucket);
+    }
+
+    /** The same for a request that has just read a file of the bucket. It needs no further round trip. */
+    default CompletableFuture<String> spaceAfterRead(String bucket) {
+        return spaceOf(bucket);
+    }
+
+    /** The bucket as a member without data has last read it. It may have changed since, so it must decide no answer. */
+    default Optional<BucketInfo> guess(String bucket) {
+        return Optional.empty();
+    }
+}
