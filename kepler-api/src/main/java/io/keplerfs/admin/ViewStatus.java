@@ -74,7 +74,7 @@ public record ViewStatus(
      * @param zone failure zone, empty if it has none
      * @param weight share of data relative to the other members
      * @param state role of the member
-     * @param leftToHandOver number of chunks and manifests that a draining member still has to copy to owners. -1 if the member
+     * @param leftToHandOver number of chunks and manifests that a draining member still has to copy to owners, or have them verify. -1 if the member
      *     is not draining, or did not answer
      */
     public record Member(NodeId id, String label, String zone, int weight, State state, long leftToHandOver) {}

@@ -66,7 +66,7 @@ public final class DrainCommand extends ViewCommand {
             }
             long left = member.map(ViewStatus.Member::leftToHandOver).orElse(-1L);
             if (left != lastLeft && left >= 0) {
-                environment().err().println(node + ": " + left + " chunks and manifests to hand over");
+                environment().err().println(node + ": " + left + " chunks and manifests to hand over and verify");
                 lastLeft = left;
             }
             pause();

@@ -36,12 +36,39 @@ public final class ShrinkCommand extends ViewCommand {
         }
         views.drainAllBut(kept);
         output().changes().add("begun to drain the other nodes");
-        output().note("the other nodes hand over their data. 'kepler status' shows the progress");
-        try {
-            views.shrinkTo(kept);
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw new UnavailableException("interrupted while waiting. The drains continue", interrupted);
+        output().note("the other nodes hand over their data, and have it verified");
+        awaitRemoval(
+                views,
+                view.members().stream()
+                        .map(ViewStatus.Member::id)
+                        .filter(id -> !kept.contains(id))
+                        .toList());
+    }
+
+    private void awaitRemoval(ClusterViews views, List<NodeId> leaving) throws IOException {
+        long lastLeft = 0;
+        while (true) {
+            ViewStatus now = views.status();
+            long left = 0;
+            boolean isOver = now.settled();
+            for (ViewStatus.Member member : now.members()) {
+                if (leaving.contains(member.id())) {
+                    if (member.state() == ViewStatus.State.ACTIVE) {
+                        throw new UnavailableException(
+                                "the cluster has not shrunk, because node " + member.label()
+                                        + " owns data again. Its drain was cancelled, it was restarted, or a node that stays could not take its data");
+                    }
+                    isOver = false;
+                    left += Math.max(0, member.leftToHandOver());
+                }
+            }
+            if (isOver) {
+                return;
+            } else if (left > 0 && left != lastLeft) {
+                output().note(left + " chunks and manifests to hand over and verify");
+                lastLeft = left;
+            }
+            pause();
         }
     }
 }

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Replaces damaged rows of registers in this node's store. Confined to the loop.
  *
- * <p>If only the value is damaged, the copy of any other owner that fits the row's checksum restores it. That needs no majority.
+ * <p>If only the value is damaged, the copy of any other owner or of a draining member that fits the row's checksum restores it. That needs no majority.
  *
  * <p>Otherwise this owner may have accepted a value that only one other owner has, so it must not simply forget the row. As long as the
  * row is damaged, this owner answers no request for the register. First a majority, which can only be other owners, accepts the

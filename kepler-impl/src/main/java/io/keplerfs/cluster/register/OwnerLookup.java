@@ -36,6 +36,11 @@ public interface OwnerLookup {
         return groups;
     }
 
+    /** The members that drain. They own nothing, but have the registers that they owned before. */
+    default List<NodeId> drainingMembers() {
+        return List.of();
+    }
+
     /** The epoch in which the present membership of a node began, 0 if that is unknown. */
     default long joinedEpoch(NodeId member) {
         return 0;

@@ -33,6 +33,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -174,7 +175,7 @@ public final class Registers {
     }
 
     /**
-     * Asks each other owner for its value, chosen or not, and tries each as it arrives. Completes with true at the first one that
+     * Asks each other owner and each draining member for its value, chosen or not, and tries each as it arrives. Completes with true at the first one that
      * fits, and with false when no owner is left.
      */
     CompletableFuture<Boolean> tryOtherCopies(
@@ -182,7 +183,9 @@ public final class Registers {
         return onLoop(() -> {
             OwnerSets now = acceptors.ownersOf(key);
             Message query = new RegisterRequest.Query(now.stage(), key, true).encode();
-            List<NodeId> others = now.owners().stream()
+            List<NodeId> others = Stream.concat(
+                            now.owners().stream(), acceptors.ownerLookup().drainingMembers().stream())
+                    .distinct()
                     .filter(owner -> !owner.equals(acceptors.self()) && acceptors.reachable(owner))
                     .toList();
             return Futures.anyTrue(others, owner -> {

@@ -2,19 +2,14 @@ package io.keplerfs.cluster.repair;
 
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.repair.compare.AntiEntropy;
-import io.keplerfs.cluster.repair.compare.DigestMessages;
 import io.keplerfs.cluster.repair.context.RepairContext;
 import io.keplerfs.cluster.replication.ReplicationQueue;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewAdmin;
-import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.Message;
-import io.keplerfs.values.ChunkId;
 import java.time.Duration;
-import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -23,7 +18,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Removes a draining node from the view once the owners hold everything on its disk. Confined to the loop.
  *
- * <p>It waits until {@link AntiEntropy} has found all owners equal, has them check their copies, and leaves unless it still
+ * <p>It waits until {@link AntiEntropy} has found all owners equal, has them {@linkplain ReplicaCheck read their replicas}, and leaves unless it still
  * {@linkplain ReplicationQueue#owes owes} something else. An owner that is down holds it up until it returns or is evicted.
  */
 public final class Drain {
@@ -38,19 +33,23 @@ public final class Drain {
     private final Handover handover;
     private final ViewAdmin viewAdmin;
     private long stage;
+    private @Nullable View checkedView;
+    private ReplicaCheck check;
 
-    /** Also serves {@link MessageKind#DRAIN_PROGRESS}, which returns {@code long left}: what the owners may still lack. */
+    /** Also serves {@link MessageKind#DRAIN_PROGRESS}, which returns {@code long left}: what the owners lack or have yet to read. */
     public Drain(RepairContext node, AntiEntropy antiEntropy, Handover handover, ViewAdmin viewAdmin) {
         this.node = node;
         this.antiEntropy = antiEntropy;
         this.handover = handover;
         this.viewAdmin = viewAdmin;
+        this.check = new ReplicaCheck(node, antiEntropy, handover);
         node.rpc().answer(MessageKind.DRAIN_PROGRESS, (from, head, body) -> progress());
     }
 
     private CompletableFuture<Message> progress() {
         return CompletableFuture.supplyAsync(
-                        () -> node.isIn(stage) ? antiEntropy.lackingAtOwners() : NOT_DRAINING, node.loop()::execute)
+                        () -> node.isIn(stage) ? antiEntropy.lackingAtOwners() + check.left() : NOT_DRAINING,
+                        node.loop()::execute)
                 .thenApply(left -> new WireWriter().int64(left).toMessage());
     }
 
@@ -58,40 +57,40 @@ public final class Drain {
     void follow(Ownership now) {
         if (now.stage() != stage && now.next().isEmpty() && now.current().isDraining(node.self())) {
             stage = now.stage();
-            step(now, null);
+            if (checkedView == null || !onlyDrainsHaveEnded(checkedView, now.current())) {
+                check = new ReplicaCheck(node, antiEntropy, handover);
+            }
+            checkedView = now.current();
+            step(now);
         }
     }
 
-    /** @param verified the last chunk that the owners have checked */
-    private void step(Ownership settled, @Nullable ChunkId verified) {
+    /** In a shrink each node that leaves makes a new view. The others need not begin their checks again. */
+    private static boolean onlyDrainsHaveEnded(View before, View now) {
+        return before.owners().equals(now.owners())
+                && before.members().containsAll(now.members())
+                && now.epoch() - before.epoch()
+                        == before.members().size() - now.members().size();
+    }
+
+    private void step(Ownership settled) {
         if (node.isIn(settled.stage())) {
-            node.loop().when(verifyOrLeave(settled, verified), (next, failure) -> {
-                if (next != null && next.isPresent()) {
-                    step(settled, next.get());
+            node.loop().when(checkOrLeave(settled), (advanced, failure) -> {
+                if (Boolean.TRUE.equals(advanced)) {
+                    step(settled);
                 } else {
-                    node.loop().schedule(CHECK_EVERY, () -> step(settled, verified));
+                    node.loop().schedule(CHECK_EVERY, () -> step(settled));
                 }
             });
         }
     }
 
-    /** Completes with the last chunk of the next page if the owners have all of it. Leaves after the last page. */
-    private CompletableFuture<Optional<ChunkId>> verifyOrLeave(Ownership settled, @Nullable ChunkId verified) {
+    /** Completes with whether the next step can follow at once. */
+    private CompletableFuture<Boolean> checkOrLeave(Ownership settled) {
         if (antiEntropy.comparedEpoch() != settled.current().epoch()) {
-            return CompletableFuture.completedFuture(Optional.empty());
+            return CompletableFuture.completedFuture(false);
         }
-        return node.loop()
-                .onLoop(node.store().read(tables -> tables.chunksAfter(verified, DigestMessages.MAX_VERIFIED)))
-                .thenCompose(rows -> rows.isEmpty()
-                        ? leave(settled.current()).thenApply(left -> Optional.empty())
-                        : verify(settled, rows));
-    }
-
-    private CompletableFuture<Optional<ChunkId>> verify(Ownership settled, List<ChunkRow> rows) {
-        List<ChunkRow> live =
-                rows.stream().filter(row -> row.state() == ChunkRow.State.LIVE).toList();
-        Optional<ChunkId> last = Optional.of(rows.get(rows.size() - 1).id());
-        return handover.verified(settled, live, false).thenApply(good -> live.equals(good) ? last : Optional.empty());
+        return check.isComplete() ? leave(settled.current()).thenApply(left -> false) : check.advance(settled);
     }
 
     private CompletableFuture<View> leave(View view) {
@@ -99,7 +98,9 @@ public final class Drain {
             if (owes) {
                 return CompletableFuture.completedFuture(view);
             }
-            log.info("{}: the owners hold all chunks and registers of this node; leaving the view", view);
+            log.info(
+                    "{}: the owners have read their replicas of all chunks and registers of this node; leaving the view",
+                    view);
             return viewAdmin.removeDrained(node.self(), view);
         });
     }

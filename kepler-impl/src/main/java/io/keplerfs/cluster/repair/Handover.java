@@ -56,7 +56,7 @@ public final class Handover {
     private long changedNanos;
     private boolean running;
 
-    /** When the owners may be asked again, so that their hashing stays below the limit for repair traffic. */
+    /** When the owners may be asked again, so that the hashing of each stays below the limit for repair traffic. */
     private long hashedUntilNanos;
 
     public Handover(RepairContext node, AntiEntropy antiEntropy) {
@@ -166,13 +166,13 @@ public final class Handover {
     private CompletableFuture<Void> free(Ownership settled, List<ChunkRow> unreferenced) {
         return loop.forEach(
                 Lists.partition(unreferenced, DigestMessages.MAX_VERIFIED),
-                rows -> verified(settled, rows, true)
+                rows -> verified(settled, rows)
                         .thenCompose(safe -> store.collect(Lists.transform(safe, ChunkRow::id))));
     }
 
-    /** Those of the chunks of which the owners have good copies, or need none. Fails if the stage has ended. */
-    CompletableFuture<List<ChunkRow>> verified(Ownership settled, List<ChunkRow> rows, boolean hash) {
-        return confirmed(settled, rows, ChunkRow::id, (owner, owned) -> owner.verify(owned, hash));
+    /** Those of the chunks of which the owners have just hashed good copies, or need none. Fails if the stage has ended. */
+    CompletableFuture<List<ChunkRow>> verified(Ownership settled, List<ChunkRow> rows) {
+        return confirmed(settled, rows, ChunkRow::id, (owner, owned) -> owner.verify(owned, true));
     }
 
     /** Asks each owner about its share of the items, and returns those that the informed owners do not lack. */
@@ -205,7 +205,7 @@ public final class Handover {
     }
 
     private void restAfter(Collection<Lacking> answers) {
-        long bytes = answers.stream().mapToLong(Lacking::hashedBytes).sum();
+        long bytes = answers.stream().mapToLong(Lacking::hashedBytes).max().orElse(0);
         hashedUntilNanos =
                 loop.nanoTime() + (long) (bytes * 1e9 / node.bandwidth().bytesPerSecond());
     }

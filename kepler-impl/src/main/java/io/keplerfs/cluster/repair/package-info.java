@@ -14,7 +14,7 @@
  *
  * what relies on it     GarbageCollector   deletes chunks without a reference
  *                       Handover           frees copies on nodes that are no owners
- *                       Drain              leaves the view when the owners hold everything
+ *                       Drain              leaves the view when the owners hold everything, and have read it (ReplicaCheck)
  *                       RedundancyCheck    tells whether a node may be stopped
  *
  * deleted files         TombstoneSweep     removes old tombstones from the registers

@@ -258,6 +258,15 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     }
 
     @Override
+    public List<NodeId> drainingMembers() {
+        return ownership().stream()
+                .flatMap(now -> now.current().members().stream())
+                .filter(ViewMember::draining)
+                .map(ViewMember::id)
+                .toList();
+    }
+
+    @Override
     public long joinedEpoch(NodeId member) {
         return known().flatMap(now -> now.member(member))
                 .map(ViewMember::joinedEpoch)

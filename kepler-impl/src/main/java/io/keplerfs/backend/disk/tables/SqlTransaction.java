@@ -127,7 +127,10 @@ public sealed class SqlTransaction implements ChunkTable, ReferenceTable, QueueT
 
     @Override
     public RegisterRow register(RegisterKey key) {
-        return tables(unsynced.contains(key)).registers().findRecent(key).row();
+        boolean isUnsynced = unsynced.contains(key);
+        RegisterTable registers = tables(isUnsynced).registers();
+        // A query may be the proof that this replica is good, and the cache would hide damage on the disk.
+        return (nowMillis.isPresent() || isUnsynced ? registers.findRecent(key) : registers.find(key)).row();
     }
 
     @Override

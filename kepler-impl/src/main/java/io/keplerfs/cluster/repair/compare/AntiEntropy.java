@@ -14,6 +14,7 @@ import io.keplerfs.cluster.replication.ReplicationQueue;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
+import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.JobProgress;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -55,6 +57,7 @@ public final class AntiEntropy implements PausableJob {
     private static final String INFORMED_VIEW = "references";
 
     private static final Duration CHECK_EVERY = Duration.ofSeconds(1);
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
     private static final Logger log = LoggerFactory.getLogger(AntiEntropy.class);
 
     public final ReferenceRepair references;
@@ -155,6 +158,11 @@ public final class AntiEntropy implements PausableJob {
             lacking += pairing.lacking.size();
         }
         return searched ? lacking : Math.max(1, node.store().usage().chunks());
+    }
+
+    /** Has an owner read these registers of one bucket from its disk. Fails if one is damaged, or the stage has ended. */
+    public CompletableFuture<?> readAt(NodeId owner, long stage, List<RegisterKey> keys) {
+        return registers.registers().acceptedAt(owner, stage, keys, READ_TIMEOUT);
     }
 
     /** Takes the references of the other owners now, unless that began within this time. */
