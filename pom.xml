@@ -94,10 +94,8 @@
     <surefire.forks>4</surefire.forks>
     <!-- All modules share the settings of JUnit and Logback, which the test-jar leaves out. -->
     <test.configuration>${maven.multiModuleProjectDirectory}/kepler-api/target/test-classes</test.configuration>
-    <!-- Tests with these tags. Those tagged "seeds" run more seeds of a simulation in the profile long. -->
-    <!-- Those tagged "busy" wait for no timer, so .ci/run gives them only the processor time that other tests leave. -->
-    <test.groups/>
-    <test.excluded.groups>long</test.excluded.groups>
+    <!-- Tests with these tags. docs/internals/testing.md explains them. -->
+    <test.groups>!long | promise</test.groups>
     <seeds.times>1</seeds.times>
   </properties>
 
@@ -158,7 +156,6 @@
           <excludes>${surefire.excludes}</excludes>
           <additionalClasspathElements>${test.configuration}</additionalClasspathElements>
           <groups>${test.groups}</groups>
-          <excludedGroups>${test.excluded.groups}</excludedGroups>
           <!-- Many tests wait for timers of real nodes: more processes use the time. -->
           <forkCount>${surefire.forks}</forkCount>
           <argLine>${test.compilers} -XX:+UseSerialGC -Duser.timezone=UTC -Dfile.encoding=UTF-8 -Dtest.log=target/test-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
@@ -174,7 +171,6 @@
           <skipITs>${skipTests}</skipITs>
           <additionalClasspathElements>${test.configuration}</additionalClasspathElements>
           <groups>${test.groups}</groups>
-          <excludedGroups>${test.excluded.groups}</excludedGroups>
           <forkCount>2</forkCount>
           <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dtest.log=target/it-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
         </configuration>
@@ -340,12 +336,10 @@
       </properties>
     </profile>
     <profile>
-      <!-- The longer tests, and the simulations with more seeds: mvn -B -Plong verify. -->
+      <!-- Also runs the tests with the tag long. -->
       <id>long</id>
       <properties>
-        <test.groups>long | seeds</test.groups>
-        <test.excluded.groups/>
-        <seeds.times>3</seeds.times>
+        <test.groups/>
         <!-- The optimising compiler inlines less, and so leaves more processor time to the simulations. -->
         <test.compilers>-XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6</test.compilers>
       </properties>

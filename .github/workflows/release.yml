@@ -9,6 +9,9 @@ permissions:
 jobs:
   scan:
     uses: ./.github/workflows/scan.yml
+  all:
+    uses: ./.github/workflows/run.yml
+    with: { groups: all }
   check:
     runs-on: ubuntu-latest
     timeout-minutes: 20
@@ -23,9 +26,8 @@ jobs:
           [ "v$(value version)" = "$GITHUB_REF_NAME" ] || fail "pom.xml has version $(value version), but the tag is $GITHUB_REF_NAME"
           [[ "$GITHUB_REF_NAME" != *-SNAPSHOT ]] || fail "a snapshot is no release"
           [ "$(value url)" = "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" ] || fail "pom.xml names $(value url), which is not this repository"
-      - run: .ci/user-projects
   central:
-    needs: [scan, check]
+    needs: [scan, all, check]
     runs-on: ubuntu-latest
     timeout-minutes: 45
     environment: central
@@ -46,7 +48,7 @@ jobs:
           CENTRAL_PASSWORD: ${{ secrets.CENTRAL_PASSWORD }}
           MAVEN_GPG_PASSPHRASE: ${{ secrets.GPG_PASSPHRASE }}
   draft:
-    needs: [scan, check]
+    needs: [scan, all, check]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     permissions: { contents: write, id-token: write, attestations: write }

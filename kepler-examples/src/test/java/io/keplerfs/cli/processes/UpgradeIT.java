@@ -27,12 +27,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Takes three processes of each release in {@code .ci/releases} through an update, back, and through the update again, while {@link MixedWrites} runs.
+ * Takes three processes of each release through an update, back, and through the update again, while {@link MixedWrites} runs.
  * It follows docs/operating/upgrading.md. All nodes have COMPRESS, which must wait for format level 3.
  */
 @Tag("long")
@@ -49,12 +50,19 @@ class UpgradeIT {
     private Daemons nodes;
     private MixedWrites writes;
 
-    static List<String> releases() throws IOException, InterruptedException {
-        return outputOf("../.ci/releases").lines().toList();
+    static List<String> earlierReleases() throws IOException {
+        return Files.readAllLines(Path.of("../.ci/earlier-releases"));
+    }
+
+    @Test
+    @Tag("gate")
+    void nodesOfTheLastReleaseAreUpdatedGoBackAndAreUpdatedAgain() throws Exception {
+        nodesAreUpdatedGoBackAndAreUpdatedAgainUnderWritesOfEveryKind(
+                Files.readString(Path.of("../.ci/last-release")).strip());
     }
 
     @ParameterizedTest
-    @MethodSource("releases")
+    @MethodSource("earlierReleases")
     void nodesAreUpdatedGoBackAndAreUpdatedAgainUnderWritesOfEveryKind(String commit) throws Exception {
         lastRelease = Path.of(outputOf("../.ci/build-last-release", "--path", commit));
         ToolCheck.require(Files.exists(lastRelease), "build the release first: .ci/build-last-release " + commit);
