@@ -8,6 +8,7 @@ import io.keplerfs.sim.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -100,6 +101,7 @@ class LinearizabilityTest {
 
     @Test
     @ExtendWith(SeedReplay.class)
+    @Tag("seeds")
     void everySmallHistoryIsJudgedAsByTryingAllOrders() {
         SplittableRandom random = new SplittableRandom(Seeds.one(1));
         int held = 0;

@@ -83,6 +83,7 @@ class AntiEntropyTest {
     }
 
     @Test
+    @Tag("promise")
     void deletingTheReplicationQueueLosesNothing() {
         VirtualCluster cluster = new VirtualCluster(3);
         cluster.put(1, "overwritten", content(100));

@@ -47,6 +47,8 @@ class ChangeFeedSeedsTest {
     @ParameterizedTest
     @MethodSource("seeds")
     @ExtendWith(SeedReplay.class)
+    @Tag("promise")
+    @Tag("seeds")
     void theMirrorNeverGoesBackAndEndsAsTheBucketIs(long seed) {
         random = new Random(seed);
         for (int round = 0; round < 4; round++) {

@@ -279,6 +279,7 @@ class ChunkLifeCycleTest {
     }
 
     @Test
+    @Tag("promise")
     void anUploadOfContentThatIsJustBeingCollectedKeepsIt() {
         VirtualCluster cluster = new VirtualCluster(3);
         byte[] content = content(1);

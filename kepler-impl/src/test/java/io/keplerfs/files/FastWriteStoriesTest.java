@@ -171,6 +171,7 @@ class FastWriteStoriesTest {
     }
 
     @Test
+    @Tag("promise")
     void theLaterOfTwoFastWritesStaysAlthoughTheClockOfTheFirstWriterWasWrong() {
         VirtualCluster cluster = new VirtualCluster(3);
         cluster.network.courier((from, to, kind) -> from.equals(to) ? 0 : Courier.LOST);

@@ -52,6 +52,7 @@ class JoinLifeCycleTest {
     }
 
     @Test
+    @Tag("promise")
     void aCopyMovesNoByteAndLivesAsLongAsItIsNeeded() {
         Piece source = put("a", content(1));
         List<MessageKind> sent = new ArrayList<>();

@@ -176,6 +176,7 @@ class PartLifeCycleTest {
     }
 
     @Test
+    @Tag("promise")
     void twoCompletionsWriteOneVersion() {
         atEveryStep(completion -> {
             cluster.node(1).process.pause(Duration.ofSeconds(1));

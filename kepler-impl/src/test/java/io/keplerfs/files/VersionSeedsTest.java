@@ -60,6 +60,8 @@ class VersionSeedsTest {
     @ParameterizedTest
     @MethodSource("seeds")
     @ExtendWith(SeedReplay.class)
+    @Tag("promise")
+    @Tag("seeds")
     void noVersionIsLostOrComesBackAndNoChunkIsLeft(long seed) {
         random = new Random(seed);
         FileInfo unversioned = cluster.put(1, KEY, VirtualCluster.content(-1));

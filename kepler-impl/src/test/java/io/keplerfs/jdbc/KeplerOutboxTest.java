@@ -43,6 +43,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the outbox with H2. {@code -Doutbox.url=jdbc:…} takes another database whose driver is on the class path. */
 @Tag("long")
+@Tag("promise")
 class KeplerOutboxTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static KeplerNode node;

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Kills an application with its node and its SQLite database while it commits and rolls back. Rows and files must agree. */
 @Tag("long")
+@Tag("gate")
 class OutboxCrashIT {
     private static KeplerNode node(Path directory) throws IOException {
         return KeplerNode.start(KeplerOptions.local("shop", directory.resolve("node"))

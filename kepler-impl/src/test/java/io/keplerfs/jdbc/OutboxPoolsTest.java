@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the outbox with data sources that hand out connections in the middle of a transaction. */
 @Tag("long")
+@Tag("promise")
 class OutboxPoolsTest {
     private final DataSource direct = UrlDataSource.of("jdbc:h2:mem:" + UUID.randomUUID());
     private KeplerNode node;

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("long")
 @ExtendWith(SeedReplay.class)
+@Tag("gate")
 class CombinedFeaturesTest {
     private static final long SEED = Seeds.one(0);
     private static final int ROUNDS = Integer.getInteger("rounds", 3);

@@ -153,6 +153,7 @@ class ConflictsTest {
     }
 
     @Test
+    @Tag("promise")
     void aFastWriteThatLosesAgainstALaterQuorumWriteIsKept() throws Exception {
         start();
         List<KeplerEvent> events = new CopyOnWriteArrayList<>();

@@ -40,6 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Fills a real file system of 64 MiB under a node. Mounting it needs root. */
 @Tag("long")
+@Tag("gate")
 class FullDiskIT {
     /** One file is 1 MiB. */
     private static final int CHUNKS_PER_FILE = 16;

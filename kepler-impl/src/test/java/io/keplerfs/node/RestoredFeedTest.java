@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Puts the directory of a cluster back to a backup, while a subscriber keeps its cursor. */
 @Tag("long")
+@Tag("promise")
 class RestoredFeedTest {
     @TempDir
     private Path home;

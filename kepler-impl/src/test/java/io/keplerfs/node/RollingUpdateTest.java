@@ -77,6 +77,7 @@ class RollingUpdateTest {
     }
 
     @Test
+    @Tag("promise")
     void emptyNodesReplaceAllOthersOneByOneWithoutLosingAFile() throws Exception {
         startThree();
         nodes.get(0).cluster().createBucket(Load.BUCKET).put("base", new byte[100_000]);

@@ -42,6 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Damages the files of a running node and tests that the scrub repairs them. */
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("long")
+@Tag("gate")
 class ScrubIT {
     private static final String LOGGED = "only the log has this. ".repeat(100);
 

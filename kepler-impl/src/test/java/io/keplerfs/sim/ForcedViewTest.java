@@ -39,6 +39,8 @@ class ForcedViewTest {
     private static final Duration QUIET = Duration.ofSeconds(6);
 
     @Test
+    @Tag("gate")
+    @Tag("seeds")
     void aForcedViewServesTheDataOfEverySurvivorAndDoesNotFork() {
         Seeds.each(SEEDS, seed -> assertThat(new Story(seed).wrongAnswers()).isEmpty());
     }

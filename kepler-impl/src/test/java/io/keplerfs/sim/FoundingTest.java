@@ -77,6 +77,8 @@ class FoundingTest {
     }
 
     @Test
+    @Tag("gate")
+    @Tag("seeds")
     void nodesWithOneNameForAllFoundOneCluster() {
         Seeds.each(SCHEDULES, seed -> {
             FoundingSchedule schedule = new FoundingSchedule(seed);
@@ -329,6 +331,8 @@ class FoundingTest {
     }
 
     @Test
+    @Tag("gate")
+    @Tag("seeds")
     void oneOfTwoNewClustersStaysAndTheOtherNodeWantsToJoinIt() {
         Seeds.each(SEEDS, seed -> {
             SimLoop loop = new SimLoop(seed);

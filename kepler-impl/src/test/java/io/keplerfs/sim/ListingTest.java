@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ListingTest {
@@ -175,6 +176,7 @@ class ListingTest {
     }
 
     @Test
+    @Tag("seeds")
     void aFolderIsShownIfOnlyItsLastFileIsLeftAndAnOwnerHasMissedTheDeletesOfTheOthers() {
         for (int i = 0; i < 40; i++) {
             put("a/%02d".formatted(i));
@@ -224,6 +226,7 @@ class ListingTest {
     }
 
     @Test
+    @Tag("seeds")
     void aFolderIsShownIfAndOnlyIfAFileIsInIt() {
         Seeds.each(4, seed -> {
             Random random = new Random(seed);

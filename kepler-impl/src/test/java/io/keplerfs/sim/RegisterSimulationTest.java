@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * again, with its history printed: {@code -Dseed=4711}.
  */
 @ExtendWith(QuietRegisters.class)
-@Tag("seeds")
+@Tag("busy")
 @Tag("long")
 class RegisterSimulationTest {
     private static final long SEEDS = Seeds.count(60);
@@ -29,16 +29,22 @@ class RegisterSimulationTest {
     private static final long SEEDS_TO_FIND_A_BUG = 3_000;
 
     @Test
+    @Tag("promise")
+    @Tag("seeds")
     void registersAreLinearizableUnderLossDelayDuplicationSkewCrashesAndPartitions() {
         runAll("resting", seed -> new RegisterSimulation(seed, false, PlantedBugs.NONE));
     }
 
     @Test
+    @Tag("promise")
+    @Tag("seeds")
     void registersStayLinearizableWhileTheyMoveToNewOwners() {
         runAll("moving", seed -> new RegisterSimulation(seed, true, PlantedBugs.NONE));
     }
 
     @Test
+    @Tag("promise")
+    @Tag("seeds")
     void registersStayLinearizableWhileWritesTakeTurnsShareAcceptsAndGiveWay() {
         runAll("crowded", seed -> RegisterSimulation.crowded(seed, seed % 3 == 2));
     }

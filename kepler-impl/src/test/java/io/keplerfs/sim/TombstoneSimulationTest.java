@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@link RegisterSimulation} with tombstones that are removed after seconds, while clients delete and create. */
 @ExtendWith(QuietRegisters.class)
-@Tag("seeds")
+@Tag("busy")
 @Tag("long")
 class TombstoneSimulationTest {
     private static final long SEEDS = Seeds.count(30);
@@ -19,6 +19,8 @@ class TombstoneSimulationTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("promise")
+    @Tag("seeds")
     void nothingDeletedComesBackWhenItsTombstoneGoes(boolean moves) {
         AtomicInteger removedTombstones = new AtomicInteger();
         Seeds.each(SEEDS, seed -> {

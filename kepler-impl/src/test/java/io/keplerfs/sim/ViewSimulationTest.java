@@ -16,13 +16,15 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Runs the production code of views, transfers and registers in {@link ViewSimulation}. More seeds:
  * {@code -Dseeds=2000}. One seed again, with its story printed: {@code -Dseed=4711}.
  */
-@Tag("seeds")
+@Tag("busy")
 @Tag("long")
 class ViewSimulationTest {
     private static final long SEEDS = Seeds.count(25);
     private static final long SEEDS_TO_FIND_A_BUG = 600;
 
     @Test
+    @Tag("promise")
+    @Tag("seeds")
     void ownershipMovesWithoutLosingWritesHoweverNodesComeAndFail() {
         LongAdder epochs = new LongAdder();
         LongAdder done = new LongAdder();

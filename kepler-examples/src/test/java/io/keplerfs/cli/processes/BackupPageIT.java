@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Loses all three nodes under load, and gets the files back from MinIO. It runs the commands of docs/operating/backup.md. */
 @Tag("long")
+@Tag("gate")
 class BackupPageIT {
     private static final Path PAGE = Path.of("..", "docs", "operating", "backup.md");
     private static final String NODE = "TARGETS_FILE=targets.json kepler node";

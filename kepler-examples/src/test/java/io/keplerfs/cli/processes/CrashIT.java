@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Kills, pauses and restarts nodes of a cluster of three processes. After every test all nodes run again. */
 @Tag("long")
+@Tag("gate")
 class CrashIT {
     private static final String BUCKET = "crashes";
     private static final long BIG_BYTES = 50_000_000;

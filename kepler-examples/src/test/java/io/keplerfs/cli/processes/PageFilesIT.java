@@ -282,6 +282,7 @@ class PageFilesIT {
     }
 
     @Test
+    @Tag("gate")
     void renameAndCopyNeverLoseAFile() throws Exception {
         openWith("a", "b", "folder/c").click("a").click("Rename, copy or delete");
         browser.click("Rename…").awaitElement("dialog").press("Enter").awaitGone("dialog");
@@ -409,6 +410,7 @@ class PageFilesIT {
     }
 
     @Test
+    @Tag("gate")
     void detailsShowContentAndCopiesAndRunNoStoredScript() throws Exception {
         put("m42-orion.png", "image/png", starField());
         put("page.html", "text/html", "<script>alert(1)</script>".getBytes(UTF_8));

@@ -136,6 +136,7 @@ class PowerCutIT {
 
     @ParameterizedTest
     @MethodSource("rounds")
+    @Tag("gate")
     void threeNodesThatLosePowerAtOnceLoseNothing(int round) throws Exception {
         startCluster(3);
         for (Moment moment : List.of(Moment.LOG_SYNC, Moment.values()[random.nextInt(Moment.values().length)])) {

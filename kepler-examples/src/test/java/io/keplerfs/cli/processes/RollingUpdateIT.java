@@ -57,6 +57,7 @@ class RollingUpdateIT {
     }
 
     @Test
+    @Tag("gate")
     void noFileIsLostWhenEachNodeIsKilledAndStartedAgain() throws Exception {
         update(Daemon::kill);
     }

@@ -57,6 +57,7 @@ class S3ClientsIT {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("gate")
     void theAwsCliCopiesSyncsPresignsAndReadsAnOldVersion(Scheme scheme) throws Exception {
         runScript(scheme, "aws", "curl");
     }

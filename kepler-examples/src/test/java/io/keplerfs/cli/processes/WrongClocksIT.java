@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Sets the wall clocks of real processes wrong while they run and while they restart. */
 @Tag("long")
+@Tag("gate")
 class WrongClocksIT {
     private static final String BUCKET = "files";
     /** How long a clock that was wrong may delay a write. */

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests which steps reach the disk, and in which order, before a caller gets an acknowledgement. */
 @Tag("long")
+@Tag("promise")
 class DurabilityTest {
     @TempDir
     private Path temporary;

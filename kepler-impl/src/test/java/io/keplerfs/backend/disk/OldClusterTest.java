@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  * every promise and finish the work that was left. {@code MakeCluster.java} beside the directories shows what was written.
  */
 @Tag("long")
+@Tag("gate")
 class OldClusterTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
@@ -137,6 +138,7 @@ class OldClusterTest {
     }
 
     @Test
+    @Tag("promise")
     void everyFileLeaseConflictAndPendingWriteOfAnEarlierReleaseIsThere() throws IOException {
         await().atMost(TIMEOUT).ignoreExceptions().untilAsserted(() -> {
             assertThat(reports(nodes.get(0)).conflicts().list("")).hasSize(2);

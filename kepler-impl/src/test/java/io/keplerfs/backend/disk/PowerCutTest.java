@@ -123,12 +123,15 @@ class PowerCutTest {
     }
 
     @Test
+    @Tag("promise")
     void everyTableKeepsWhatWasAcknowledged() throws IOException {
         run(8);
     }
 
     @Test
     @ExtendWith(SeedReplay.class)
+    @Tag("gate")
+    @Tag("seeds")
     void everyTableKeepsWhatWasAcknowledgedInALongRun() throws IOException {
         random.setSeed(Seeds.one(1));
         run(100);

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.sim.SeedReplay;
 import io.keplerfs.sim.Seeds;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The short form of {@link GossipFuzzFigures}. Repeat a seed with {@code -Dseed=N}. */
 @ExtendWith(SeedReplay.class)
+@Tag("seeds")
 class GossipFuzzTest {
     private static final long SEED = Seeds.one(20_261_122);
     private static final long PACKETS = 10_000;

@@ -8,13 +8,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Checks all invariants in all scenarios. {@code -Dseeds=N} runs more seeds, {@code -Dseed=S} one. */
-@Tag("seeds")
+@Tag("busy")
 @Tag("long")
 class SwimSimulationTest {
     private static final int FEW = 8;
 
     @ParameterizedTest
     @EnumSource
+    @Tag("gate")
+    @Tag("seeds")
     void everyInvariantHolds(GossipScenario scenario) {
         Seeds.each(
                 Seeds.count(FEW),

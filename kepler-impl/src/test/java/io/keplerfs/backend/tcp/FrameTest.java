@@ -20,6 +20,7 @@ import java.nio.channels.ReadableByteChannel;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -215,6 +216,7 @@ class FrameTest {
 
     @Test
     @ExtendWith(SeedReplay.class)
+    @Tag("seeds")
     void mutatedFramesAreReadOrRefused() throws Exception {
         long seed = Seeds.one(20260729L);
         Random random = new Random(seed);

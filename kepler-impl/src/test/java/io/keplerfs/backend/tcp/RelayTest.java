@@ -55,6 +55,7 @@ class RelayTest {
     /** The run without a secret shows that the relay would find these texts. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("promise")
     void aRelayReadsNamesAndFilesOnlyWithoutASecret(boolean secret) throws Exception {
         startCluster(secret ? List.of(SECRET) : List.of());
 
@@ -83,6 +84,7 @@ class RelayTest {
     /** A body has no checksum in its frame, so only TLS can notice the change. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag("promise")
     void aFlippedBitReachesNeitherHandlerNorCaller(boolean inAnswer) throws Exception {
         TcpNodes.Node caller = transports.startWithSecret(TcpNodes::echo, Optional.empty());
         Peer called = startCalled();

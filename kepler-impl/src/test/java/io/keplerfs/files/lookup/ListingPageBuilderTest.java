@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -46,6 +47,7 @@ class ListingPageBuilderTest {
 
     @Test
     @ExtendWith(SeedReplay.class)
+    @Tag("seeds")
     void pagesOfAnySizeTogetherNameEverythingOnceAndInOrder() {
         Random random = new Random(Seeds.one(7));
         for (int round = 0; round < 200; round++) {

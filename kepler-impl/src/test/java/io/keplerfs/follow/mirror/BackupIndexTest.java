@@ -50,6 +50,7 @@ import org.junit.jupiter.api.Test;
 
 /** A restore that reports success has all files, whatever has happened to the target. */
 @Tag("long")
+@Tag("promise")
 class BackupIndexTest {
     private static final RestoreOptions CURRENT = RestoreOptions.defaults();
 

@@ -206,6 +206,7 @@ class S3BackupTest {
     /** See make-backup.sh beside the files. */
     @ParameterizedTest
     @CsvSource({"ded580ac, false", "level-3, true"})
+    @Tag("promise")
     void theBackupOfEachReleaseRestores(String release, boolean hasIndex) throws Exception {
         start(Cloud.R2);
         for (String line : Files.readAllLines(Path.of("src/test/resources/follow/backup-" + release + ".tsv"))) {

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** Calls each route with each right. A new route fails the test until {@link #needed} says who may call it. */
 @Tag("long")
+@Tag("promise")
 class RightsOfRoutesTest {
     private static String needed(String path, boolean reads) {
         return switch (path) {

@@ -173,6 +173,7 @@ class LateWritesTest {
     }
 
     @Test
+    @Tag("promise")
     void theThreadOfAnApplicationIsInterrupted() throws Exception {
         addWritesOfTheApi(nodes.get(0).cluster());
 

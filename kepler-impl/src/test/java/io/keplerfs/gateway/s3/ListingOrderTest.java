@@ -331,6 +331,7 @@ class ListingOrderTest {
     @ParameterizedTest
     @MethodSource("seeds")
     @ExtendWith(SeedReplay.class)
+    @Tag("promise")
     void bucketsAndAccessKeys(long seed) throws IOException {
         random.setSeed(seed);
         String begin = "seed" + seed + "-";

@@ -89,6 +89,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @ParameterizedClass
 @EnumSource(ReleasedClusterTest.Fixture.class)
 @Tag("long")
+@Tag("gate")
 class ReleasedClusterTest {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
     private static final Instant FAR = Instant.parse("2120-01-01T00:00:00Z");

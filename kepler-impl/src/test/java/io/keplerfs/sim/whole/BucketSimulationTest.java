@@ -12,17 +12,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs some seeds of {@link BucketSimulation}. {@code -Dseed=4711} replays one seed. */
-@Tag("seeds")
+@Tag("busy")
 @Tag("long")
 class BucketSimulationTest {
     private static final long SEEDS_TO_FIND_A_BUG = 40;
 
     @Test
+    @Tag("promise")
+    @Tag("seeds")
     void aNewBucketIsEmptyAndLosesNothing() {
         Seeds.each(Seeds.count(2), seed -> assertThat(violations(seed)).isEmpty());
     }
 
-    @Tag("busy")
     @ParameterizedTest
     @CsvSource(delimiter = ';', textBlock = """
             FastWriteTarget; !isBefore(written, record.sinceMillis()); true; 0; is of a deleted bucket

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs {@link WholeSimulation} with many restored nodes and twins among its faults. {@code -Dseed=4711} replays one seed. */
 @Tag("long")
-@Tag("seeds")
+@Tag("busy")
 class CopySimulationTest {
     private static final long SEEDS = Seeds.count(3);
     private static final long SEEDS_TO_FIND_A_BUG = 10;
@@ -34,6 +34,8 @@ class CopySimulationTest {
     }
 
     @Test
+    @Tag("gate")
+    @Tag("seeds")
     void noCopyOfADiskLosesAnAcknowledgedWrite() {
         Map<String, Long> faults = new TreeMap<>();
         Seeds.each(SEEDS, seed -> assertThat(run(seed, faults)).isEmpty());

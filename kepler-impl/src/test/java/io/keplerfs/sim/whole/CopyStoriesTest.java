@@ -139,6 +139,7 @@ class CopyStoriesTest {
     }
 
     @Test
+    @Tag("promise")
     void aRestoredNodeDoesNotVoteOnceItHasMetAMemberThatKnowsAndHeals() {
         long since = memberSince(a);
 
@@ -478,6 +479,7 @@ class CopyStoriesTest {
     }
 
     @Test
+    @Tag("promise")
     void aTwinServesNothingAndChangesNothing() {
         write(a, "old");
         WholeNode twin = a.copyTo(7);

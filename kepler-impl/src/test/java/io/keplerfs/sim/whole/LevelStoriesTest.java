@@ -71,6 +71,7 @@ class LevelStoriesTest {
     }
 
     @Test
+    @Tag("promise")
     void aClusterOfLevelTwoKeepsItsLevelThroughAnUpdateAndADowngradeUntilItIsRaised() {
         Release second = new Release("ded580ac", 1, 2);
         Story story = new Story(second, 3);

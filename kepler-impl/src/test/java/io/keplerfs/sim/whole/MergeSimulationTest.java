@@ -7,12 +7,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs some seeds of {@link MergeSimulation}. {@code -Dseed=4711} replays one seed and prints its events. */
-@Tag("seeds")
+@Tag("busy")
 @Tag("long")
 class MergeSimulationTest {
     private static final long SEEDS = Seeds.count(2);
 
     @Test
+    @Tag("promise")
+    @Tag("seeds")
     void clustersThatMeetBecomeOneAndLoseNothing() {
         Runnable all = () -> Seeds.each(
                 SEEDS, seed -> assertThat(new MergeSimulation(seed).run()).isEmpty());

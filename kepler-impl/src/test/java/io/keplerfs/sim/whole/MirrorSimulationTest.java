@@ -14,12 +14,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs some seeds of {@link MirrorSimulation}. {@code -Dseed=4711} replays one seed. */
-@Tag("seeds")
+@Tag("busy")
 @Tag("long")
 class MirrorSimulationTest {
     private static final long SEEDS_TO_FIND_A_BUG = 40;
 
     @Test
+    @Tag("promise")
+    @Tag("seeds")
     void bothSitesBecomeEqualAndTheBackupStays() {
         Map<String, Long> counts = new TreeMap<>();
         SeedRuns.quietly(() -> Seeds.each(Seeds.count(1), seed -> {
@@ -30,7 +32,6 @@ class MirrorSimulationTest {
         System.out.println("mirror simulation: " + counts);
     }
 
-    @Tag("busy")
     @ParameterizedTest
     @CsvSource(
             delimiter = ';',

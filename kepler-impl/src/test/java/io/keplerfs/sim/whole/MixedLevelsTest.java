@@ -23,6 +23,8 @@ class MixedLevelsTest {
 
     @ParameterizedTest
     @CsvSource({"eb7be69e, 1", "ded580ac, 2"})
+    @Tag("gate")
+    @Tag("seeds")
     void nodesAreUpdatedAndGoBackWithoutLoss(String release, int newestLevel) {
         Map<String, Long> faults = new TreeMap<>();
         Seeds.each(SEEDS, seed -> {

@@ -15,6 +15,8 @@ import org.junit.jupiter.api.Test;
 @Tag("busy")
 class NonOwnerSimulationTest {
     @Test
+    @Tag("gate")
+    @Tag("seeds")
     void nothingThatTheyHaveAcknowledgedEndsWithThem() {
         Seeds.each(Seeds.count(1), seed -> assertThat(violationsOf(seed)).isEmpty());
     }

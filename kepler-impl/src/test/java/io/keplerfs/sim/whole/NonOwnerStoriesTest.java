@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a member without data does while the cluster changes around it, in virtual time. */
 @Tag("long")
+@Tag("promise")
 class NonOwnerStoriesTest {
     private static final String LARGE = "x".repeat(2 * WholeNode.CHUNK);
 

@@ -170,6 +170,8 @@ class OneKeyTest {
         "false, true, DELETES",
         "true, true, SWAPS"
     })
+    @Tag("promise")
+    @Tag("seeds")
     void noPlainPutFails(boolean chunked, boolean versioned, Beside beside) {
         Seeds.each(Seeds.count(1), seed -> {
             Crowd crowd = new Crowd(seed);

@@ -85,6 +85,7 @@ class ReplacementStoriesTest {
     }
 
     @Test
+    @Tag("promise")
     void replacementsRefuseEveryCallUntilTheirSurvivorIsForcedAndHasRisen() {
         lose(2, Release.FIRST, Release.THIS);
         WholeNode node = replacements.get(0);

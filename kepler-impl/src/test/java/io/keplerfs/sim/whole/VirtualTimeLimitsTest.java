@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -84,6 +85,36 @@ class VirtualTimeLimitsTest {
             assertThat(apart.read(site, "after"))
                     .as("the copy, 20 s after the crash")
                     .isEqualTo("2");
+        }
+        assertThat(bugs).isEmpty();
+    }
+
+    @Test
+    void afterTheLossOfAllNodesTheMirrorHasEveryFileThatWasOlderThanTheLag() throws Exception {
+        ClustersApart apart = new ClustersApart(0, List.of(3, 1));
+        List<WholeNode> source = apart.clusters.get(0);
+        WholeNode first = source.get(0);
+        List<Long> acknowledgedMillis = new ArrayList<>();
+        List<Throwable> bugs = new ArrayList<>();
+        try (SimThreads threads = new SimThreads()) {
+            startMirror(apart, threads, bugs);
+            for (int file = 0; file < 150; file++) {
+                apart.put(source.get(file % 3), "file " + file, "content " + file);
+                acknowledgedMillis.add(first.life().time().millis());
+                apart.pass(Duration.ofMillis(130));
+            }
+            long completeMillis = state(apart, first).completeMillis().orElseThrow();
+
+            source.forEach(WholeNode::crash);
+
+            int older = (int) acknowledgedMillis.stream()
+                    .filter(millis -> millis < completeMillis)
+                    .count();
+            assertThat(older).isPositive();
+            for (int file = 0; file < older; file++) {
+                assertThat(apart.read(apart.clusters.get(1).get(0), "file " + file))
+                        .isEqualTo("content " + file);
+            }
         }
         assertThat(bugs).isEmpty();
     }

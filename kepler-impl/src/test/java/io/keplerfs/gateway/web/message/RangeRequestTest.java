@@ -7,6 +7,7 @@ import io.keplerfs.text.ByteRange;
 import io.keplerfs.text.RangeRequest;
 import java.util.BitSet;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RangeRequestTest {
@@ -24,6 +25,7 @@ class RangeRequestTest {
 
     /** Compares random requests with a simple model that has one bit for each byte. */
     @Test
+    @Tag("seeds")
     void mergedRangesCoverEachRequestedByteOnce() {
         Seeds.each(500, seed -> {
             Random random = new Random(seed);
