@@ -5,6 +5,11 @@ logs=target/ci
 declare -A running
 failed=()
 
+# In this subshell a stage may end with exit, and the report of its time stays out of its log.
+logged() {
+  ("${@:2}") > "$logs/$1.log" 2>&1
+}
+
 # Starts a stage in the background. Arguments: its name, and its command.
 # It gets a process group, so that an interrupt ends all that it has started.
 start() {
@@ -14,7 +19,7 @@ start() {
   set -m
   (
     TIMEFORMAT='%0R %0U %0S'
-    { time ("$@") > "$logs/$name.log" 2>&1; } 2> "$logs/$name.time"
+    { time logged "$name" "$@"; } 2> "$logs/$name.time"
   ) < /dev/null &
   running[$name]=$!
   set +m
