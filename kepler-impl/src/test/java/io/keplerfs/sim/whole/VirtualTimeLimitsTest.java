@@ -94,26 +94,32 @@ class VirtualTimeLimitsTest {
         ClustersApart apart = new ClustersApart(0, List.of(3, 1));
         List<WholeNode> source = apart.clusters.get(0);
         WholeNode first = source.get(0);
+        WholeNode site = apart.clusters.get(1).get(0);
         List<Long> acknowledgedMillis = new ArrayList<>();
         List<Throwable> bugs = new ArrayList<>();
         try (SimThreads threads = new SimThreads()) {
             startMirror(apart, threads, bugs);
-            for (int file = 0; file < 150; file++) {
+            for (int file = 0; file < 60; file++) {
+                if (file == 40) {
+                    // The mirror falls behind, and must not claim otherwise.
+                    site.crash();
+                }
                 apart.put(source.get(file % 3), "file " + file, "content " + file);
                 acknowledgedMillis.add(first.life().time().millis());
-                apart.pass(Duration.ofMillis(130));
+                apart.pass(Duration.ofMillis(700));
             }
             long completeMillis = state(apart, first).completeMillis().orElseThrow();
 
             source.forEach(WholeNode::crash);
+            site.start();
+            apart.until(site::isServing);
 
             int older = (int) acknowledgedMillis.stream()
                     .filter(millis -> millis < completeMillis)
                     .count();
             assertThat(older).isPositive();
             for (int file = 0; file < older; file++) {
-                assertThat(apart.read(apart.clusters.get(1).get(0), "file " + file))
-                        .isEqualTo("content " + file);
+                assertThat(apart.read(site, "file " + file)).isEqualTo("content " + file);
             }
         }
         assertThat(bugs).isEmpty();
