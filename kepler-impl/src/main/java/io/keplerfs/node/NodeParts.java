@@ -42,6 +42,7 @@ import io.keplerfs.cluster.view.ClusterEntry;
 import io.keplerfs.cluster.view.ClusterFounding;
 import io.keplerfs.cluster.view.ClusterMerge;
 import io.keplerfs.cluster.view.FormerRegisters;
+import io.keplerfs.cluster.view.LaterStages;
 import io.keplerfs.cluster.view.LevelAdmin;
 import io.keplerfs.cluster.view.NonOwnerEntry;
 import io.keplerfs.cluster.view.Ownership;
@@ -335,7 +336,13 @@ public final class NodeParts {
     private EmbeddedCluster buildFiles(EmbeddedCluster.Admin admin) {
         EmbeddedCluster files = new EmbeddedCluster(
                 nodeContext, environment.clock(), admin, environment.calls(), environment.callbacks());
-        new ChunkServer(rpc, store, files.uploadRetention(), compression::copied).start();
+        new ChunkServer(
+                        rpc,
+                        store,
+                        files.uploadRetention(),
+                        compression::copied,
+                        new LaterStages(loop, rpc, views)::entered)
+                .start();
         return files;
     }
 

@@ -25,12 +25,21 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
-/** Sends requests about chunks to other nodes and to this one. {@link ChunkServer} answers them. Thread-safe. */
-record ChunkClient(Rpc rpc) {
+/**
+ * Sends requests about chunks to other nodes and to this one. {@link ChunkServer} answers them. Thread-safe.
+ *
+ * @param stage in which the receivers were chosen. A receipt from a later one fails with {@link LaterStageException}
+ */
+record ChunkClient(Rpc rpc, long stage) {
     /** A pin is one small transaction, and hashes one chunk at most. A node that needs longer is stuck. */
     static final Duration PIN_TIMEOUT = Duration.ofSeconds(5);
     /** Longest silence during a transfer, which includes the receiver's fsync. A disk that needs longer is stuck. */
     static final Duration BULK_SILENCE = Duration.ofSeconds(15);
+
+    /** For requests whose receipts no acknowledgement relies on. */
+    ChunkClient(Rpc rpc) {
+        this(rpc, Long.MAX_VALUE);
+    }
 
     /**
      * Pins the chunk at the node, and sends the bytes if the node lacks them. Completes when both are durable there.
@@ -63,8 +72,20 @@ record ChunkClient(Rpc rpc) {
                 .thenCompose(answer -> hasBytes(to, chunk, answer));
     }
 
-    private static CompletableFuture<Boolean> hasBytes(NodeId to, ChunkRef chunk, Message answer) {
-        return switch (new WireReader(answer.head()).u8()) {
+    /** The codes of a receipt that counts. A node of an earlier release tells no stage. */
+    private CompletableFuture<byte[]> codesOf(NodeId from, Message receipt, int count) {
+        WireReader in = new WireReader(receipt.head());
+        byte[] codes = in.raw(count);
+        long entered = in.remaining() > 0 ? in.int64() : 0;
+        return entered > stage ? failedFuture(new LaterStageException(from, entered, stage)) : completedFuture(codes);
+    }
+
+    private CompletableFuture<Boolean> hasBytes(NodeId to, ChunkRef chunk, Message answer) {
+        return codesOf(to, answer, 1).thenCompose(codes -> hasBytes(to, chunk, codes[0]));
+    }
+
+    private static CompletableFuture<Boolean> hasBytes(NodeId to, ChunkRef chunk, int code) {
+        return switch (code) {
             case ChunkMessages.HAVE -> completedFuture(true);
             case ChunkMessages.NEEDED -> completedFuture(false);
             case ChunkMessages.NO_ROOM -> failedFuture(new NoRoomException(to, chunk));
@@ -78,13 +99,12 @@ record ChunkClient(Rpc rpc) {
     /** Records references at the node. Completes with the chunks of which it has both the reference and the bytes. */
     CompletableFuture<List<ChunkId>> pinStored(NodeId to, List<ChunkId> chunks, Pin pin) {
         WireWriter head = MessageKind.PIN_STORED.request().pin(pin).list(chunks, WireWriter::chunk);
-        return rpc.call(to, Lane.CONTROL, head.toMessage(), BULK_SILENCE).thenApply(answer -> {
-            byte[] codes = new WireReader(answer.head()).raw(chunks.size());
-            return IntStream.range(0, codes.length)
-                    .filter(at -> codes[at] == ChunkMessages.HAVE)
-                    .mapToObj(chunks::get)
-                    .toList();
-        });
+        return rpc.call(to, Lane.CONTROL, head.toMessage(), BULK_SILENCE)
+                .thenCompose(answer -> codesOf(to, answer, chunks.size()))
+                .thenApply(codes -> IntStream.range(0, codes.length)
+                        .filter(at -> codes[at] == ChunkMessages.HAVE)
+                        .mapToObj(chunks::get)
+                        .toList());
     }
 
     /**

@@ -8,6 +8,7 @@ import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.base.wire.LentBuffer;
 import io.keplerfs.cluster.rpc.PeerLatencies;
 import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.cluster.view.LaterStages;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.spi.MissingChunkException;
@@ -15,6 +16,7 @@ import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.UnreadableChunkException;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -29,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads chunks from any node with a good copy: from this node, then from the owners, slow ones last, then from former owners and all other nodes,
- * because ownership may just have moved. An owner that turns out to lack the chunk, or cannot read it, gets a hint. Confined to the loop,
+ * because ownership may just have moved. A read that finds none begins again if the view of this node was outdated. An owner that turns out to lack the chunk, or cannot read it, gets a hint. Confined to the loop,
  * except for {@link #fetch}.
  *
  * <p>Each answer brings a buffer of its own. So a node that answers late cannot write into bytes that the caller uses.
@@ -46,10 +48,17 @@ public record ChunkFetcher(
             ChunkRef chunk, Pin pin, int offset, int length, boolean verify, Ownership ownership) {
         Fetch fetch = new Fetch(chunk, pin, offset, length, verify, ownership);
         loop.execute(fetch::start);
-        return fetch.result.thenApply(bytes -> {
-            bandwidth.foreground(length);
-            return bytes;
-        });
+        return fetch.result
+                .thenApply(bytes -> {
+                    bandwidth.foreground(length);
+                    return bytes;
+                })
+                .exceptionallyCompose(failure -> new LaterStages(loop, rpc, views)
+                        .follow(ownership, fetch.owners, Duration.ZERO)
+                        .thenCompose(moved -> views.ownership()
+                                .filter(now -> moved)
+                                .map(now -> fetch(chunk, pin, offset, length, verify, now))
+                                .orElseGet(() -> CompletableFuture.failedFuture(failure))));
     }
 
     /**
@@ -120,12 +129,15 @@ public record ChunkFetcher(
         /** Takes time in proportion to the cluster, so it waits until every reachable owner was asked. */
         private void addAllOthers() {
             Set<NodeId> members = ownership.allMembers();
-            List<NodeId> former = views.formerOwners(ownership.current().ring().partitionOf(chunk.id()));
+            int partition = ownership.current().ring().partitionOf(chunk.id());
+            List<NodeId> former = views.formerOwners(partition);
             addReachable(former.stream().filter(members::contains).toList());
             addReachable(members);
+            // A coordinator of an earlier release may have stored the chunk on a node that had left.
+            addReachable(ownership.newest().departed());
             for (NodeId node : Sets.union(Set.of(rpc.self()), ownership.allMembers())) {
                 boolean unreachable = considered.add(node);
-                if (unreachable && owners.contains(node)) {
+                if (unreachable && (ownership.owns(node, partition) || former.contains(node))) {
                     candidates.add(node);
                 } else if (unreachable) {
                     failures.add(node + ": cannot be reached");

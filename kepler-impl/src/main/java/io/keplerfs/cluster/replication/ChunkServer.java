@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /** Answers requests about chunks from this node's store. It answers only after the effect is durable. Thread-safe. */
 public final class ChunkServer {
@@ -39,14 +40,23 @@ public final class ChunkServer {
     private final Store store;
     private final UploadRetention retention;
     private final Consumer<ChunkId> copied;
+    private final LongSupplier stage;
 
-    /** @param retention tells which references stay here even if other nodes want them released */
+    /**
+     * For a node that follows no views.
+     *
+     * @param retention tells which references stay here even if other nodes want them released
+     */
     public ChunkServer(Rpc rpc, Store store, UploadRetention retention) {
-        this(rpc, store, retention, chunk -> {});
+        this(rpc, store, retention, chunk -> {}, () -> 0);
     }
 
-    /** @param copied hears of each chunk that repair has stored here, on any thread */
-    public ChunkServer(Rpc rpc, Store store, UploadRetention retention, Consumer<ChunkId> copied) {
+    /**
+     * @param copied hears of each chunk that repair has stored here, on any thread
+     * @param stage the last stage that this node has entered
+     */
+    public ChunkServer(Rpc rpc, Store store, UploadRetention retention, Consumer<ChunkId> copied, LongSupplier stage) {
+        this.stage = stage;
         this.copied = copied;
         this.rpc = rpc;
         this.store = store;
@@ -76,7 +86,12 @@ public final class ChunkServer {
                 : completedFuture(false);
         return leftToPut
                 .thenCompose(left -> left ? completedFuture(NEEDED) : pinNow(chunk, pin, size, newBytes))
-                .thenApply(ChunkMessages::code);
+                .thenApply(code -> receipt(new WireWriter().u8(code)));
+    }
+
+    /** The stage is read after references and bytes are durable. So the comparisons of every later stage find them here. */
+    private Message receipt(WireWriter codes) {
+        return codes.int64(stage.getAsLong()).toMessage();
     }
 
     private CompletableFuture<Integer> pinNow(ChunkId chunk, Pin pin, int size, boolean newBytes) {
@@ -120,7 +135,7 @@ public final class ChunkServer {
             codes = codes.thenCompose(
                     out -> store.write(tables -> recordPins(tables, step, pin)).thenApply(out::raw));
         }
-        return codes.thenApply(WireWriter::toMessage);
+        return codes.thenApply(this::receipt);
     }
 
     private byte[] recordPins(Store.Transaction tables, List<ChunkId> chunks, Pin pin) {
@@ -137,7 +152,7 @@ public final class ChunkServer {
         CompletableFuture<Integer> stored =
                 head.bool() ? pinAndWrite(from, chunk, head.pin(), body) : writeCopy(chunk, body);
         return stored.exceptionallyCompose(Futures.fallback(DiskFullException.class, ChunkMessages.NO_ROOM))
-                .thenApply(ChunkMessages::code);
+                .thenApply(code -> receipt(new WireWriter().u8(code)));
     }
 
     private CompletableFuture<Integer> writeCopy(ChunkId chunk, ByteBuffer bytes) {

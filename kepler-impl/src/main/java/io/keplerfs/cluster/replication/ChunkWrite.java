@@ -1,6 +1,7 @@
 package io.keplerfs.cluster.replication;
 
 import io.keplerfs.Durability;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.cluster.ring.Ring;
 import io.keplerfs.values.NodeId;
 import java.util.Collections;
@@ -20,9 +21,13 @@ public final class ChunkWrite {
 
     private final List<List<NodeId>> sets;
     private final boolean all;
+    private final long stage;
+    private CompletableFuture<Void> allFinished = finished;
+    private boolean outdated;
 
     /** @param sets the chunk is durable on a majority of each of them, or on all their nodes */
-    ChunkWrite(List<List<NodeId>> owners, List<List<NodeId>> sets, Durability durability) {
+    ChunkWrite(List<List<NodeId>> owners, List<List<NodeId>> sets, Durability durability, long stage) {
+        this.stage = stage;
         owners.forEach(lacking::addAll);
         this.sets = sets;
         this.all = durability == Durability.ALL;
@@ -43,7 +48,34 @@ public final class ChunkWrite {
 
     /** Completes when the buffer is not read any more. Never fails. */
     public CompletableFuture<Void> finished() {
-        return finished;
+        return allFinished;
+    }
+
+    /** The stage in which the owners were chosen. */
+    public long stage() {
+        return stage;
+    }
+
+    /** Whether it has failed because a node has answered from a later stage. */
+    public boolean isOutdated() {
+        return outdated;
+    }
+
+    /** Takes the place of a failed write of the same buffer, whose requests may still read it. */
+    public ChunkWrite replacing(ChunkWrite failed) {
+        allFinished = CompletableFuture.allOf(allFinished, failed.finished());
+        return this;
+    }
+
+    void failAsOutdated(UnavailableException why) {
+        outdated = true;
+        durable.completeExceptionally(why);
+    }
+
+    /** No request of this write is under way any more. */
+    void finish() {
+        finished.complete(null);
+        awaited.complete(null);
     }
 
     /** A copy of the owners that have the chunk. */

@@ -8,12 +8,14 @@ import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewMember;
+import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.TransportException;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -23,6 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Uploads wait for the owners that make a chunk durable, and only a moment for the others. A node that fell silent is skipped
  * for a while, and one that is slow until it has stored the chunks that are on their way to it. Otherwise it would get all
- * buffers of this node in the end. These nodes get the skipped chunks from the replication queue.
+ * buffers of this node in the end. These nodes get the skipped chunks from the replication queue. They are asked after all
+ * if the others fail or fall silent.
  */
 public final class ChunkWriter {
     private static final Duration SKIP_SILENT = Duration.ofSeconds(5);
@@ -41,13 +45,15 @@ public final class ChunkWriter {
      */
     static final Duration LEAST_GRACE = Duration.ofMillis(250);
 
+    /** Skipped owners are asked when another one is silent for so long. Its own timeout may outlast the patience of the caller. */
+    private static final Duration HEDGE_AFTER = Duration.ofSeconds(2);
+
     /** Asking first costs a round trip, and saves the bytes of a chunk that the owner has. Up to this size, the trip costs more. */
     private static final int MOST_UNASKED_BYTES = 1 << 20;
 
     private final Loop loop;
     private final Rpc rpc;
     private final Bandwidth bandwidth;
-    private final ChunkClient client;
     private final Map<NodeId, Long> silentUntilNanos = new HashMap<>();
     /** Number of chunks that each slow node still has to store. */
     private final Map<NodeId, Integer> late = new HashMap<>();
@@ -60,7 +66,6 @@ public final class ChunkWriter {
         this.loop = loop;
         this.rpc = rpc;
         this.bandwidth = bandwidth;
-        this.client = new ChunkClient(rpc);
     }
 
     /**
@@ -75,13 +80,18 @@ public final class ChunkWriter {
         List<List<NodeId>> sets = ownership.ownerSets(partition);
         // A fast write is stored on this node only, even if it is no owner. The queue serves the owners.
         List<List<NodeId>> asked = durability == Durability.FAST ? List.of(List.of(rpc.self())) : sets;
-        ChunkWrite write = new ChunkWrite(sets, asked, durability);
+        ChunkWrite write = new ChunkWrite(sets, asked, durability, ownership.stage());
         Set<NodeId> receivers = asked.stream().flatMap(List::stream).collect(Collectors.toSet());
         // An only copy is read before it counts, see ChunkClient.store.
         boolean unasked = bytes.remaining() <= Math.min(MOST_UNASKED_BYTES, fullChunkBytes / 4)
                 && receivers.size() > 1
                 && ownership.newest().level().has(FormatLevel.TWO);
-        new FanOut(write, chunk, ownership.newest()).send(receivers, pin, bytes, unasked);
+        // No owner is counted for a fast write, so it needs no fence.
+        ChunkClient client = durability == Durability.FAST ? new ChunkClient(rpc) : new ChunkClient(rpc, write.stage());
+        Function<NodeId, CompletableFuture<Void>> request = target -> unasked && !withoutRoom.contains(target)
+                ? client.put(target, chunk, Optional.of(pin), bytes)
+                : client.store(target, chunk, pin, bytes, receivers.size() == 1);
+        new FanOut(write, new ChunkRef(chunk, bytes.remaining()), ownership.newest(), request).send(receivers);
         return write;
     }
 
@@ -93,42 +103,73 @@ public final class ChunkWriter {
     /** The requests for one chunk. */
     private final class FanOut {
         private final ChunkWrite write;
-        private final ChunkId chunk;
+        private final ChunkRef chunk;
         private final View view;
+        private final Function<NodeId, CompletableFuture<Void>> request;
         private final Map<NodeId, String> failed = new TreeMap<>();
         /** Nodes that failed because their disk is full. */
         private final Set<NodeId> full = new TreeSet<>();
 
         private final Set<NodeId> open = new TreeSet<>();
+        private final Set<NodeId> skipped = new TreeSet<>();
         private final long begunNanos = loop.nanoTime();
         private boolean graceOver;
-        private int sizeBytes;
+        private boolean decided;
+        private @Nullable UploadReleasedException released;
 
-        FanOut(ChunkWrite write, ChunkId chunk, View view) {
+        FanOut(ChunkWrite write, ChunkRef chunk, View view, Function<NodeId, CompletableFuture<Void>> request) {
+            this.request = request;
             this.write = write;
             this.chunk = chunk;
             this.view = view;
         }
 
-        void send(Set<NodeId> targets, Pin pin, ByteBuffer bytes, boolean unasked) {
-            targets.stream()
-                    .filter(ChunkWriter.this::isSkipped)
-                    .forEach(node -> failed.put(node, "silent or slow a moment ago"));
-            if (isHopeless(failed.keySet())) {
-                // Too few nodes are left. So the skipped ones are asked too.
-                failed.clear();
-            }
-            open.addAll(targets);
-            open.removeAll(failed.keySet());
-            sizeBytes = bytes.remaining();
-            for (NodeId target : List.copyOf(open)) {
-                CompletableFuture<Void> stored = unasked && !withoutRoom.contains(target)
-                        ? client.put(target, chunk, Optional.of(pin), bytes)
-                        : client.store(target, chunk, pin, bytes, targets.size() == 1);
-                loop.when(stored, (done, failure) -> answered(target, failure));
-            }
-            awaitOwnDisk();
+        void send(Set<NodeId> targets) {
+            targets.stream().filter(ChunkWriter.this::isSkipped).forEach(skipped::add);
+            ask(targets.stream()
+                    .filter(node -> !skipped.contains(node))
+                    .sorted()
+                    .toList());
             completeIfDecided();
+            hedgeLater();
+        }
+
+        private void ask(Collection<NodeId> targets) {
+            open.addAll(targets);
+            targets.forEach(target -> loop.when(request.apply(target), (done, failure) -> answered(target, failure)));
+            if (targets.contains(rpc.self())) {
+                awaitOwnDisk();
+            }
+        }
+
+        /** Whether too few of the nodes that were asked are left. */
+        private boolean needsSkipped() {
+            return !skipped.isEmpty()
+                    && !write.wouldBeEnough(node -> open.contains(node)
+                            ? rpc.reachable(node) && !failed.containsKey(node)
+                            : !skipped.contains(node) && !failed.containsKey(node));
+        }
+
+        private void askSkipped() {
+            List<NodeId> targets = List.copyOf(skipped);
+            skipped.clear();
+            ask(targets);
+        }
+
+        private void hedgeLater() {
+            if (!skipped.isEmpty() && !decided) {
+                loop.schedule(HEDGE_AFTER, () -> {
+                    if (!decided && open.stream().anyMatch(this::isSilent)) {
+                        askSkipped();
+                    }
+                    hedgeLater();
+                });
+            }
+        }
+
+        /** A node that takes long on a full link is not silent. One more receiver would only slow it down. */
+        private boolean isSilent(NodeId node) {
+            return rpc.silence(node, Lane.BULK).orElse(HEDGE_AFTER).compareTo(HEDGE_AFTER) >= 0;
         }
 
         /** This node's disk may read the buffer until it answers. So a call to it never ends by itself, and only counts as failed. */
@@ -150,11 +191,20 @@ public final class ChunkWriter {
             }
             if (failure == null) {
                 write.ack(node);
-                bandwidth.foreground(sizeBytes);
+                bandwidth.foreground(chunk.sizeBytes());
                 silentUntilNanos.remove(node);
                 withoutRoom.remove(node);
             } else {
                 failed.put(node, String.valueOf(failure.getMessage()));
+                if (failure instanceof LaterStageException && !decided) {
+                    write.failAsOutdated(new UnavailableException(
+                            "chunk " + chunk.id() + ": its owners have changed, and this node has not learnt how: "
+                                    + failure.getMessage(),
+                            failure));
+                }
+                if (failure instanceof UploadReleasedException refusal) {
+                    released = refusal;
+                }
                 if (failure instanceof NoRoomException) {
                     full.add(node);
                     withoutRoom.add(node);
@@ -167,16 +217,21 @@ public final class ChunkWriter {
         }
 
         private void completeIfDecided() {
-            boolean decided = write.hasEnough()
-                    ? write.durable().complete(null)
-                    : isHopeless(failed.keySet()) && write.durable().completeExceptionally(tooFew());
-            if (decided && !open.isEmpty()) {
+            if (write.hasEnough()) {
+                write.durable().complete(null);
+            } else if (!write.durable().isDone() && isHopeless(failed.keySet())) {
+                write.durable().completeExceptionally(tooFew());
+            } else if (!write.durable().isDone() && needsSkipped()) {
+                askSkipped();
+            }
+            boolean justDecided = !decided && write.durable().isDone();
+            decided |= justDecided;
+            if (justDecided && !open.isEmpty()) {
                 Duration taken = Duration.ofNanos(loop.nanoTime() - begunNanos);
                 loop.schedule(taken.compareTo(LEAST_GRACE) > 0 ? taken : LEAST_GRACE, this::endGrace);
             }
             if (open.isEmpty()) {
-                write.finished().complete(null);
-                write.awaited().complete(null);
+                write.finish();
             }
         }
 
@@ -187,11 +242,11 @@ public final class ChunkWriter {
         }
 
         private UnavailableException tooFew() {
-            String stored = "chunk " + chunk + ": " + write.acked().size() + " copies stored, ";
+            String stored = "chunk " + chunk.id() + ": " + write.acked().size() + " copies stored, ";
             Set<NodeId> silent = new TreeSet<>(failed.keySet());
             silent.removeAll(full);
             return isHopeless(silent)
-                    ? new UnavailableException(stored + "too few owners answer: " + reasons())
+                    ? new UnavailableException(stored + "too few owners answer: " + reasons(), released)
                     : UnavailableException.noSpace(
                             stored + "too few owners have room: " + reasons() + ". Delete files, or add disks or nodes",
                             null);

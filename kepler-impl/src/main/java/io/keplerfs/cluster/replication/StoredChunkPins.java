@@ -39,7 +39,7 @@ public final class StoredChunkPins {
         for (ChunkRef chunk : chunks) {
             List<List<NodeId>> sets =
                     ownership.ownerSets(ownership.newest().ring().partitionOf(chunk.id()));
-            writes.put(chunk.id(), new ChunkWrite(sets, sets, durability));
+            writes.put(chunk.id(), new ChunkWrite(sets, sets, durability, ownership.stage()));
         }
         Map<NodeId, List<ChunkId>> byOwner = new TreeMap<>();
         writes.forEach((id, write) -> write.lacking()
@@ -48,7 +48,7 @@ public final class StoredChunkPins {
         byOwner.keySet().removeIf(owner -> !rpc.reachable(owner));
         unanswered = byOwner.size();
         byOwner.forEach((owner, ids) -> loop.when(
-                new ChunkClient(rpc).pinStored(owner, ids, pin),
+                new ChunkClient(rpc, ownership.stage()).pinStored(owner, ids, pin),
                 (held, failure) -> answered(owner, held == null ? List.of() : held)));
         if (byOwner.isEmpty()) {
             finish();

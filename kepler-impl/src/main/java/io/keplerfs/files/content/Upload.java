@@ -1,16 +1,27 @@
 package io.keplerfs.files.content;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import com.google.common.base.Throwables;
+import com.google.common.collect.Lists;
+import io.keplerfs.CorruptFileException;
+import io.keplerfs.Durability;
 import io.keplerfs.GetOptions;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Patience;
+import io.keplerfs.base.wire.LentBuffer;
 import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.cluster.replication.ChunkWrite;
 import io.keplerfs.cluster.replication.ReplicationQueue;
 import io.keplerfs.cluster.replication.StoredChunkPins;
+import io.keplerfs.cluster.replication.UploadReleasedException;
+import io.keplerfs.cluster.view.LaterStages;
 import io.keplerfs.cluster.view.Ownership;
+import io.keplerfs.files.context.ChunkBufferPool;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.context.UploadSource;
 import io.keplerfs.files.format.Manifest;
@@ -20,6 +31,7 @@ import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -33,6 +45,8 @@ import java.util.function.Function;
 /**
  * Pins the chunks of one write at their owners, and remembers which owners lack which chunk. The chunks come from a {@link
  * StreamChunker} or a {@link io.keplerfs.files.write.Join}. Confined to the loop.
+ *
+ * <p>A chunk goes to its owners again if they have changed. See docs/internals/protocol.md#receipts.
  */
 public final class Upload {
     /** Most chunks in memory for which a last copy is still awaited. */
@@ -52,8 +66,11 @@ public final class Upload {
     private CompletableFuture<Void> hintsDurable = completedFuture(null);
     private int fewestCopies = Integer.MAX_VALUE;
 
-    /** Stage of ownership when the first chunk was sent. */
-    private long firstStage = Long.MAX_VALUE;
+    /** Rises above that of the options if a fast write cannot stay on this node. */
+    private Durability durability;
+
+    /** The earliest stage in which a chunk was last stored. */
+    private volatile long firstStage = Long.MAX_VALUE;
 
     private record PendingCopy(ChunkRef chunk, ChunkWrite write) {}
 
@@ -62,6 +79,7 @@ public final class Upload {
         this.loop = node.loop();
         this.pin = pin;
         this.options = options;
+        this.durability = options.durability();
     }
 
     /** Stores a stream to its end. Thread-safe. */
@@ -98,21 +116,50 @@ public final class Upload {
 
     /** Sends a chunk to its owners once it is hashed. The caller passes it to {@link #note} when it is durable. */
     CompletableFuture<ChunkWrite> send(CompletableFuture<ChunkId> id, ByteBuffer bytes) {
-        CompletableFuture<ChunkWrite> write = id.thenCompose(hash -> withOwnership(ownership -> node.chunkWriter()
-                .write(hash, bytes, node.limits().uploadBuffers().sizeBytes(), pin, options.durability(), ownership)));
+        CompletableFuture<ChunkWrite> write = id.thenCompose(hash -> write(hash, bytes));
         senders.removeIf(CompletableFuture::isDone);
-        senders.add(write.thenApply(this::noteAsked)
-                .thenCompose(ChunkWrite::finished)
-                .handle((done, failure) -> null));
+        senders.add(write.thenCompose(ChunkWrite::finished).handle((done, failure) -> null));
         return write;
+    }
+
+    /** Completes with the last attempt, when that is durable or has failed. */
+    private CompletableFuture<ChunkWrite> write(ChunkId chunk, ByteBuffer bytes) {
+        int fullBytes = node.limits().uploadBuffers().sizeBytes();
+        return withOwnership(ownership -> {
+            ChunkWrite write = noteAsked(node.chunkWriter().write(chunk, bytes, fullBytes, pin, durability, ownership));
+            return write.durable()
+                    .thenApply(enough -> write)
+                    .exceptionallyCompose(failure -> hasMoved(ownership, write.lacking(), write.isOutdated())
+                            .thenCompose(moved -> moved
+                                    ? write(chunk, bytes).thenApply(again -> again.replacing(write))
+                                    : completedFuture(write))
+                            .exceptionally(withoutView -> write));
+        });
+    }
+
+    /** @param isCertain whether a node has answered from a later stage */
+    private CompletableFuture<Boolean> hasMoved(Ownership used, Set<NodeId> lacking, boolean isCertain) {
+        return durability == Durability.FAST
+                ? completedFuture(false)
+                : new LaterStages(loop, node.rpc(), node.views())
+                        .follow(used, lacking, isCertain ? options.timeout() : Duration.ZERO);
     }
 
     /** Pins chunks that the cluster has already. Completes with those that too few of their owners hold. Thread-safe. */
     public CompletableFuture<List<ChunkRef>> pinStored(List<ChunkRef> chunks) {
         return withOwnership(ownership -> new StoredChunkPins(loop, node.rpc())
-                        .pin(chunks, pin, options.durability(), ownership)
-                        .thenApply(writes -> noteDurable(chunks, writes)))
-                .thenCompose(tooFewCopies -> tooFewCopies);
+                .pin(chunks, pin, durability, ownership)
+                .thenCompose(writes -> {
+                    List<ChunkRef> others = noteDurable(chunks, writes);
+                    if (others.isEmpty()) {
+                        return completedFuture(others);
+                    }
+                    Set<NodeId> lacking = Objects.requireNonNull(
+                                    writes.get(others.get(0).id()))
+                            .lacking();
+                    return hasMoved(ownership, lacking, false)
+                            .thenCompose(moved -> moved ? pinStored(others) : completedFuture(others));
+                }));
     }
 
     private List<ChunkRef> noteDurable(List<ChunkRef> chunks, Map<ChunkId, ChunkWrite> writes) {
@@ -134,20 +181,76 @@ public final class Upload {
         return write;
     }
 
-    private <T> CompletableFuture<T> withOwnership(Function<Ownership, T> request) {
-        return node.views()
-                .awaitOwnership(options.timeout())
-                .thenApplyAsync(
-                        ownership -> {
-                            firstStage = Math.min(firstStage, ownership.stage());
-                            return request.apply(ownership);
-                        },
-                        loop::execute);
+    private <T> CompletableFuture<T> withOwnership(Function<Ownership, CompletableFuture<T>> request) {
+        return node.views().awaitOwnership(options.timeout()).thenComposeAsync(request, loop::execute);
+    }
+
+    /**
+     * Stores all chunks at their present owners if the stage has changed since the first one. Otherwise it is done at once.
+     * Thread-safe.
+     */
+    public CompletableFuture<Void> followOwners(Manifest manifest) {
+        return isInFirstStage() ? completedFuture(null) : withOwnership(now -> storeAgain(manifest, now));
+    }
+
+    private boolean isInFirstStage() {
+        return node.views().ownership().filter(now -> now.stage() == firstStage).isPresent();
+    }
+
+    /** The same after the commit, with hints. An upload that was released meanwhile belongs to a replaced version. Thread-safe. */
+    CompletableFuture<Void> followOwnersAfterCommit(Manifest manifest) {
+        return isInFirstStage()
+                ? completedFuture(null)
+                : followOwners(manifest)
+                        .thenRunAsync(this::hintLacking, loop::execute)
+                        .exceptionallyCompose(
+                                failure -> Throwables.getRootCause(failure) instanceof UploadReleasedException
+                                        ? completedFuture(null)
+                                        : failedFuture(failure));
+    }
+
+    /** Stores the chunks of a fast write at a majority of their owners. Thread-safe. */
+    public CompletableFuture<Void> raiseToQuorum(Manifest manifest) {
+        return withOwnership(now -> {
+            durability = Durability.QUORUM;
+            return storeAgain(manifest, now);
+        });
+    }
+
+    /** One pass is enough, however the view changes meanwhile. Repair moves every chunk whose receipts have counted. */
+    private CompletableFuture<Void> storeAgain(Manifest manifest, Ownership now) {
+        pending.clear();
+        fewestCopies = Integer.MAX_VALUE;
+        return new ChunkOffsets(
+                        node.chunkReader(), manifest, pin, GetOptions.defaults().withTimeout(options.timeout()))
+                .forAll(chunks -> loop.forEach(
+                        Lists.partition(chunks, StoredChunkPins.MOST_CHUNKS),
+                        some -> pinStored(some).thenCompose(tooFewCopies -> loop.forEach(tooFewCopies, this::copy))))
+                .thenRun(() -> firstStage = now.stage())
+                .exceptionallyCompose(Futures.translate(
+                        CorruptFileException.class,
+                        lost -> new UnavailableException(
+                                "the members have changed during the upload, and a chunk was lost with them: "
+                                        + lost.getMessage(),
+                                lost)));
+    }
+
+    /** Holds a buffer meanwhile, so that it shares the limit of memory with all uploads. */
+    private CompletableFuture<ChunkRef> copy(ChunkRef chunk) {
+        ChunkBufferPool buffers = node.limits().uploadBuffers();
+        return buffers.acquire(loop, options.timeout())
+                .thenCompose(turn -> node.chunkReader()
+                        .read(chunk, pin, 0, chunk.sizeBytes(), true, options.timeout())
+                        .thenApplyAsync(
+                                LentBuffer::copyAndRelease, node.workers().hashing())
+                        .thenCompose(bytes -> store(chunk, bytes))
+                        .whenComplete((stored, failure) -> buffers.release(turn)));
     }
 
     /** Records which owners have a durable chunk. */
     void note(ChunkRef chunk, ChunkWrite write) {
         Set<NodeId> acked = write.acked();
+        firstStage = Math.min(firstStage, write.stage());
         owners.addAll(acked);
         owners.addAll(write.lacking());
         fewestCopies = Math.min(fewestCopies, acked.size());

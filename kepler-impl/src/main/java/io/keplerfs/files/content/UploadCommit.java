@@ -53,6 +53,8 @@ public final class UploadCommit {
                         manifest.upload(), node.limits().longestUpload()))
                 .exceptionallyCompose(
                         failure -> failedFuture(outcome(version, manifest, CompletionFailures.unwrap(failure))))
+                .thenCompose(done ->
+                        followOwners(version, manifest, doneOf.apply(done)).thenApply(stored -> done))
                 .thenCompose(done -> upload.awaitHints(manifest)
                         .exceptionallyCompose(failure -> failedFuture(new IndeterminateException(
                                 ManifestCommitter.notRecorded(version, failure),
@@ -76,6 +78,19 @@ public final class UploadCommit {
                                         node.queue(), register, version, manifest, node.nowMillis())));
                     }
                 });
+    }
+
+    /** The commit may have been the first to tell this node of a later stage. */
+    private CompletableFuture<Void> followOwners(VersionId version, Manifest manifest, ChangeResult.Done done) {
+        if (!Manifest.isOf(done.value(), manifest.upload())) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return upload.followOwnersAfterCommit(manifest).exceptionallyCompose(failure -> {
+            Throwable cause = CompletionFailures.unwrap(failure);
+            String message = "version " + version + " is committed, but the owners of its chunks have changed, and"
+                    + " too few of the new ones have them yet (" + cause + "). Repeating it is safe";
+            return failedFuture(outcome(version, manifest, new IndeterminateException(message, version, cause)));
+        });
     }
 
     /** Only a refusal proves that the chunks are not needed. */

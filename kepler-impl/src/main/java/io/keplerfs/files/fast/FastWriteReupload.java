@@ -83,6 +83,8 @@ record FastWriteReupload(NodeContext node, HybridClock clock, FastWriteReference
     /**
      * Pins the chunks here and queues their hints, some in each transaction. If the write is overwritten meanwhile, the check
      * of old references releases them.
+     *
+     * <p>Also a chunk that only other nodes have is pinned. A hint ends with its target, and a reference follows the view.
      */
     private CompletableFuture<Void> pinAll(Pin pin, List<QueueRow> hints) {
         return node.loop()
@@ -92,10 +94,7 @@ record FastWriteReupload(NodeContext node, HybridClock clock, FastWriteReference
     }
 
     private static void pin(Store.Transaction tables, Pin pin, List<QueueRow> hints) {
-        hints.stream()
-                .map(ChunkHandoff::chunkOf)
-                .filter(chunk -> tables.chunk(chunk).isPresent())
-                .forEach(chunk -> tables.pin(chunk, pin));
+        hints.stream().map(ChunkHandoff::chunkOf).forEach(chunk -> tables.pin(chunk, pin));
         hints.forEach(tables::enqueue);
     }
 

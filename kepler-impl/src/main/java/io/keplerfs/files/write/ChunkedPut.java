@@ -104,7 +104,8 @@ public record ChunkedPut(
                         .thenCompose(commit -> completedFuture(commit.upload())
                                 .thenCompose(upload -> chunker.apply(target.register(), upload))
                                 .thenCompose(manifest -> addNotesAtEnd(manifest, options))
-                                .thenCompose(manifest -> commitBehind(gate, target, manifest, commit))
+                                .thenCompose(manifest -> reachOwners(target, manifest, commit.upload())
+                                        .thenCompose(reached -> commitBehind(gate, reached, manifest, commit)))
                                 .whenComplete((file, failure) -> commit.end())));
     }
 
@@ -159,6 +160,18 @@ public record ChunkedPut(
         return completedFuture(options).thenComposeAsync(ChunkedPut::withLastNotes, hashing);
     }
 
+    /** The members may have changed during the upload. Completes with the target as it can be committed now. */
+    private CompletableFuture<Target> reachOwners(Target target, Manifest manifest, Upload upload) {
+        if (target.options().durability() != Durability.FAST) {
+            return upload.followOwners(manifest).thenApply(stored -> target);
+        } else if (committer.takesFastWrites()) {
+            return completedFuture(target);
+        }
+        PutOptions quorum = target.options().withDurability(Durability.QUORUM);
+        return upload.raiseToQuorum(manifest)
+                .thenApply(stored -> new Target(target.register(), target.version(), quorum, target.patience()));
+    }
+
     /** The gate is the point of no return. Behind it the file may appear, even if this node crashes. */
     private CompletableFuture<FileInfo> commitBehind(
             CommitGate gate, Target target, Manifest manifest, UploadCommit commit) {
@@ -198,7 +211,8 @@ public record ChunkedPut(
         Upload upload = commit.upload();
         return upload.hintsOfFastWrite(manifest)
                 .exceptionallyCompose(failure -> failedFuture(withoutHints(target, CompletionFailures.unwrap(failure))))
-                .thenCompose(hints -> FileCommitter.confirm(target.register(), target.patience())
+                .thenCompose(hints -> committer
+                        .confirmFast(target.register(), target.patience())
                         .thenApply(waits -> hints))
                 .thenCompose(hints -> {
                     commit.keepReferences();

@@ -15,6 +15,8 @@ import io.keplerfs.base.async.Patience;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.view.Ownership;
+import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.files.commit.BucketRemoval;
 import io.keplerfs.files.commit.CommitOutcome;
@@ -39,6 +41,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /** Makes a put or a delete the newest version of its file: at the owners, or on this node for a fast write. Thread-safe. */
 public record FileCommitter(
@@ -97,13 +100,32 @@ public record FileCommitter(
         return new Receipt(options.durability(), copies, List.copyOf(owners), List.copyOf(pending));
     }
 
-    /** Fails if the caller of a fast write has given up. No register asks for it, because the write commits on this node. */
-    static CompletableFuture<Boolean> confirm(RegisterKey register, Patience patience) {
-        return patience.confirm()
-                .thenCompose(waits -> waits
-                        ? completedFuture(true)
-                        : failedFuture(new UnavailableException(
-                                ManifestCommitter.name(register) + ": " + Patience.IS_OVER + ". Nothing was changed")));
+    /** Whether a fast write can wait on this node's disk. A node without data has none, and that of a drained one may be wiped. */
+    boolean takesFastWrites() {
+        return views.ownsData() && !isLeavingIn(Ownership::newest);
+    }
+
+    private boolean isLeavingIn(Function<Ownership, View> which) {
+        return views.ownership()
+                .map(which)
+                .filter(view ->
+                        view.has(self) ? view.isDraining(self) : view.departed().contains(self))
+                .isPresent();
+    }
+
+    /**
+     * The last check of a fast write. Fails if its caller has given up. No register asks for that, because the write commits on this
+     * node. Also fails if a drain has got so far meanwhile that it might not wait for the write.
+     */
+    CompletableFuture<Boolean> confirmFast(RegisterKey register, Patience patience) {
+        return patience.confirm().thenCompose(waits -> {
+            if (waits && !isLeavingIn(Ownership::current)) {
+                return completedFuture(true);
+            }
+            String problem = waits ? "this node was drained during the fast write" : Patience.IS_OVER;
+            return failedFuture(new UnavailableException(
+                    ManifestCommitter.name(register) + ": " + problem + ". Nothing was changed"));
+        });
     }
 
     /** Makes the manifest and the hints for its chunks durable on this node only. {@link FastWrites} delivers it later. */

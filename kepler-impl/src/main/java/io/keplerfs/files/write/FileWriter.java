@@ -156,7 +156,8 @@ public record FileWriter(
             RegisterKey register, Manifest.Inline content, PutOptions options, VersionId version, Patience patience) {
         Manifest manifest = Manifest.of(version, content.sizeBytes(), loop, options, content);
         if (options.durability() == Durability.FAST) {
-            return FileCommitter.confirm(register, patience)
+            return committer
+                    .confirmFast(register, patience)
                     .thenCompose(waits -> committer.putFast(register, version, manifest, options, List.of(), Set.of()));
         }
         Terms terms = Terms.of(options, BallotWindow.ANY, patience);
@@ -171,9 +172,8 @@ public record FileWriter(
         return mustReachOwners(asked.durability()) ? asked.withDurability(Durability.QUORUM) : asked;
     }
 
-    /** A node without data has no disk on which a fast write could wait. */
     private boolean mustReachOwners(Durability durability) {
-        return durability == Durability.FAST && !versions.views().ownsData();
+        return durability == Durability.FAST && !committer.takesFastWrites();
     }
 
     /** Deletes with the default options. Completes with whether there was a file. */
@@ -196,7 +196,8 @@ public record FileWriter(
             RegisterKey register, DeleteOptions options, VersionId version, Patience patience) {
         if (options.durability() == Durability.FAST) {
             return versions.local(register)
-                    .thenCompose(current -> FileCommitter.confirm(register, patience)
+                    .thenCompose(current -> committer
+                            .confirmFast(register, patience)
                             .thenCompose(waits -> committer.deleteFast(register, version, current, options.isRetry())));
         }
         Manifest marker = Manifest.marker(version, WriteTime.now(loop));

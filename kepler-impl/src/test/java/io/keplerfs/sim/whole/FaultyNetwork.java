@@ -52,6 +52,11 @@ final class FaultyNetwork {
         void arrives(NodeId to, int kind, boolean isAnswer, Message message);
     }
 
+    /** Holds up chosen calls before their timeouts begin, like a pause of the caller. */
+    interface Gate {
+        boolean holds(NodeId from, NodeId to, int kind);
+    }
+
     private record Link(NodeId from, NodeId to) implements Comparable<Link> {
         @Override
         public int compareTo(Link other) {
@@ -70,6 +75,7 @@ final class FaultyNetwork {
     private final Map<NodeId, Double> slowMillis = new TreeMap<>();
     final NetworkFaults networkFaults = new NetworkFaults();
     Watcher watcher = (to, kind, isAnswer, message) -> {};
+    Gate gate = (from, to, kind) -> false;
     long messages;
 
     FaultyNetwork(SimLoop world, EventTrace trace, FaultInjector faults, PlantedNodeBug bug) {
@@ -197,6 +203,12 @@ final class FaultyNetwork {
 
         @Override
         public CompletableFuture<Message> call(Peer peer, Lane lane, Message request, Duration timeout) {
+            if (gate.holds(
+                    id,
+                    machineAt(peer.host()),
+                    request.head().get(request.head().position()))) {
+                return life.elapsed(Duration.ofMillis(20)).thenCompose(later -> call(peer, lane, request, timeout));
+            }
             CompletableFuture<Message> answer = new CompletableFuture<>();
             if (!reachable(peer)) {
                 life.schedule(Duration.ofNanos(100_000), () -> refuse(answer, request, false, "no connection"));

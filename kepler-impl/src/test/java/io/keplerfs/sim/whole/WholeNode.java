@@ -81,6 +81,8 @@ final class WholeNode {
     /** For the next start. */
     boolean compresses;
 
+    int replication = WholeSimulation.REPLICATION;
+
     /** The member whose label it has from the next start on. */
     WholeNode labelOf = this;
     /** Whether it goes on after it has found no twin. */
@@ -260,7 +262,7 @@ final class WholeNode {
         }
         built.start(
                 self,
-                WholeSimulation.REPLICATION,
+                replication,
                 new Membership.Local(
                         self,
                         founds ? List.of() : List.of("seed:1"),
