@@ -42,6 +42,7 @@ import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
@@ -53,6 +54,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -451,10 +453,21 @@ class EveryWayInTest {
         assertThat(bucket.get("a")).isEqualTo(random(70, 1)).isNotEqualTo(stored(bucket, "a"));
     }
 
-    /** Only the start of encryption waits for a node that is slow to hear of it. */
-    private static void awaitKeyOf(String bucket, Optional<String> key) {
-        await().atMost(LocalCluster.PATIENCE)
-                .until(() -> ways.embedded.bucketInfo(bucket).settings().encryptionKey(), key::equals);
+    /**
+     * A node that is slow to answer may follow the old setting for ten seconds. So a put that begins later must follow the new one,
+     * however long it takes.
+     */
+    private static void assertPutsFollowWithinTenSeconds(
+            String key, byte[] content, Predicate<FileInfo> followsChange) {
+        long endNanos = System.nanoTime() + Duration.ofSeconds(10).toNanos();
+        await().pollDelay(Duration.ZERO).atMost(LocalCluster.PATIENCE).until(() -> {
+            boolean isLate = System.nanoTime() - endNanos > 0;
+            FileInfo file = ways.embedded.bucket("set").put(key, content);
+            if (isLate) {
+                assertThat(file).as("a put ten seconds after the change").matches(followsChange);
+            }
+            return followsChange.test(file);
+        });
     }
 
     @Test
@@ -477,22 +490,16 @@ class EveryWayInTest {
                                         rule -> rule.sseAlgorithm(ServerSideEncryption.AES256))
                                 .build())))
                 .get();
-        awaitKeyOf("set", Optional.of("default"));
-        assertThat(ways.embedded
-                        .bucket("set")
-                        .put("a", planted(30))
-                        .notes()
-                        .pairs()
-                        .get("s3.encryption"))
-                .startsWith("S3 default ");
+        assertPutsFollowWithinTenSeconds(
+                "a",
+                planted(30),
+                file -> file.notes().pairs().getOrDefault("s3.encryption", "").startsWith("S3 default "));
         assertThat(ways.run(List.of("cat", "set/a"))).startsWith(PLANTED);
         assertThat(ways.run(List.of("cat", "--stored-bytes", "set/a")))
                 .isNotEmpty()
                 .doesNotContain(PLANTED);
         assertThat(ways.run(List.of("buckets", "--stop-encrypting", "set"))).doesNotContain("encrypted");
-        awaitKeyOf("set", Optional.empty());
-        assertThat(ways.embedded.bucket("set").put("b", new byte[1]).isEncrypted())
-                .isFalse();
+        assertPutsFollowWithinTenSeconds("b", new byte[1], file -> !file.isEncrypted());
         assertThat(ways.terminal()
                         .run("buckets", "--encrypt", "set", "--encryption-key", "two words")
                         .exitCode())

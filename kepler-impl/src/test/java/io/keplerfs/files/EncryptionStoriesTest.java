@@ -15,6 +15,7 @@ import io.keplerfs.sim.SimNetwork.Courier;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -41,6 +42,25 @@ class EncryptionStoriesTest {
                         .isEncrypted())
                 .isEqualTo(isEncrypted);
         assertThat(cluster.get(1, "a")).isEqualTo(new byte[5]);
+    }
+
+    @Test
+    void theEndOfEncryptionCountsAtOnceAndAfterTenSecondsAlsoOnANodeThatWasCutOff() {
+        VirtualCluster cluster = encrypting(3, FormatLevel.THREE);
+        assertThat(encrypts(cluster, 2)).isTrue();
+        assertThat(encrypts(cluster, 3)).isTrue();
+        cluster.isolate(3);
+
+        new VersionedBucket(cluster).change(settings -> settings.withoutEncryption());
+
+        assertThat(encrypts(cluster, 2)).isFalse();
+        cluster.pass(Duration.ofSeconds(10));
+        cluster.network.heal();
+        assertThat(encrypts(cluster, 3)).isFalse();
+    }
+
+    private static boolean encrypts(VirtualCluster cluster, int node) {
+        return cluster.put(node, "from-" + node, new byte[5]).isEncrypted();
     }
 
     @ParameterizedTest

@@ -11,6 +11,7 @@ import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeAddress;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -399,8 +400,19 @@ class SwimMembershipTest {
     void leavingAClosedMembershipReturnsAtOnce() throws Exception {
         LoopbackNode one = node(1, 1, ONE).start("", List.of());
         one.close();
+        eventually(() -> one.threads.stream().noneMatch(Thread::isAlive));
+        long waitsBefore = waitsOfThisThread();
 
-        one.membership.leave(Duration.ofDays(1));
+        one.membership.leave(Duration.ofSeconds(10));
+
+        assertThat(waitsOfThisThread()).as("waits of the caller").isEqualTo(waitsBefore);
+    }
+
+    /** Counts each sleep and each wait, however short. A busy machine adds none. */
+    private static long waitsOfThisThread() {
+        return ManagementFactory.getThreadMXBean()
+                .getThreadInfo(Thread.currentThread().getId())
+                .getWaitedCount();
     }
 
     // ---- helpers of this story

@@ -57,6 +57,10 @@ public final class GatewayFixture implements AutoCloseable {
     final OkHttpClient client =
             new OkHttpClient.Builder().followRedirects(false).build();
     volatile List<Measure> measures = List.of();
+
+    /** The time by which keys and links end. */
+    volatile InstantSource wallClock = InstantSource.system();
+
     volatile NodeHealth health = new NodeHealth(true, true, 1, true, "");
 
     public GatewayFixture() throws IOException {
@@ -118,11 +122,11 @@ public final class GatewayFixture implements AutoCloseable {
     }
 
     /** An open gateway, which also answers to the names in handwritten requests. It has no stored keys. */
-    private static GatewayAccess access() {
+    private GatewayAccess access() {
         Authenticator authenticator = new Authenticator(
                 new KeyCache(new SimProcess(new SimLoop(0), 0), CompletableFuture::new),
-                InstantSource.system(),
-                Optional::empty,
+                () -> wallClock.instant(),
+                () -> cluster.clusterId,
                 true);
         authenticator.useAdminKey(ADMIN, Path.of("/nowhere/admin.key"));
         return new GatewayAccess(

@@ -27,8 +27,13 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
+import okhttp3.MediaType;
+import okhttp3.RequestBody;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -160,21 +165,60 @@ class UploadLinksTest {
                 "OPTIONS", url, Credentials.NONE, "", "Origin", PAGE, "Access-Control-Request-Method", method);
     }
 
+    /** The end is rounded up to a whole second. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 999})
+    void aLinkOfOneSecondWorksForOneAndIsRefusedAfterTwo(int millis) throws Exception {
+        Instant signed = Instant.parse("2026-01-01T00:00:00Z").plusMillis(millis);
+        try (GatewayFixture gateway = new GatewayFixture()) {
+            gateway.cluster.clusterId = Optional.of(new UUID(1, 1));
+            gateway.wallClock = InstantSource.fixed(signed);
+            RequestBody order = RequestBody.create(
+                    "{\"bucket\": \"box\", \"key\": \"a\", \"maxBytes\": 1, \"expiresInSeconds\": 1}",
+                    MediaType.get("application/json"));
+            String link = gateway.send(gateway.to("/v1/upload-links").post(order))
+                    .json()
+                    .get("url")
+                    .getAsString();
+
+            gateway.wallClock = InstantSource.fixed(signed.plusSeconds(1));
+            assertThat(put(link, "x").status()).isEqualTo(200);
+            gateway.wallClock = InstantSource.fixed(signed.plusSeconds(2));
+            assertThat(put(link, "x").status()).isEqualTo(403);
+        }
+    }
+
     @Test
     void aLinkEndsWithItsTimeOrTheRightOfItsMaker() throws Exception {
         AccessKeys.Created maker = cluster.key(Right.WRITE, "box");
         String link = link(maker.credentials(), "ending", 1);
-        String brief = cluster.keys()
-                .signUpload("box", "ending", 1, Duration.ofSeconds(1))
-                .toString();
         assertThat(put(link, "x").status()).isEqualTo(200);
+
+        assertEndsWithin(
+                Duration.ofSeconds(2),
+                cluster.keys()
+                        .signUpload("box", "ending", 1, Duration.ofSeconds(1))
+                        .toString());
 
         cluster.keys()
                 .change(maker.key().id(), AccessKeyOptions.unchanged().withRights(Rights.NONE.with(Right.READ, "box")));
-
-        await().atMost(PATIENCE).until(() -> put(link, "x").status() == 403);
-        await().atMost(PATIENCE).until(() -> put(brief, "x").status() == 403);
+        assertEndsWithin(Duration.ofSeconds(5), link, link.replace(cluster.url(0), cluster.url(3)));
         assertThatThrownBy(() -> link(maker.credentials(), "ending", 1)).isInstanceOf(ForbiddenException.class);
+    }
+
+    /** A put that begins after the limit must be refused. How long the machine needs for the answer does not matter. */
+    private static void assertEndsWithin(Duration limit, String... links) {
+        long endNanos = System.nanoTime() + limit.toNanos();
+        for (String link : links) {
+            await().atMost(PATIENCE).until(() -> {
+                boolean isLate = System.nanoTime() - endNanos > 0;
+                int status = put(link, "x").status();
+                if (isLate) {
+                    assertThat(status).as("a put after %s", limit).isEqualTo(403);
+                }
+                return status == 403;
+            });
+        }
     }
 
     @Test
