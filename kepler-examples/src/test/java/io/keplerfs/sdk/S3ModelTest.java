@@ -17,15 +17,19 @@ import io.keplerfs.admin.User;
 import io.keplerfs.sdk.SdkModel.Member;
 import io.keplerfs.sdk.SdkTour.Call;
 import io.keplerfs.values.Target;
+import io.netty.channel.socket.nio.NioSocketChannel;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -39,7 +43,10 @@ import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.client.config.SdkAdvancedAsyncClientOption;
 import software.amazon.awssdk.core.client.config.SdkAdvancedClientOption;
+import software.amazon.awssdk.http.nio.netty.NettyNioAsyncHttpClient;
+import software.amazon.awssdk.http.nio.netty.SdkEventLoopGroup;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3AsyncClient;
 
@@ -86,6 +93,7 @@ class S3ModelTest {
     private static final Pattern NOT_CONFIGURED = Pattern.compile(
             ".*Bucket(Accelerate|Analytics|IntelligentTiering|Inventory|Logging|Metrics|Replication).*");
 
+    private static final AtomicInteger connections = new AtomicInteger();
     private static List<Call> calls = List.of();
 
     private record Names(Set<String> entries) implements Predicate<Member> {
@@ -104,13 +112,20 @@ class S3ModelTest {
         Path keys = Files.write(
                 folder.resolve("keys"),
                 List.of("default " + "A".repeat(42) + "E=", "payroll " + "B".repeat(42) + "E="));
+        SdkEventLoopGroup loop = SdkEventLoopGroup.builder()
+                .numberOfThreads(1)
+                .channelFactory(() -> {
+                    connections.incrementAndGet();
+                    return new NioSocketChannel();
+                })
+                .build();
         try (ServerSocket silent = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
                 KeplerNode node = KeplerNode.start(KeplerOptions.inMemory("node-a", InMemoryNetwork.create())
                         .targets(List.of(Target.webhook("hook", "http://127.0.0.1:" + silent.getLocalPort(), SECRET)))
                         .clusterSecret("correct horse battery staple")
                         .s3(s3 -> s3.withPort(0).withKeyFile(keys))
                         .build());
-                S3AsyncClient s3 = clientOf(node)) {
+                S3AsyncClient s3 = clientOf(node, loop)) {
             ClusterAdmin.of(node.cluster())
                     .accessKeys()
                     .importKey(
@@ -125,11 +140,24 @@ class S3ModelTest {
                     .createBucket("native")
                     .put("odd", new byte[1], PutOptions.defaults().withMetadata(Map.of("no header", "a")));
             calls = new SdkTour(s3, "ann").run(Resources.toString(Resources.getResource("s3-tour.txt"), UTF_8));
+        } finally {
+            loop.eventLoopGroup().shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
         }
     }
 
-    private static S3AsyncClient clientOf(KeplerNode node) {
+    /**
+     * Makes a client with one connection. The SDK hands the end of a call to another thread before it marks the exchange as complete. If
+     * that thread is faster and the answer is an error, the SDK takes the call for cancelled, and closes a connection that is back in its
+     * pool. Retries would hide that. Here the event loop ends the calls itself, so that it always completes the exchange first.
+     */
+    private static S3AsyncClient clientOf(KeplerNode node, SdkEventLoopGroup loop) {
         return S3AsyncClient.builder()
+                .httpClientBuilder(NettyNioAsyncHttpClient.builder()
+                        .eventLoopGroup(loop)
+                        .maxConcurrency(1)
+                        .connectionMaxIdleTime(Duration.ofMinutes(1)))
+                .asyncConfiguration(async -> async.advancedOption(
+                        SdkAdvancedAsyncClientOption.FUTURE_COMPLETION_EXECUTOR, loop.eventLoopGroup()))
                 .endpointOverride(node.s3Uri().orElseThrow())
                 .forcePathStyle(true)
                 .disableS3ExpressSessionAuth(true)
@@ -138,10 +166,13 @@ class S3ModelTest {
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                 .overrideConfiguration(all -> all.retryStrategy(AwsRetryStrategy.doNotRetry())
-                        // After an error, the async client may close a connection that its next call has taken already.
-                        .putHeader("Connection", "close")
                         .putAdvancedOption(SdkAdvancedClientOption.DISABLE_HOST_PREFIX_INJECTION, true))
                 .build();
+    }
+
+    @Test
+    void oneConnectionServesAllCallsAndOutlivesEveryRefusal() {
+        assertThat(connections).hasValue(1);
     }
 
     @Test
