@@ -20,14 +20,19 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Prints the lag and the gap of real processes. {@code VirtualTimeLimitsTest} checks their limits. */
+/**
+ * Checks the lag and the gap of real processes. Both come from timers, and a busy machine can only lengthen them. So the shortest of a few
+ * measurements must keep the limit. {@code VirtualTimeLimitsTest} demands it of each one.
+ */
 @Tag("long")
 class FollowerIT {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
+    private static final int MEASUREMENTS = 3;
 
     @Test
     void aQuietBucketLagsLittleAndAnotherNodeGoesOnAfterAKill(@TempDir Path home) throws Exception {
@@ -50,22 +55,42 @@ class FollowerIT {
                 await().atMost(PATIENCE).until(() -> mirrors.list().get(0).lag().isPresent());
 
                 longestLagOfOneRound(mirrors); // this one includes the first copy, on nodes that load their classes
-                Duration longestLag = longestLagOfOneRound(mirrors);
-                String holder = mirrors.list().get(0).node();
-                for (Daemon node : nodes.all()) {
-                    if (node.label().equals(holder)) {
-                        node.kill();
-                    }
-                }
-                long killedNanos = System.nanoTime();
-                photos.put("after", new byte[] {2});
-                await().atMost(PATIENCE).until(() -> copy.exists("after"));
-                Duration gap = Duration.ofNanos(System.nanoTime() - killedNanos);
-
-                System.out.println("longest lag of a quiet bucket " + longestLag + ", gap after kill -9 " + gap);
+                assertShortestIsBelow(
+                        Duration.ofSeconds(15), "lag of a quiet bucket", () -> longestLagOfOneRound(mirrors));
+                assertShortestIsBelow(
+                        Duration.ofSeconds(20), "gap after kill -9", () -> gapAfterKill(nodes, mirrors, photos, copy));
                 assertThat(copy.get("before")).containsExactly(1);
             }
         }
+    }
+
+    private static void assertShortestIsBelow(Duration limit, String what, Callable<Duration> measure)
+            throws Exception {
+        List<Duration> times = new ArrayList<>();
+        do {
+            times.add(measure.call());
+        } while (times.size() < MEASUREMENTS && Collections.min(times).compareTo(limit) >= 0);
+        System.out.println(what + ": " + times);
+        assertThat(Collections.min(times))
+                .as("%s, the shortest of %s", what, times)
+                .isLessThan(limit);
+    }
+
+    private static Duration gapAfterKill(Daemons nodes, Mirrors mirrors, Bucket photos, Bucket copy) throws Exception {
+        nodes.startAll();
+        String holder = mirrors.list().get(0).node();
+        nodes.all().stream()
+                .filter(node -> node.label().equals(holder))
+                .findFirst()
+                .orElseThrow()
+                .kill();
+        long killedNanos = System.nanoTime();
+        String key = "after-" + killedNanos;
+        photos.put(key, new byte[] {2});
+        await().atMost(PATIENCE).until(() -> copy.exists(key));
+        Duration gap = Duration.ofNanos(System.nanoTime() - killedNanos);
+        await().atMost(PATIENCE).until(() -> !mirrors.list().get(0).node().equals(holder));
+        return gap;
     }
 
     /** The lag rises until the follower stores its cursor. */
