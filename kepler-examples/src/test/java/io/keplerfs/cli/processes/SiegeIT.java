@@ -75,31 +75,29 @@ class SiegeIT {
                 Siege siege = new Siege(daemons.a(), SocketFactory.getDefault())) {
             storeFiles(siege);
             siege.flood(10_000, UNFINISHED);
+            List<Socket> readers = new ArrayList<>();
             for (int i = 0; i < 100; i++) {
-                assertThat(Siege.response(siege.hold(head("GET " + FILES + "large"))))
-                        .startsWith(OK);
+                readers.add(siege.hold(head("GET " + FILES + "large")));
+                assertThat(Siege.response(readers.get(i))).startsWith(OK);
             }
+            // Only after two seconds do readers count as stalled, and give way to the burst.
+            TimeUnit.SECONDS.sleep(3);
             List<Socket> uploads = new ArrayList<>();
             for (int i = 0; i < 500; i++) {
                 Socket upload = siege.hold(head("PUT " + FILES + i, "Content-Length: 9999999", "Expect: 100-continue"));
                 assertThat(Siege.response(upload)).startsWith("HTTP/1.1 100 ");
+                uploads.add(upload);
+            }
+            for (Socket upload : uploads) {
                 // More than an inline file, so that the upload wants a chunk buffer.
                 upload.getOutputStream().write(new byte[66_000]);
-                uploads.add(upload);
-                if (i % 20 == 0) {
-                    // Uploads that wait for their turn keep their bytes in memory. Many of them would evict stalled
-                    // readers.
-                    await().pollDelay(Duration.ZERO)
-                            .atMost(Daemons.PATIENCE)
-                            .until(() -> metric(siege, "admission_waiting") == 0);
-                }
             }
             Future<?> dripped = timer.schedule(() -> drip(uploads), 20, TimeUnit.SECONDS);
             siege.flood(
                     "GOSSIP_PORT",
                     16,
                     ByteBuffer.allocate(10 << 20).putInt(10 << 20).array());
-            assertThat(metric(siege, "http_requests_in_flight")).isEqualTo(601);
+            assertBurstHasCostOnlyAFewReaders(siege, readers, uploads);
 
             assertPrompt(probe(siege, PROBES));
             daemons.join("node-b");
@@ -169,6 +167,32 @@ class SiegeIT {
             assertLargeFilesPass(siege);
             assertPrompt(probe(siege, PROBES));
             assertUnharmed(node, siege);
+        }
+    }
+
+    /** Uploads that wait for their turn keep their bytes in memory. The node may evict the readers with the largest buffers for them. */
+    private static void assertBurstHasCostOnlyAFewReaders(Siege siege, List<Socket> readers, List<Socket> uploads)
+            throws IOException {
+        await().atMost(Daemons.PATIENCE).until(() -> metric(siege, "admission_waiting") == 0);
+        // The call for the metrics is in flight too.
+        await().atMost(Http.AT_ONCE)
+                .untilAsserted(() -> assertThat(metric(siege, "http_requests_in_flight"))
+                        .isEqualTo(readers.stream().filter(SiegeIT::isOpen).count() + uploads.size() + 1));
+        assertThat(readers).filteredOn(SiegeIT::isOpen).hasSizeGreaterThanOrEqualTo(90);
+        for (Socket upload : uploads) {
+            assertThat(upload.getInputStream().available())
+                    .as("bytes of a refusal")
+                    .isZero();
+        }
+    }
+
+    /** A read would end the stall. The node resets a reader that it evicts, and so a write fails. */
+    private static boolean isOpen(Socket reader) {
+        try {
+            reader.getOutputStream().write('\n');
+            return true;
+        } catch (IOException evicted) {
+            return false;
         }
     }
 
