@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
  * <p>Each call returns when a majority of the voters has agreed to the change. It fails with
  *
  * <ul>
- *   <li>{@link io.keplerfs.PreconditionFailedException} if the change is not possible. The message says why.
+ *   <li>{@link io.keplerfs.PreconditionFailedException} if the change is not possible, or the data would not fit. The message says why.
  *   <li>{@link io.keplerfs.UnavailableException} if there is no agreement within 30 seconds. The members may still agree later.
  *       It is safe to repeat the call.
  * </ul>
@@ -62,8 +62,9 @@ public interface ClusterViews {
             view = status();
             for (ViewStatus.Member member : view.members()) {
                 if (member.state() == ViewStatus.State.ACTIVE && leaving.contains(member.id())) {
-                    throw new UnavailableException("the cluster has not shrunk, because node " + member.label()
-                            + " owns data again. Its drain was cancelled, or it was restarted");
+                    throw new UnavailableException(
+                            "the cluster has not shrunk, because node " + member.label()
+                                    + " owns data again. Its drain was cancelled, it was restarted, or a node that stays could not take its data");
                 }
             }
         }

@@ -7,8 +7,10 @@ import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
+import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +23,12 @@ import java.util.stream.Collectors;
  *
  * @param founding still empty when the first health check of a starting node comes
  */
-record ClusterContact(Rpc rpc, Membership membership, Members members, Supplier<Optional<ClusterEntry>> founding) {
+record ClusterContact(
+        Rpc rpc,
+        Membership membership,
+        Members members,
+        Supplier<Optional<ClusterEntry>> founding,
+        CapacityCheck capacity) {
     /** A health check must answer within a second, also while a member is silent. */
     private static final Duration HEALTH_TIMEOUT = Duration.ofMillis(500);
 
@@ -41,7 +48,26 @@ record ClusterContact(Rpc rpc, Membership membership, Members members, Supplier<
 
     /** One sentence for the operator of a node that is no member. */
     CompletableFuture<String> reasonToBeOutside(Optional<Ownership> known) {
-        return clusterOutside(known).thenApply(this::explain);
+        return clusterOutside(known)
+                .thenCompose(
+                        cluster -> lackOfRoom(cluster).thenApply(figures -> figures.orElseGet(() -> explain(cluster))));
+    }
+
+    /** Repeats the check with which the members keep this node out. */
+    private CompletableFuture<Optional<String>> lackOfRoom(Optional<View> cluster) {
+        View view = cluster.orElse(null);
+        if (view == null || view.has(rpc.self()) || view.departed().contains(rpc.self())) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        List<ViewMember> next = new ArrayList<>(view.members());
+        membership.members().stream()
+                .filter(node -> node.ownsData() && node.state() == MemberState.ALIVE)
+                .filter(node -> !view.has(node.id()) && !view.departed().contains(node.id()))
+                .filter(node -> view.members().stream()
+                        .noneMatch(member -> member.label().equals(node.label())))
+                .forEach(node -> next.add(ViewMember.of(node)));
+        return capacity.reasonsToStayOut(view, view.successor(next))
+                .thenApply(reasons -> Optional.ofNullable(reasons.get(rpc.self())));
     }
 
     /** The view of the cluster that this node is not a member of, but was or wants to be. */

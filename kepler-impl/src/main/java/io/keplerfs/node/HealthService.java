@@ -11,6 +11,7 @@ import io.keplerfs.cluster.replication.DiskUsageRpc;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
+import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.files.context.ApplicationCalls;
 import io.keplerfs.gateway.http.call.HealthCheck;
@@ -113,7 +114,7 @@ record HealthService(
             return completedFuture(Condition.UNREADY.because("the disk has not answered for "
                     + DiskWatch.LIMIT.toSeconds() + " s or more. The node goes on when it does"));
         }
-        Optional<String> refusal = refusal();
+        Optional<String> refusal = refusal().or(views::reasonToBeBehind);
         if (refusal.isPresent()) {
             return completedFuture(Condition.UNREADY.because(refusal.get()));
         }
@@ -194,6 +195,12 @@ record HealthService(
         if (!full.isEmpty()) {
             reasons.add(
                     "no room for new files on " + ClusterContact.labels(view, member -> full.contains(member.id())));
+        }
+        if (view.owners().stream().anyMatch(full::contains)
+                && view.owners().size() < view.members().size()) {
+            reasons.add(
+                    "a drain cannot end while an owner has no room. Make room, or keep all nodes with: kepler shrink --keep "
+                            + view.members().stream().map(ViewMember::label).collect(Collectors.joining(",")));
         }
         return reasons.isEmpty() ? "all members answer" : String.join("; ", reasons);
     }

@@ -17,8 +17,6 @@ import io.keplerfs.cluster.monitor.FileCopies;
 import io.keplerfs.cluster.monitor.NodeReport;
 import io.keplerfs.cluster.monitor.RepairSummary;
 import io.keplerfs.cluster.monitor.TrafficMeter;
-import io.keplerfs.cluster.repair.CompressionJob;
-import io.keplerfs.cluster.repair.CopyReporter;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewMember;
@@ -62,8 +60,7 @@ final class NodeMonitor implements ClusterMonitor {
             NodeRpc rpc,
             Views views,
             ViewProposer proposer,
-            CopyReporter reporter,
-            CompressionJob compression,
+            NodeReportRpc reports,
             EmbeddedCluster cluster) {
         this.environment = environment;
         this.loop = environment.loop();
@@ -71,7 +68,7 @@ final class NodeMonitor implements ClusterMonitor {
         this.proposer = proposer;
         this.cluster = cluster;
         this.traffic = rpc.traffic();
-        this.reports = new NodeReportRpc(loop, rpc, environment.store(), reporter, compression);
+        this.reports = reports;
         this.copies = new CopiesRpc(loop, rpc, environment.store(), EmbeddedCluster::versionIn);
         this.log = new EventLog(new EventLog.Subject(rpc.self(), label), loop::wallMillis);
         this.lastView = views.ownership().map(Ownership::newest);

@@ -100,6 +100,8 @@ public final class NodeParts {
     private final TombstoneSweep tombstoneSweep;
     private final ViewProposer proposer;
     private final ViewAdmin viewAdmin;
+    private final CapacityCheck capacity;
+    private final NodeReportRpc reports;
     private final LevelAdmin levels;
     private final IdentityGuard guard;
     private final CopyReporter copyReporter;
@@ -201,12 +203,20 @@ public final class NodeParts {
 
         registers = buildRegisters();
         tombstoneSweep = buildTombstoneSweep();
-        proposer = new ViewProposer(loop, rpc, views, registers, environment.membership()::members, policy.views());
+        proposer = new ViewProposer(
+                loop,
+                rpc,
+                views,
+                registers,
+                environment.membership()::members,
+                policy.views(),
+                (current, next) -> capacity().refusals(current, next));
         viewAdmin = new ViewAdmin(loop, rpc, views, proposer, environment.membership()::members, policy.views());
         levels = new LevelAdmin(loop, rpc.self(), views, proposer);
         guard = buildGuard();
 
         RepairContext replication = buildReplication();
+        capacity = new CapacityCheck(rpc, store, new RepairControlClient(replication, rpc::nameOf));
         AntiEntropy antiEntropy = new AntiEntropy(replication, registers);
         RedundancyCheck redundancy = new RedundancyCheck(replication, antiEntropy);
         copyReporter = new CopyReporter(replication, antiEntropy);
@@ -215,6 +225,7 @@ public final class NodeParts {
                 store,
                 policy.compressesChunks() && policy.ownsData(),
                 () -> views.level().has(FormatLevel.THREE));
+        reports = new NodeReportRpc(loop, rpc, store, copyReporter, compression);
         health = buildHealth(redundancy);
         environment.calls().refuseWhile(health::refusal);
         nodeContext = buildContext(replication);
@@ -234,6 +245,10 @@ public final class NodeParts {
 
     private IdentityGuard guard() {
         return guard;
+    }
+
+    private CapacityCheck capacity() {
+        return capacity;
     }
 
     private IdentityGuard buildGuard() {
@@ -277,7 +292,7 @@ public final class NodeParts {
 
     private HealthService buildHealth(RedundancyCheck redundancy) {
         new DiskUsageRpc(rpc).serve(store);
-        ClusterContact contact = new ClusterContact(rpc, environment.membership(), members, () -> founding);
+        ClusterContact contact = new ClusterContact(rpc, environment.membership(), members, () -> founding, capacity);
         return new HealthService(
                 rpc,
                 store,
@@ -304,7 +319,7 @@ public final class NodeParts {
                         environment.listeners(),
                         health,
                         () -> s3Uri),
-                new NodeViews(rpc, views, viewAdmin, redundancy, guard),
+                new NodeViews(rpc, views, viewAdmin, redundancy, guard, capacity),
                 new NodeUpgrade(views, levels),
                 new RepairControlClient(
                         replication,
@@ -511,8 +526,7 @@ public final class NodeParts {
 
     /** Call once, before any message can arrive. Simulated nodes have no monitor. */
     ClusterMonitor startMonitor(String label) {
-        NodeMonitor monitor = new NodeMonitor(
-                label, environment, rpc, views, proposer, copyReporter, compression, cluster.forGateway());
+        NodeMonitor monitor = new NodeMonitor(label, environment, rpc, views, proposer, reports, cluster.forGateway());
         monitor.start();
         return monitor;
     }

@@ -21,7 +21,10 @@ import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Shows and changes the view of the cluster for operators of this node. Thread-safe. */
 final class NodeViews implements ClusterViews {
@@ -32,8 +35,16 @@ final class NodeViews implements ClusterViews {
     private final ViewAdmin viewAdmin;
     private final RedundancyCheck redundancy;
     private final IdentityGuard guard;
+    private final CapacityCheck capacity;
 
-    NodeViews(Rpc rpc, Views views, ViewAdmin viewAdmin, RedundancyCheck redundancy, IdentityGuard guard) {
+    NodeViews(
+            Rpc rpc,
+            Views views,
+            ViewAdmin viewAdmin,
+            RedundancyCheck redundancy,
+            IdentityGuard guard,
+            CapacityCheck capacity) {
+        this.capacity = capacity;
         this.rpc = rpc;
         this.views = views;
         this.viewAdmin = viewAdmin;
@@ -96,12 +107,28 @@ final class NodeViews implements ClusterViews {
 
     @Override
     public CompletableFuture<Void> drainAsync(NodeId node) {
-        return viewAdmin.drain(node).thenAccept(agreed -> {});
+        Objects.requireNonNull(node, "node");
+        return ifItFits(
+                now -> capacity.requireRoomForDrain(
+                        now, member -> !member.draining() && !member.id().equals(node)),
+                () -> viewAdmin.drain(node));
     }
 
     @Override
     public CompletableFuture<Void> drainAllButAsync(List<NodeId> nodes) {
-        return viewAdmin.drainAllBut(nodes).thenAccept(agreed -> {});
+        List<NodeId> kept = List.copyOf(nodes);
+        return ifItFits(
+                now -> capacity.requireRoomForDrain(now, member -> kept.contains(member.id())),
+                () -> viewAdmin.drainAllBut(kept));
+    }
+
+    private CompletableFuture<Void> ifItFits(
+            Function<Ownership, CompletableFuture<Void>> check, Supplier<CompletableFuture<View>> order) {
+        return views.ownership()
+                .map(check)
+                .orElseGet(() -> CompletableFuture.completedFuture(null))
+                .thenCompose(fits -> order.get())
+                .thenAccept(agreed -> {});
     }
 
     @Override
@@ -111,7 +138,8 @@ final class NodeViews implements ClusterViews {
 
     @Override
     public CompletableFuture<Void> evictAsync(NodeId node) {
-        return viewAdmin.evict(node).thenAccept(agreed -> {});
+        Objects.requireNonNull(node, "node");
+        return ifItFits(now -> capacity.requireRoomForEviction(now, node), () -> viewAdmin.evict(node));
     }
 
     @Override

@@ -9,7 +9,7 @@
  * libraries: OptionalLibrary says whether the gateway and the remote client can run
  * running:   Transport → NodeRpc → servers of all packages
  *            Membership → Members → store, listeners
- * operators: StatusService, HealthService → ClusterContact, NodeViews, Backups
+ * operators: StatusService, HealthService → ClusterContact, NodeViews → CapacityCheck, Backups
  * watchers:  NodeMonitor → NodeReportRpc, ViewChange
  * metrics:   NodeMeters → NodeMeasures;  buckets → CallTimes → call listeners, FlightEvents
  * rescue:    Salvage → DirectorySalvageProvider → DirectorySalvage → RegisterCopies

@@ -62,7 +62,8 @@ public final class DrainCommand extends ViewCommand {
                     now.members().stream().filter(one -> one.id().equals(id)).findFirst();
             if (now.settled()
                     && member.map(one -> one.state() == ViewStatus.State.ACTIVE).orElse(true)) {
-                throw new UnavailableException("the drain of " + node + " was cancelled, or the node evicted");
+                throw new UnavailableException("the drain of " + node
+                        + " was cancelled, the node was evicted, or the others could not take its data");
             }
             long left = member.map(ViewStatus.Member::leftToHandOver).orElse(-1L);
             if (left != lastLeft && left >= 0) {

@@ -190,7 +190,8 @@ public final class IdentityGuard {
         return views.ownership()
                 .map(known -> "Too many nodes were put back to heal by themselves: "
                         + runs.ledger().forgetful().stream().map(rpc::nameOf).collect(Collectors.joining(", "))
-                        + ". Start them with their newest data directories, or go on with all that the nodes have: "
+                        + ". They may have voted since, so only a forced view ends this. If you have newer copies of their data "
+                        + "directories, restart them with those first. Then go on with all that the nodes have: "
                         + "kepler force-view --survivors "
                         + known.allMembers().stream()
                                 .flatMap(id -> known.member(id).stream())

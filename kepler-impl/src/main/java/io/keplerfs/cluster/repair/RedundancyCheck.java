@@ -31,6 +31,8 @@ public final class RedundancyCheck {
     private static final Duration TIMEOUT = Duration.ofMillis(500);
 
     private static final String FULL = "has a full disk";
+    private static final String BEHIND = "cannot store its view";
+    private static final String DAMAGE = "repairs damaged metadata";
     private static final String OUTAGE = "has an outage of its chunk storage";
 
     /** What a member answers. */
@@ -63,12 +65,14 @@ public final class RedundancyCheck {
     private CompletableFuture<String> unfinished(long epoch) {
         if (stopping) {
             return CompletableFuture.completedFuture("is stopping");
+        } else if (node.views().reasonToBeBehind().isPresent()) {
+            return CompletableFuture.completedFuture(BEHIND);
         } else if (node.store().usage().isFull()) {
             return CompletableFuture.completedFuture(FULL);
         } else if (node.store().outage().isPresent()) {
             return CompletableFuture.completedFuture(OUTAGE);
         } else if (node.store().awaitsRepair()) {
-            return CompletableFuture.completedFuture("repairs damaged metadata");
+            return CompletableFuture.completedFuture(DAMAGE);
         } else if (antiEntropy.informedEpoch() != epoch) {
             return CompletableFuture.completedFuture("asks which chunks it should have");
         } else if (antiEntropy.comparedEpoch() != epoch) {
@@ -112,9 +116,24 @@ public final class RedundancyCheck {
                 .orElseGet(this::moving);
     }
 
+    /** Names the members that may hold the move up. */
     private CompletableFuture<Optional<String>> moving() {
-        String damage = node.store().awaitsRepair() ? ", and damaged metadata on this node may hold it up" : "";
-        return CompletableFuture.completedFuture(Optional.of("ownership is moving to other nodes" + damage));
+        List<ViewMember> members = node.views().ownership().stream()
+                .flatMap(now -> now.allMembers().stream().flatMap(id -> now.member(id).stream()))
+                .toList();
+        return node.askEach(members.stream().map(ViewMember::id).toList(), this::ask)
+                .thenApply(answers -> {
+                    StringBuilder text = new StringBuilder("ownership is moving to other nodes");
+                    for (ViewMember member : members) {
+                        Answer answer = answers.get(member.id());
+                        if (answer == null) {
+                            text.append("; no answer from ").append(member.label());
+                        } else if (Set.of(BEHIND, FULL, DAMAGE).contains(answer.work())) {
+                            text.append("; ").append(member.label()).append(' ').append(answer.work());
+                        }
+                    }
+                    return Optional.of(text.toString());
+                });
     }
 
     private CompletableFuture<Optional<String>> askMembers(View view) {
@@ -138,8 +157,10 @@ public final class RedundancyCheck {
             if (answer == null) {
                 stuck.add("no answer from " + member.label());
             } else if (answer.epoch() != view.epoch() || !answer.work().isEmpty()) {
-                String work = answer.epoch() == view.epoch() ? answer.work() : "has not settled " + view;
-                (Set.of(FULL, OUTAGE).contains(answer.work()) ? stuck : busy).add(member.label() + " " + work);
+                String work = answer.epoch() == view.epoch() || answer.work().equals(BEHIND)
+                        ? answer.work()
+                        : "has not settled " + view;
+                (Set.of(FULL, OUTAGE, BEHIND).contains(answer.work()) ? stuck : busy).add(member.label() + " " + work);
             }
         }
         return stuck.isEmpty() ? busy.stream().findFirst() : Optional.of(String.join("; ", stuck));

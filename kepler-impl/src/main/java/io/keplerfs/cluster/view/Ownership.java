@@ -10,6 +10,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -22,7 +23,8 @@ import java.util.stream.Stream;
  * view current | bool moving | [ view next ] | list of uuid synced, ascending
  * </pre>
  *
- * @param synced while ownership moves, the members that have merged the registers they will own
+ * @param synced while ownership moves, the members that have merged the registers they will own, and a mark for each that has
+ *     {@linkplain #withWithdrawn withdrawn}
  */
 public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
     public Ownership {
@@ -57,6 +59,56 @@ public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
         Set<NodeId> more = new HashSet<>(synced);
         more.addAll(nodes);
         return new Ownership(current, next, more).settleIfComplete();
+    }
+
+    /** Adds the report of a new owner that it is ready, unless it has withdrawn. */
+    Ownership withReady(NodeId node) {
+        return next.isEmpty() || hasWithdrawn(node) ? this : withSynced(Set.of(node));
+    }
+
+    /**
+     * Adds the promise of a new owner that it will never be ready in this stage, unless it is. The move is cancelled when it cannot be
+     * settled without such nodes. See docs/internals/protocol.md#moves-that-cannot-end.
+     */
+    Ownership withWithdrawn(NodeId node) {
+        boolean mayWithdraw = canBeCancelled() && newest().owners().contains(node) && !synced.contains(node);
+        return mayWithdraw ? withSynced(Set.of(markOfWithdrawal(node))) : this;
+    }
+
+    boolean hasWithdrawn(NodeId node) {
+        return synced.contains(markOfWithdrawal(node)) && !synced.contains(node);
+    }
+
+    /** An id that no node has. Releases that do not know its meaning store it and pass it on, and it makes nobody ready there. */
+    private static NodeId markOfWithdrawal(NodeId node) {
+        UUID id = node.uuid();
+        return new NodeId(new UUID(~id.getMostSignificantBits(), ~id.getLeastSignificantBits()));
+    }
+
+    /** Neither a forced view nor the end of a cluster has a view to go back to. */
+    boolean canBeCancelled() {
+        return next.isPresent() && !allOwnersMerge();
+    }
+
+    /** Whether the move can be settled if these nodes get ready, as far as they have not withdrawn. */
+    boolean canSettleWith(Collection<NodeId> nodes) {
+        Set<NodeId> ready = new HashSet<>(synced);
+        nodes.stream().filter(node -> !hasWithdrawn(node)).forEach(ready::add);
+        return new Ownership(current, next, ready).isSynced();
+    }
+
+    /**
+     * The view that follows if the move is cancelled. It has the owners of the current one, and every node computes the same. Nodes
+     * that were joining drain, because they may have the only replicas of the newest chunks.
+     */
+    View viewAfterCancel() {
+        View abandoned = newest();
+        Stream<ViewMember> kept =
+                current.members().stream().filter(member -> !member.draining() || !abandoned.has(member.id()));
+        Stream<ViewMember> draining = abandoned.members().stream()
+                .filter(member -> !current.has(member.id()) || current.isDraining(member.id()))
+                .map(member -> member.withDraining(true));
+        return abandoned.successor(Stream.concat(kept, draining).toList());
     }
 
     /**
@@ -169,7 +221,16 @@ public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
      * on, so any node that sees it can declare the view settled.
      */
     private Ownership settleIfComplete() {
-        return next.isEmpty() || hasEnded() || !isSynced() ? this : settled(next.get());
+        if (next.isEmpty() || hasEnded()) {
+            return this;
+        }
+        return isSynced() ? settled(next.get()) : isHopeless() ? settled(viewAfterCancel()) : this;
+    }
+
+    /** Whether no node can ever settle the next view. That also stays true, and it excludes {@link #isSynced()}. */
+    private boolean isHopeless() {
+        List<NodeId> owners = newest().owners();
+        return canBeCancelled() && owners.stream().anyMatch(this::hasWithdrawn) && !canSettleWith(owners);
     }
 
     /** Whether the new owners of every partition have its registers. */

@@ -20,6 +20,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -42,6 +43,8 @@ import org.slf4j.LoggerFactory;
  * <p>This node takes an accepted value even if it has promised a newer ballot. Otherwise acknowledged writes would be
  * lost. See docs/internals/protocol.md#moving-registers.
  *
+ * <p>If this node cannot get ready, it withdraws. See docs/internals/protocol.md#moves-that-cannot-end.
+ *
  * <p>From level 3 on, pages come without values. {@link RowImport} fetches each value once, at the {@link TransferPace}.
  *
  * <pre>
@@ -58,6 +61,9 @@ public final class RegisterTransfer {
 
     /** After this time without a page, a node no longer counts on the others. They may be stuck or lost for good. */
     private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    /** Long enough for the repair of a damaged row, and shorter than an operator waits for the next view. */
+    private static final Duration FAILING_FOR = Duration.ofSeconds(20);
 
     private static final Logger log = LoggerFactory.getLogger(RegisterTransfer.class);
 
@@ -77,6 +83,8 @@ public final class RegisterTransfer {
     private final Set<NodeId> pulling = new HashSet<>();
     /** Where to go on with each old owner, also after a pull has failed. */
     private final Map<NodeId, RegisterKey> cursors = new HashMap<>();
+    /** Since when every page has failed. */
+    private OptionalLong failingSinceNanos = OptionalLong.empty();
     /** When the last page came or went. */
     private volatile long lastPageNanos;
 
@@ -93,7 +101,7 @@ public final class RegisterTransfer {
         this.store = store;
         this.views = views;
         this.limit = limit;
-        this.pace = new TransferPace(loop, store, limit, false);
+        this.pace = new TransferPace(loop, store, limit, false, false);
         this.rows = new RowImport(loop, rpc, store, views, pace, stage);
         rpc.answer(MessageKind.SYNC_PULL, (from, head, body) -> answerPull(from, head));
         rpc.answer(MessageKind.SYNC_VALUES, (from, head, body) -> answerValues(from, head));
@@ -117,7 +125,8 @@ public final class RegisterTransfer {
         pace.end();
         // Calls wait for the end of a cluster, and a forced view takes no write while one survivor is silent.
         boolean isLimited = omitsValues(ownership) && !ownership.allOwnersMerge();
-        pace = new TransferPace(loop, store, limit, isLimited);
+        pace = new TransferPace(loop, store, limit, isLimited, ownership.canBeCancelled());
+        failingSinceNanos = OptionalLong.empty();
         rows = new RowImport(loop, rpc, store, views, pace, stage);
         if (ownership.next().isPresent()) {
             partitions = ownership
@@ -150,7 +159,8 @@ public final class RegisterTransfer {
     private boolean isMine(Ownership ownership) {
         return ownership.next().isPresent()
                 && ownership.readers().has(rpc.self())
-                && !ownership.synced().contains(rpc.self());
+                && !ownership.synced().contains(rpc.self())
+                && !ownership.hasWithdrawn(rpc.self());
     }
 
     private void keepPulling(long forStage) {
@@ -162,7 +172,22 @@ public final class RegisterTransfer {
             views.move();
         } else if (ownership.hasEnded() || isMine(ownership)) {
             advance();
+            withdrawIfStuck(ownership);
             loop.schedule(RETRY, () -> keepPulling(forStage));
+        }
+    }
+
+    /** A promise that does not end the move leaves it to the others. So they must be there, or this node might still be needed. */
+    private void withdrawIfStuck(Ownership moving) {
+        boolean fails = loop.nanoTime() - failingSinceNanos.orElse(loop.nanoTime()) >= FAILING_FOR.toNanos();
+        if (pace.hasLackedRoomFor(Views.STUCK_FOR)) {
+            boolean othersDecide = moving.newest().owners().stream()
+                    .allMatch(owner -> rpc.reachable(owner) || moving.synced().contains(owner));
+            if (othersDecide || moving.withWithdrawn(rpc.self()).next().isEmpty()) {
+                views.withdraw(moving, "its disk is full, with " + store.usage().freeBytes() + " bytes free");
+            }
+        } else if (fails && pace.isAwaited() && moving.allMembers().stream().allMatch(rpc::reachable)) {
+            views.withdraw(moving, "it cannot copy the registers, and the next view waits");
         }
     }
 
@@ -185,7 +210,7 @@ public final class RegisterTransfer {
                 .toList();
         if (sources.isEmpty()) {
             log.info("stage {}: merged registers from {} old owners", stage, merged.size());
-            views.learn(ownership.withSynced(Set.of(rpc.self())));
+            views.reportReady(stage);
         }
         for (NodeId old : sources) {
             if (!merged.contains(old) && pulling.add(old)) {
@@ -197,6 +222,7 @@ public final class RegisterTransfer {
     /** Whether other nodes will settle the view without this one. */
     private boolean mayWait(Ownership ownership) {
         Predicate<NodeId> willBeReady = node -> !node.equals(rpc.self())
+                && !ownership.hasWithdrawn(node)
                 && (rpc.reachable(node) || ownership.synced().contains(node));
         boolean needed = !pulling.isEmpty() || (partitions.length > 0 && hasLostPatience());
         // A view that moves no registers is settled by the first node that reports.
@@ -229,6 +255,9 @@ public final class RegisterTransfer {
     /** The next attempt begins with the same page. */
     private void giveUp(NodeId old, @Nullable Throwable failure) {
         pulling.remove(old);
+        if (failure != null) {
+            failingSinceNanos = OptionalLong.of(failingSinceNanos.orElse(loop.nanoTime()));
+        }
         if (failure instanceof MalformedMessageException) {
             log.warn("node {} sent registers that cannot be read: {}", old, failure.getMessage());
         }
@@ -237,7 +266,9 @@ public final class RegisterTransfer {
     private void take(NodeId old, long forStage, boolean withoutValues, MovedRow.Page page) {
         lastPageNanos = loop.nanoTime();
         // The last page is free, so a move without data never waits for the copies of chunks.
-        CompletableFuture<Void> taken = rows.take(old, page.rows())
+        RowImport ofStage = rows;
+        CompletableFuture<Void> taken = roomFor(page, withoutValues)
+                .thenCompose(room -> ofStage.take(old, page.rows()))
                 .thenCompose(done -> forStage == stage && page.next().isPresent()
                         ? pace.turn(old, page.sizeBytes())
                         : CompletableFuture.completedFuture(null));
@@ -247,7 +278,10 @@ public final class RegisterTransfer {
             }
             if (failure != null) {
                 giveUp(old, failure);
-            } else if (page.next().isPresent()) {
+                return;
+            }
+            failingSinceNanos = OptionalLong.empty();
+            if (page.next().isPresent()) {
                 cursors.put(old, page.next().get());
                 pull(old, forStage, withoutValues);
             } else {
@@ -255,6 +289,14 @@ public final class RegisterTransfer {
                 advance();
             }
         });
+    }
+
+    /** Values that were left out wait for room when they are fetched. An owner that gains nothing has most values already. */
+    private CompletableFuture<Void> roomFor(MovedRow.Page page, boolean withoutValues) {
+        boolean needsRoom = !withoutValues
+                && !page.rows().isEmpty()
+                && views.known().filter(now -> gainsPartitions(rpc.self(), now)).isPresent();
+        return needsRoom ? pace.room(page.sizeBytes()) : CompletableFuture.completedFuture(null);
     }
 
     private CompletableFuture<Message> answerPull(NodeId from, WireReader head) {

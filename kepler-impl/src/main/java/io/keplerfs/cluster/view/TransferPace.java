@@ -6,21 +6,23 @@ import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the register transfer of one stage under the bandwidth limit, and out of the reserve of the disk. Confined to the loop.
+ * Keeps the register transfer of one stage under the bandwidth limit, and leaves room on the disk for the writes that go on meanwhile. Confined to the loop.
  *
- * <p>No view can be agreed while ownership moves. So neither limit applies while an eviction or an operator waits for the next view.
+ * <p>No view can be agreed while ownership moves. So the bandwidth limit does not apply while an eviction or an operator waits for the
+ * next view.
  */
 final class TransferPace {
     /** Whoever waits says so twice a second. */
     private static final Duration HURRY_FOR = Duration.ofSeconds(3);
 
-    private static final Duration LOOK_FOR_ROOM = Duration.ofSeconds(5);
+    private static final Duration LOOK_FOR_ROOM = Duration.ofSeconds(1);
     private static final Logger log = LoggerFactory.getLogger(TransferPace.class);
 
     private final Loop loop;
@@ -29,12 +31,18 @@ final class TransferPace {
     private final Map<Long, CompletableFuture<Void>> waiting = new TreeMap<>();
     private long waits;
     private boolean isLimited;
+    private boolean leavesRoom;
+    private OptionalLong lacksRoomSinceNanos = OptionalLong.empty();
     private boolean hasHurried;
     private boolean hasLackedRoom;
     private long hurryUntilNanos;
 
-    /** @param isLimited false if the transfer never waits */
-    TransferPace(Loop loop, Store store, RegisterTransfer.Limit limit, boolean isLimited) {
+    /**
+     * @param isLimited whether the bandwidth limit applies
+     * @param leavesRoom false if the transfer may use up the disk, because the move cannot be cancelled
+     */
+    TransferPace(Loop loop, Store store, RegisterTransfer.Limit limit, boolean isLimited, boolean leavesRoom) {
+        this.leavesRoom = leavesRoom;
         this.loop = loop;
         this.store = store;
         this.limit = limit;
@@ -49,18 +57,30 @@ final class TransferPace {
 
     /** Completes on the loop when the disk takes so many bytes. Meanwhile the owners that stay may settle the view alone. */
     CompletableFuture<Void> room(long bytes) {
-        if (isFree() || store.usage().hasRoomForCopy(bytes)) {
+        if (!leavesRoom || store.usage().hasRoomForNew(bytes)) {
+            lacksRoomSinceNanos = OptionalLong.empty();
             return CompletableFuture.completedFuture(null);
         }
         if (!hasLackedRoom) {
             log.warn("disk full: this node takes no more registers of its new partitions. Make room on its disk");
         }
         hasLackedRoom = true;
-        return unlessHurried(loop.elapsed(LOOK_FOR_ROOM)).thenCompose(later -> room(bytes));
+        lacksRoomSinceNanos = OptionalLong.of(lacksRoomSinceNanos.orElse(loop.nanoTime()));
+        return loop.elapsed(LOOK_FOR_ROOM).thenCompose(later -> room(bytes));
+    }
+
+    /** Whether the transfer has been waiting for room for so long. */
+    boolean hasLackedRoomFor(Duration time) {
+        return loop.nanoTime() - lacksRoomSinceNanos.orElse(loop.nanoTime()) >= time.toNanos();
+    }
+
+    /** Whether the next view waits for this move. */
+    boolean isAwaited() {
+        return hurryUntilNanos - loop.nanoTime() > 0;
     }
 
     private boolean isFree() {
-        return !isLimited || hurryUntilNanos - loop.nanoTime() > 0;
+        return !isLimited || isAwaited();
     }
 
     private CompletableFuture<Void> unlessHurried(CompletableFuture<Void> usually) {
@@ -74,7 +94,7 @@ final class TransferPace {
         return over;
     }
 
-    /** Lifts the limits for a few seconds. */
+    /** Lifts the bandwidth limit for a few seconds. */
     void hurry() {
         if (!hasHurried && !waiting.isEmpty()) {
             log.info("the next view waits for this move, so registers are copied beyond the bandwidth limit");
@@ -87,6 +107,7 @@ final class TransferPace {
     /** Lets all that waits find out that the stage has ended. */
     void end() {
         isLimited = false;
+        leavesRoom = false;
         wakeUp();
     }
 

@@ -268,7 +268,9 @@ public record ViewAdmin(
                                 + " is not dead and not named. Name it, or stop it if its data may be lost");
             }
         }
-        if (!isMajorityLost(known, remembering(named))) {
+        boolean isLeftToTheDead =
+                known.newest().owners().stream().anyMatch(known::hasWithdrawn) && !known.canSettleWith(named);
+        if (!isMajorityLost(known, remembering(named)) && !isLeftToTheDead) {
             throw new PreconditionFailedException(views.suspension()
                     .map(why -> "Run the command on the survivor, not on this replacement: " + why)
                     .orElse(

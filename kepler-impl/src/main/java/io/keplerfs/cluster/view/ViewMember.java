@@ -44,7 +44,7 @@ public record ViewMember(
         return new ViewMember(id, label, address, zone, weight, draining, epoch);
     }
 
-    ViewMember withDraining(boolean nowDraining) {
+    public ViewMember withDraining(boolean nowDraining) {
         return new ViewMember(id, label, address, zone, weight, nowDraining, joinedEpoch);
     }
 

@@ -51,10 +51,20 @@ public final class ViewProposer {
         View apply(View current) throws PreconditionFailedException;
     }
 
+    /** Finds the new nodes of a proposal whose disks are too small. */
+    @FunctionalInterface
+    public interface JoinCheck {
+        /** Completes with the reason for each node that must stay out. Is called on the loop. */
+        CompletableFuture<Map<NodeId, String>> refusals(View current, View proposal);
+    }
+
     /** Changes that come within this time of each other become one view. */
     static final Duration BATCH = Duration.ofSeconds(1);
     /** How much longer a member waits for each live member with a lower id. */
     static final Duration RANK_DELAY = Duration.ofSeconds(3);
+
+    /** How long the members wait before they propose a change again whose move was cancelled. */
+    private static final Duration AFTER_CANCEL = Duration.ofMinutes(10);
 
     private static final Duration TICK = Duration.ofMillis(500);
     private static final Duration DECIDE_TIMEOUT = Duration.ofSeconds(5);
@@ -69,6 +79,7 @@ public final class ViewProposer {
 
     private final NextView rules;
     private final LevelGate levelGate;
+    private final JoinGate joinGate;
 
     private record PendingEdit(ViewEdit edit, CompletableFuture<View> done, long deadlineNanos) {}
 
@@ -76,6 +87,7 @@ public final class ViewProposer {
     private List<ViewMember> nextMembers = List.of();
     private long nextMembersSinceNanos;
     private boolean deciding;
+    private @Nullable Ownership lastMove;
 
     /** Without a quorum it is repeated twice a second, and logged once. */
     private @Nullable View lastProposal;
@@ -87,7 +99,25 @@ public final class ViewProposer {
             Registers registers,
             Supplier<List<MemberInfo>> membership,
             ViewPolicy policy) {
+        this(
+                loop,
+                rpc,
+                views,
+                registers,
+                membership,
+                policy,
+                (current, next) -> CompletableFuture.completedFuture(Map.of()));
+    }
 
+    public ViewProposer(
+            Loop loop,
+            Rpc rpc,
+            Views views,
+            Registers registers,
+            Supplier<List<MemberInfo>> membership,
+            ViewPolicy policy,
+            JoinCheck joinCheck) {
+        this.joinGate = new JoinGate(loop, joinCheck);
         this.loop = loop;
         this.rpc = rpc;
         this.self = rpc.self();
@@ -144,6 +174,9 @@ public final class ViewProposer {
                 : members;
         rules.noteDeaths(ownership.newest(), admitted, self, loop.nanoTime());
         Optional<View> edited = nextEditedView(ownership.newest());
+        if (ownership.canBeCancelled()) {
+            lastMove = ownership;
+        }
         if (ownership.next().isPresent() && RegisterTransfer.omitsValues(ownership)) {
             hurryMove(ownership, admitted, edited.isPresent());
         }
@@ -156,7 +189,7 @@ public final class ViewProposer {
         } else if (current.has(self) && views.promise().isOverdue()) {
             propose(current, current.successor(current.members()));
         } else if (current.has(self)) {
-            proposeWhenDue(current, admitted, batching);
+            proposeWhenDue(current, joinGate.filter(current, admitted), batching);
         }
     }
 
@@ -216,10 +249,30 @@ public final class ViewProposer {
                 .filter(id -> id.compareTo(self) < 0 && isAlive(members.get(id)))
                 .count();
         long waitNanos = batching ? BATCH.toNanos() + lowerAlive * RANK_DELAY.toNanos() : 0;
+        if (wasCancelled(current, next)) {
+            waitNanos += AFTER_CANCEL.toNanos();
+        }
         boolean hasOwner = next.stream().anyMatch(member -> !member.draining());
         if (!next.equals(current.members()) && hasOwner && loop.nanoTime() - nextMembersSinceNanos >= waitNanos) {
-            propose(current, current.successor(next));
+            proposeIfAdmitted(current, current.successor(next));
         }
+    }
+
+    private boolean wasCancelled(View current, List<ViewMember> next) {
+        return lastMove != null
+                && lastMove.newest().members().equals(next)
+                && current.equals(lastMove.viewAfterCancel());
+    }
+
+    private void proposeIfAdmitted(View current, View proposal) {
+        deciding = true;
+        var unused = joinGate.admits(current, proposal).whenComplete((admitted, failure) -> {
+            deciding = false;
+            boolean isCurrent = views.ownership().equals(Optional.of(Ownership.settled(current)));
+            if (isCurrent && !Boolean.FALSE.equals(admitted)) {
+                propose(current, proposal);
+            }
+        });
     }
 
     private void propose(View current, View proposal) {

@@ -36,6 +36,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class Views implements OwnerLookup, OwnershipStageGate {
     private static final Duration LOOK_AGAIN = Duration.ofMillis(20);
+    /** For how long a new owner must be unable to go on before it withdraws from a move. */
+    static final Duration STUCK_FOR = Duration.ofSeconds(10);
+
     private static final Logger log = LoggerFactory.getLogger(Views.class);
 
     private final Loop loop;
@@ -47,6 +50,8 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     private final FormerClusters formerClusters;
     private final Releases releases;
     private final LevelPromise promise;
+    private final Rpc rpc;
+    private final UnstoredView unstored;
     private final ShardGroups shardGroups = new ShardGroups();
     private final List<Consumer<Ownership>> listeners = new ArrayList<>();
     private final List<Consumer<Ownership>> endListeners = new ArrayList<>();
@@ -56,8 +61,8 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
 
     private boolean storing;
     private boolean changingCluster;
-    /** The stage that could not be stored, 0 if the last one was stored. It limits the log to one line per stage. */
-    private long unstoredStage;
+    /** The last stage from which this node has tried to withdraw. It limits the log to one line per stage. */
+    private long withdrawnStage;
     /** The newest durable knowledge. Written on the loop and read by any thread. */
     private volatile @Nullable Ownership applied;
 
@@ -69,7 +74,9 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     public Views(Loop loop, Rpc rpc, Store store, Release release, boolean ownsData) {
         this.ownsData = ownsData;
         this.loop = loop;
+        this.rpc = rpc;
         this.self = rpc.self();
+        this.unstored = new UnstoredView(loop);
         this.store = store;
         this.formerClusters = new FormerClusters(loop, store, rpc.self());
         this.stored = new StoredOwnership(self);
@@ -171,6 +178,11 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     /** Tells why this node serves no calls although it has a cluster, see {@link Survivors}. Thread-safe. */
     public Optional<String> suspension() {
         return suspension;
+    }
+
+    /** Tells why this node is behind the others, if its store refuses their view. Thread-safe. */
+    public Optional<String> reasonToBeBehind() {
+        return unstored.reason();
     }
 
     void suspend(Optional<String> reason) {
@@ -348,6 +360,27 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
         storeNewest();
     }
 
+    /** Reports that this node has the registers that it gains in this stage. Call it on the loop. */
+    void reportReady(long stage) {
+        newest().filter(now -> now.stage() == stage).ifPresent(now -> learn(now.withReady(self)));
+    }
+
+    /**
+     * Promises that this node will not get ready in this move, see {@link Ownership#withWithdrawn}. Call it on the loop. A node that has
+     * forgotten may have been ready before.
+     */
+    void withdraw(Ownership moving, String why) {
+        Ownership known = newest == null ? moving : newest.merge(moving);
+        Ownership after = known.withWithdrawn(self);
+        if (known.stage() == moving.stage() && !after.equals(known) && !rpc.hasForgotten(self)) {
+            if (withdrawnStage != moving.stage()) {
+                log.warn("this node withdraws from the move to {}, because {}", moving.newest(), why);
+            }
+            withdrawnStage = moving.stage();
+            learn(after);
+        }
+    }
+
     /** Stores one change at a time. All news that come meanwhile share the next transaction. */
     private void storeNewest() {
         if (!storing && !changingCluster && newest != null && !newest.equals(applied)) {
@@ -365,7 +398,7 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
         loop.when(promise.mark(), (done, failure) -> {
             storing = false;
             if (failure != null) {
-                reportUnstored(waiting, failure);
+                unstored.failed(waiting, failure);
                 newest = applied;
             }
             openStage();
@@ -381,12 +414,16 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
             }
             storing = false;
             if (failure != null) {
-                reportUnstored(after, failure);
+                boolean isStuck = unstored.failed(after, failure).compareTo(STUCK_FOR) >= 0;
                 // What was not stored counts as unknown, so the next peer can tell it again.
                 newest = applied;
                 openStage();
+                // The view after a cancel gives this node no partition, so the store may take that one.
+                if (isStuck && after.withWithdrawn(self).stage() > after.stage()) {
+                    withdraw(after, "it cannot store that view");
+                }
             } else if (next != null && next.isEmpty()) {
-                unstoredStage = 0;
+                unstored.stored();
                 apply(after);
             }
             storeNewest();
@@ -404,13 +441,6 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
         if (!storing && !changingCluster) {
             known().ifPresent(stored::open);
         }
-    }
-
-    private void reportUnstored(Ownership ownership, Throwable failure) {
-        if (unstoredStage != ownership.stage()) {
-            log.error("cannot store {}, stage {}: {}", ownership.newest(), ownership.stage(), failure.toString());
-        }
-        unstoredStage = ownership.stage();
     }
 
     private void apply(Ownership ownership) {
@@ -491,6 +521,12 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
                     "the format level of the cluster has risen from {} to {}. Older releases cannot come back",
                     before.newest().level().number(),
                     now.newest().level().number());
+        }
+        if (before != null && before.canBeCancelled() && now.current().equals(before.viewAfterCancel())) {
+            log.warn(
+                    "the move to {} is cancelled, because new owners cannot take their data. Their logs tell why. Nodes that were "
+                            + "joining leave the cluster, and join again when they are restarted",
+                    before.newest());
         }
         now.next().ifPresent(next -> reportReplaced(now.current(), next));
         boolean sameCluster = before != null

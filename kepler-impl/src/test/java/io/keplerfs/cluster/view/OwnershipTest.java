@@ -53,6 +53,31 @@ class OwnershipTest {
     }
 
     @Test
+    void aMoveIsCancelledOnlyWhenNoNodeCanSettleItAnyMore() {
+        Ownership moving = Ownership.settled(view(4, 1, 2, 3)).movingTo(view(5, 4, 5, 6));
+        Ownership one = moving.withWithdrawn(id(4));
+
+        assertThat(one.stage()).isEqualTo(9);
+        assertThat(one.withReady(id(4))).isEqualTo(one);
+        assertThat(one.withReady(id(5)).withWithdrawn(id(5))).isEqualTo(one.withReady(id(5)));
+        assertThat(one.withReady(id(5)).withReady(id(6))).isEqualTo(Ownership.settled(view(5, 4, 5, 6)));
+
+        Ownership cancelled = one.merge(moving.withWithdrawn(id(5)));
+        assertThat(cancelled)
+                .isEqualTo(moving.withReady(id(4)).withWithdrawn(id(6)).withWithdrawn(id(5)));
+        assertThat(cancelled.stage()).isEqualTo(12);
+        assertThat(cancelled.current().owners()).containsExactly(id(1), id(2), id(3));
+        assertThat(List.of(id(4), id(5), id(6))).allMatch(cancelled.current()::isDraining);
+    }
+
+    @Test
+    void aForcedViewCannotBeCancelled() {
+        Ownership forced = Ownership.settled(view(4, 1, 2, 3)).forced(members(1));
+
+        assertThat(forced.withWithdrawn(id(1))).isEqualTo(forced);
+    }
+
+    @Test
     void knowledgeMergesInAnyOrder() {
         Ownership settled = Ownership.settled(view(4, 1, 2, 3));
         Ownership moving = settled.movingTo(view(5, 2, 3, 4));

@@ -45,8 +45,17 @@ final class MoveStory {
 
     /** Starts one more node, and returns its store before the others have heard of it. */
     TroubledStore add() {
-        stores.add(TroubledStore.start(world, world.newNode(false)));
+        return add(world.newNode(false));
+    }
+
+    TroubledStore add(WholeNode node) {
+        stores.add(TroubledStore.start(world, node));
         return stores.get(stores.size() - 1);
+    }
+
+    void restart(int number) {
+        node(number).crash();
+        stores.set(number, TroubledStore.start(world, node(number)));
     }
 
     void put(int through, String key, String content) {

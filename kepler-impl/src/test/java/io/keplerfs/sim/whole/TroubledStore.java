@@ -36,6 +36,8 @@ final class TroubledStore extends ForwardingStore {
     long foreignBytes;
     /** Whether a scan of the registers fails, as with a damaged page of their table. */
     boolean failsScans;
+    /** Whether no copy of another node fits a damaged row. */
+    boolean isBeyondRepair;
 
     private TroubledStore(WholeNode node, Store disk) {
         super(disk);
@@ -160,7 +162,8 @@ final class TroubledStore extends ForwardingStore {
     @Override
     public CompletableFuture<Boolean> restoreDamaged(RegisterKey key, Ballot accepted, byte[] value) {
         RegisterRow was = damaged.get(key);
-        boolean fits = was != null && was.accepted().equals(accepted) && Arrays.equals(was.value(), value);
+        boolean fits =
+                !isBeyondRepair && was != null && was.accepted().equals(accepted) && Arrays.equals(was.value(), value);
         if (fits) {
             damaged.remove(key);
             noticed.remove(key);

@@ -1,0 +1,181 @@
+package io.keplerfs.node;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.admin.ClusterRepair;
+import io.keplerfs.admin.RepairStatus;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.cluster.monitor.NodeReport;
+import io.keplerfs.cluster.replication.DiskUsageRpc;
+import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.cluster.view.Ownership;
+import io.keplerfs.cluster.view.View;
+import io.keplerfs.cluster.view.ViewMember;
+import io.keplerfs.spi.Store;
+import io.keplerfs.values.NodeId;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+
+/**
+ * Estimates whether the owners of a planned view have room for their shares. Thread-safe.
+ *
+ * <p>It refuses only what the figures rule out, so the estimate is a low one, and a silent node counts as large enough. A move that
+ * does not fit after all can be cancelled. See docs/internals/protocol.md#moves-that-cannot-end.
+ */
+record CapacityCheck(Rpc rpc, Store store, ClusterRepair repair) {
+    /** A health check must answer within a second, also while a member is silent. */
+    private static final Duration TIMEOUT = Duration.ofMillis(400);
+
+    /** A node that holds less than this lets others join unasked, so that a new cluster forms without delay. */
+    private static final long LITTLE_BYTES = 4 << 20;
+
+    /** @param roomBytes what it can take before it refuses new files. Negative if it is beyond that */
+    private record Disk(double usedBytes, double roomBytes, boolean isFull) {
+        /** A disk that fills up frees its garbage early. */
+        Disk withoutGarbage(RepairStatus status) {
+            return new Disk(
+                    Math.max(0, usedBytes - status.unreferencedBytes()),
+                    roomBytes + status.unreferencedBytes() + status.trashBytes(),
+                    isFull);
+        }
+    }
+
+    /** Fails unless every node that takes over data has room, because a drain ends only when all of them have it. */
+    CompletableFuture<Void> requireRoomForDrain(Ownership now, Predicate<ViewMember> stays) {
+        return require(now, stays, (after, lacking) -> true);
+    }
+
+    /** Fails if the full disks would be a majority of some owners. Beside fewer of them, puts go on. */
+    CompletableFuture<Void> requireRoomForEviction(Ownership now, NodeId evicted) {
+        return require(now, member -> !member.draining() && !member.id().equals(evicted), CapacityCheck::stopsPuts);
+    }
+
+    private CompletableFuture<Void> require(
+            Ownership now, Predicate<ViewMember> stays, BiPredicate<View, Set<NodeId>> matters) {
+        View newest = now.newest();
+        List<ViewMember> owners = newest.members().stream()
+                .filter(stays)
+                .map(member -> member.withDraining(false))
+                .toList();
+        // An order that takes no owner away is a repetition or a cancel.
+        if (owners.isEmpty() || newest.members().stream().allMatch(member -> member.draining() || stays.test(member))) {
+            return completedFuture(null);
+        }
+        View after = newest.successor(owners);
+        return shortages(now.current(), after)
+                .thenCompose(lacking -> lacking.isEmpty() || !matters.test(after, lacking.keySet())
+                        ? completedFuture(null)
+                        : CompletableFuture.failedFuture(new PreconditionFailedException("the data does not fit: "
+                                + String.join("; ", lacking.values())
+                                + ". Delete files, enlarge the disks, or add a node first")));
+    }
+
+    /** As {@link #reasonsToStayOut}, on a member. It asks nobody in the usual cases. */
+    CompletableFuture<Map<NodeId, String>> refusals(View current, View proposal) {
+        return store.usage().usedBytes() < LITTLE_BYTES && current.owners().contains(rpc.self())
+                ? completedFuture(Map.of())
+                : reasonsToStayOut(current, proposal);
+    }
+
+    /** The new nodes that lack room, if puts would need them. That is so when the number of replicas rises, or many join at once. */
+    CompletableFuture<Map<NodeId, String>> reasonsToStayOut(View current, View proposal) {
+        Set<NodeId> joining = Sets.difference(Set.copyOf(proposal.ids()), Set.copyOf(current.ids()));
+        if (joining.isEmpty() || !stopsPuts(proposal, joining)) {
+            return completedFuture(Map.of());
+        }
+        return shortages(current, proposal).thenApply(lacking -> {
+            Map<NodeId, String> small = Maps.filterKeys(lacking, joining::contains);
+            return stopsPuts(proposal, small.keySet())
+                    ? Maps.transformValues(
+                            small,
+                            figures ->
+                                    figures + ". It stays out of the cluster, because puts would fail once it is full. "
+                                            + "Enlarge its disk, or add a larger node first")
+                    : Map.of();
+        });
+    }
+
+    private static boolean stopsPuts(View view, Set<NodeId> full) {
+        Set<NodeId> others = Sets.difference(Set.copyOf(view.ids()), full);
+        return new Ownership(view, Optional.empty(), Set.of()).writableShare(others) < 1;
+    }
+
+    /** The figures of each node whose share grows beyond its disk. */
+    private CompletableFuture<Map<NodeId, String>> shortages(View before, View after) {
+        Map<NodeId, Disk> disks = new ConcurrentSkipListMap<>();
+        List<NodeId> asked = Sets.union(Set.copyOf(before.ids()), Set.copyOf(after.ids())).stream()
+                .filter(rpc::reachable)
+                .sorted()
+                .toList();
+        return Futures.all(asked, node -> ask(node).thenAccept(disk -> disk.ifPresent(known -> disks.put(node, known))))
+                .thenCompose(all -> shortages(before, after, disks).isEmpty()
+                        ? completedFuture(Map.of())
+                        : repair.statusAsync().thenApply(report -> {
+                            report.nodes()
+                                    .forEach(status -> disks.computeIfPresent(
+                                            status.node(), (node, disk) -> disk.withoutGarbage(status)));
+                            return shortages(before, after, disks);
+                        }));
+    }
+
+    private CompletableFuture<Optional<Disk>> ask(NodeId node) {
+        return rpc.ask(node, MessageKind.REPORT.request().bool(false), TIMEOUT, NodeReport::read)
+                .thenCombine(new DiskUsageRpc(rpc).usage(node, TIMEOUT), (report, usage) -> {
+                    long floor = new Store.Usage(0, 0, report.freeBytes(), report.diskBytes()).newBytesFloor();
+                    return Optional.of(new Disk(usage.bytes(), report.freeBytes() - floor, usage.full()))
+                            .filter(disk -> usage.bytes() >= 0);
+                })
+                .exceptionally(silent -> Optional.empty());
+    }
+
+    private static Map<NodeId, String> shortages(View before, View after, Map<NodeId, Disk> disks) {
+        double allBytes = sizeOfOneReplica(before, disks);
+        Map<NodeId, String> lacking = new TreeMap<>();
+        disks.forEach((node, disk) -> {
+            double needed = allBytes * share(after, node) - disk.usedBytes();
+            double room = Math.max(0, disk.roomBytes());
+            if (share(after, node) > share(before, node) && needed > room) {
+                lacking.put(
+                        node,
+                        "node " + after.member(node).orElseThrow().label() + " would need about " + megabytes(needed)
+                                + " more, and has room for " + megabytes(room));
+            }
+        });
+        return lacking;
+    }
+
+    /** The owner that holds the least for its share has the fewest surplus replicas. A full one holds too little to tell. */
+    private static double sizeOfOneReplica(View view, Map<NodeId, Disk> disks) {
+        double byShare = disks.entrySet().stream()
+                .filter(disk -> !disk.getValue().isFull() && share(view, disk.getKey()) > 0)
+                .mapToDouble(disk -> disk.getValue().usedBytes() / share(view, disk.getKey()))
+                .min()
+                .orElse(0);
+        return disks.entrySet().stream()
+                .filter(disk -> view.has(disk.getKey()))
+                .mapToDouble(disk -> disk.getValue().usedBytes())
+                .reduce(byShare, Math::max);
+    }
+
+    /** The part of all partitions that the node owns, 0 to 1. */
+    private static double share(View view, NodeId node) {
+        return view.ring().share(node) * view.ring().owners(0).size();
+    }
+
+    private static String megabytes(double bytes) {
+        return String.format(Locale.ROOT, "%,.1f MB", bytes / 1e6);
+    }
+}

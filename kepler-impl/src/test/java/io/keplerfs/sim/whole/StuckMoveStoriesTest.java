@@ -1,0 +1,242 @@
+package io.keplerfs.sim.whole;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.cluster.view.Ownership;
+import io.keplerfs.sim.Patch;
+import io.keplerfs.sim.PatchedCode;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Moves data onto disks that are too small or damaged. Each order is refused, or ends without a forced view. */
+@Tag("long")
+@Tag("busy")
+class StuckMoveStoriesTest {
+    /** Room for a few writes above the limit for new files, and for a small part of the files of a story. */
+    private static final long LITTLE_ROOM = (128 << 20) + (6 << 20);
+
+    /** A disk that refuses new files, and still takes copies. */
+    private static final long NO_ROOM = (128 << 20) - 1;
+
+    private static MoveStory withFiles(int nodes) {
+        MoveStory story = new MoveStory(nodes);
+        story.putSmallFiles(60);
+        return story;
+    }
+
+    private static Ownership known(MoveStory story, int node) {
+        return Objects.requireNonNull(story.node(node).ownership());
+    }
+
+    private static void assertFindsBug(String name, PatchedCode.Scenario story) {
+        PatchedCode patched = Patch.named(name).plant();
+        assertThatThrownBy(() -> patched.run(story)).isInstanceOf(AssertionError.class);
+    }
+
+    /** The disks fill up after the check of the order, when the view is proposed. */
+    private static void shrinkAndThenFill(MoveStory story, int... kept) {
+        var order = story.views(0)
+                .drainAllButAsync(IntStream.of(kept)
+                        .mapToObj(node -> story.node(node).id())
+                        .toList());
+        story.within(Duration.ofSeconds(5), () -> known(story, 0).next().isPresent());
+        IntStream.of(kept).forEach(node -> story.store(node).fillUpTo(NO_ROOM));
+        story.world.await(order);
+    }
+
+    private static void assertServes(MoveStory story) {
+        story.put(0, "afterwards", "in a chunk ".repeat(20));
+        story.assertReadable(0);
+        assertThat(story.status(0).forcedEpoch()).isZero();
+    }
+
+    private static void shrinkThatCannotFit() {
+        MoveStory story = withFiles(4);
+        story.store(3).fillUpTo(LITTLE_ROOM);
+        long epoch = story.status(0).epoch();
+        assertThatThrownBy(() -> story.shrinkTo(3))
+                .hasCauseInstanceOf(PreconditionFailedException.class)
+                .hasMessageMatching(".*node n4 would need about \\d+\\.\\d MB more, and has room for 6\\.3 MB.*");
+        assertThatThrownBy(() -> story.world.await(
+                        story.views(0).drainAsync(story.node(1).id())))
+                .hasMessageContaining("node n4 would need about");
+        assertThat(story.status(0).epoch()).isEqualTo(epoch);
+
+        story.store(3).foreignBytes = 0;
+        story.shrinkTo(3);
+        story.within(Duration.ofMinutes(3), () -> known(story, 3).allMembers().size() == 1);
+        story.assertReadable(3);
+    }
+
+    @Test
+    void aDrainOrShrinkThatCannotFitIsRefusedWithTheFiguresUntilThereIsRoom() {
+        shrinkThatCannotFit();
+        assertFindsBug("ORDERS_IGNORE_DISKS", StuckMoveStoriesTest::shrinkThatCannotFit);
+    }
+
+    @Test
+    void anEvictionIsRefusedOnlyIfPutsWouldStop() {
+        MoveStory story = withFiles(4);
+        story.store(1).fillUpTo(LITTLE_ROOM);
+        story.store(2).fillUpTo(LITTLE_ROOM);
+        story.node(3).crash();
+        story.world.pass(Duration.ofSeconds(30));
+        assertThatThrownBy(() -> story.world.await(
+                        story.views(0).evictAsync(story.node(3).id())))
+                .hasMessageContainingAll("node n2 would need about", "node n3 would need about");
+        story.store(1).foreignBytes = 0;
+        story.world.await(story.views(0).evictAsync(story.node(3).id()));
+        story.awaitSettled(3, 3);
+        assertServes(story);
+    }
+
+    private static void shrinkOntoDiskThatFills() {
+        MoveStory story = withFiles(4);
+        shrinkAndThenFill(story, 3);
+        story.world.pass(Duration.ofSeconds(2));
+        assertThat(story.status(0).obstacle()).isEqualTo("ownership is moving to other nodes; n4 has a full disk");
+        story.put(0, "meanwhile", "small");
+        story.assertReadable(1);
+        var cancel = story.views(0).cancelDrainAsync(story.node(0).id());
+        story.awaitSettled(4, 4);
+        story.world.await(cancel);
+        assertServes(story);
+    }
+
+    @Test
+    void aShrinkOntoADiskThatFillsIsCancelledWhileCallsContinue() {
+        shrinkOntoDiskThatFills();
+        assertFindsBug("STUCK_OWNER_NEVER_WITHDRAWS", StuckMoveStoriesTest::shrinkOntoDiskThatFills);
+    }
+
+    /** Any two of the three could settle the view, so none can cancel the move alone. */
+    @Test
+    void severalFullOwnersCancelAMoveTogether() {
+        MoveStory story = withFiles(6);
+        shrinkAndThenFill(story, 3, 4, 5);
+        story.store(3).foreignBytes = 0;
+        story.awaitSettled(6, 6);
+        story.assertReadable(0);
+    }
+
+    /** The two others settle the view, and take a write, before they hear that the full node has withdrawn. */
+    private static void shrinkWithOneFullOwner() {
+        MoveStory story = withFiles(6);
+        shrinkAndThenFill(story, 3, 4, 5);
+        story.world.pass(Duration.ofSeconds(5));
+        for (int other : new int[] {0, 1, 2, 3, 4}) {
+            story.world
+                    .world
+                    .network()
+                    .cut(story.node(5).machine(), story.node(other).machine());
+            story.world
+                    .world
+                    .network()
+                    .cut(story.node(other).machine(), story.node(5).machine());
+        }
+        story.store(3).foreignBytes = 0;
+        story.store(4).foreignBytes = 0;
+        story.within(Duration.ofSeconds(30), () -> known(story, 3).next().isEmpty());
+        story.put(3, "settled", "on the new owners");
+        story.world.pass(Duration.ofSeconds(15));
+        story.world.meet();
+        story.world.pass(Duration.ofSeconds(15));
+        assertThat(known(story, 5).current().owners()).hasSize(3);
+        story.assertReadable(5);
+    }
+
+    @Test
+    void aFullOwnerDoesNotCancelAMoveThatTheOthersCanSettle() {
+        shrinkWithOneFullOwner();
+        assertFindsBug("CANCELS_A_MOVE_THAT_CAN_SETTLE", StuckMoveStoriesTest::shrinkWithOneFullOwner);
+    }
+
+    @Test
+    void aNodeThatPutsWouldNeedStaysOutWhileItsDiskIsTooSmall() {
+        MoveStory story = withFiles(1);
+        story.add().fillUpTo(LITTLE_ROOM);
+        story.world.pass(Duration.ofSeconds(30));
+        assertThat(known(story, 0).allMembers()).hasSize(1);
+        assertThat(story.health(1).ready()).isFalse();
+        assertThat(story.health(1).reason()).contains("node n2 would need about", "add a larger node first");
+        assertServes(story);
+
+        story.add();
+        story.awaitSettled(3, 3);
+        assertServes(story);
+    }
+
+    @Test
+    void aJoinOntoADiskThatFillsIsCancelledAndSucceedsAfterARestart() {
+        MoveStory story = withFiles(1);
+        story.add();
+        story.within(Duration.ofSeconds(30), () -> known(story, 0).next().isPresent());
+        story.store(1).fillUpTo(NO_ROOM);
+        story.awaitSettled(1, 1);
+        assertThat(story.status(0).departed()).containsExactly(story.node(1).id());
+        assertServes(story);
+
+        story.world.pass(Duration.ofSeconds(5));
+        story.restart(1);
+        story.awaitSettled(2, 2);
+        assertServes(story);
+    }
+
+    @Test
+    void aDrainWhoseChunksDoNotFitEndsWithTheCommandThatHealthNames() {
+        MoveStory story = new MoveStory(4);
+        for (int i = 0; i < 12; i++) {
+            story.put(0, "file " + i, ("content " + i).repeat(100));
+        }
+        shrinkAndThenFill(story, 3);
+        story.store(3).foreignBytes = 0;
+        story.within(Duration.ofSeconds(30), () -> known(story, 3).next().isEmpty());
+        story.store(3).fillUpTo(66 << 20);
+        story.world.pass(Duration.ofSeconds(30));
+        assertThat(story.health(3).reason()).contains("a drain cannot end", "kepler shrink --keep n1,n2,n3,n4");
+        story.assertReadable(0);
+
+        story.shrinkTo(0, 1, 2, 3);
+        story.awaitSettled(4, 4);
+        assertServes(story);
+    }
+
+    private static void shrinkToNodeThatCannotStoreTheView() {
+        MoveStory story = withFiles(4);
+        story.store(3).failsScans = true;
+        story.shrinkTo(3);
+        story.world.pass(Duration.ofSeconds(3));
+        assertThat(story.health(3).ready()).isFalse();
+        assertThat(story.health(3).reason()).contains("cannot store view", "kepler rebuild");
+        assertThat(story.status(0).obstacle()).contains("n4 cannot store its view");
+        story.awaitSettled(4, 4);
+        assertThat(story.health(3).ready()).isTrue();
+        assertServes(story);
+    }
+
+    @Test
+    void aNodeThatCannotStoreItsViewIsNotReadyAndLetsTheShrinkGo() {
+        shrinkToNodeThatCannotStoreTheView();
+        assertFindsBug("READY_WITHOUT_ITS_VIEW", StuckMoveStoriesTest::shrinkToNodeThatCannotStoreTheView);
+    }
+
+    @Test
+    void aMoveThatDamageHoldsUpWaitsForTheOperatorsCancel() {
+        MoveStory story = withFiles(3);
+        story.store(2).damage("small 7");
+        story.store(2).isBeyondRepair = true;
+        story.shrinkTo(2);
+        story.world.pass(Duration.ofSeconds(40));
+        assertThat(story.status(0).obstacle()).contains("ownership is moving", "n3 repairs damaged metadata");
+        story.put(0, "meanwhile", "small");
+
+        story.world.await(story.views(0).cancelDrainAsync(story.node(0).id()));
+        story.awaitSettled(3, 3);
+        assertServes(story);
+    }
+}
