@@ -251,6 +251,10 @@ class FullDiskIT {
                 assertThatExceptionOfType(UnavailableException.class)
                         .isThrownBy(() -> bucket.put("new", content(9, CHUNKS_PER_FILE)))
                         .matches(UnavailableException::isNoSpace);
+                if (!ofInodes) {
+                    // The other program also takes what the start has left of its reserve.
+                    assertThat(disk.takeAllBytes()).exists();
+                }
             }
         }
     }

@@ -89,7 +89,7 @@ public final class DiskStore implements Store {
         if (reserve.isNeeded()) {
             reserve.release();
             // Closing frees the files beside meta.db, and another program would take their room.
-            opened.push(new StartReserve(directory.root(), unwatched)::take);
+            opened.push(new StartReserve(directory.root(), unwatched)::takeAll);
         }
         this.metadata = MetadataDatabase.open(directory, options, disk, failure, opened);
         directory.publish();

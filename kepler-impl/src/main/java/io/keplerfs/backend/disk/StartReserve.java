@@ -5,22 +5,47 @@ import io.keplerfs.backend.disk.log.SpareFile;
 import io.keplerfs.spi.Store;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Keeps the {@linkplain SpareFile#forStart spare files} with which a node starts on a disk that has filled up meanwhile. */
 record StartReserve(Path root, Disk disk) {
+    /** Twice what the files beside meta.db need at a start. */
+    private static final long LEAST_BYTES = 64 * 1024;
+
     private static final Logger log = LoggerFactory.getLogger(StartReserve.class);
 
     boolean isNeeded() {
         return disk.freeBytes(root) < Store.Usage.reserveBytes(disk.totalBytes(root));
     }
 
+    /** If another program has got the reserve of the last start, the spare file of the writer gives up a part. */
     void release() {
-        SpareFile.forStart(root, disk).forEach(SpareFile::delete);
+        List<SpareFile> files = SpareFile.forStart(root, disk);
+        long held = files.stream().mapToLong(SpareFile::heldBytes).sum();
+        files.forEach(SpareFile::delete);
+        if (held + disk.freeBytes(root) < LEAST_BYTES) {
+            SpareFile ofWriter = SpareFile.forWriter(root, disk);
+            ofWriter.shrinkTo(ofWriter.heldBytes() - LEAST_BYTES);
+        }
     }
 
-    /** Takes as much as there is room for. */
+    /** As {@link #take}, and also takes a rest that is smaller than one file. A stop frees no more than that. */
+    void takeAll() {
+        take();
+        try {
+            for (SpareFile file : SpareFile.forStart(root, disk)) {
+                if (file.heldBytes() == 0) {
+                    new SpareFile(root, disk, file.name(), Math.min(file.bytes(), disk.freeBytes(root) - 1)).ensure();
+                }
+            }
+        } catch (IOException noRoom) {
+            log.debug("no reserve for the next start in {}: {}", root, noRoom.toString());
+        }
+    }
+
+    /** Takes as many whole files as there is room for. */
     void take() {
         try {
             for (SpareFile file : SpareFile.forStart(root, disk)) {
