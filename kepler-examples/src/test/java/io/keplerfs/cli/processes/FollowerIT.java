@@ -13,6 +13,7 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
+import io.keplerfs.values.VersionId;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -58,7 +59,7 @@ class FollowerIT {
                 assertShortestIsBelow(
                         Duration.ofSeconds(15), "lag of a quiet bucket", () -> longestLagOfOneRound(mirrors));
                 assertShortestIsBelow(
-                        Duration.ofSeconds(20), "gap after kill -9", () -> gapAfterKill(nodes, mirrors, photos, copy));
+                        Duration.ofSeconds(20), "gap after kill -9", () -> gapAfterKill(nodes, cluster, copy));
                 assertThat(copy.get("before")).containsExactly(1);
             }
         }
@@ -76,8 +77,16 @@ class FollowerIT {
                 .isLessThan(limit);
     }
 
-    private static Duration gapAfterKill(Daemons nodes, Mirrors mirrors, Bucket photos, Bucket copy) throws Exception {
+    private static Duration gapAfterKill(Daemons nodes, KeplerCluster cluster, Bucket copy) throws Exception {
         nodes.startAll();
+        Mirrors mirrors = ClusterAdmin.of(cluster).mirrors();
+        // The gap is longest if the holder has just renewed its lease.
+        Callable<VersionId> lease = () -> cluster.bucket("kepler-system")
+                .find("leases/offsite")
+                .orElseThrow()
+                .version();
+        VersionId before = lease.call();
+        await().atMost(PATIENCE).until(lease, now -> !now.equals(before));
         String holder = mirrors.list().get(0).node();
         nodes.all().stream()
                 .filter(node -> node.label().equals(holder))
@@ -86,7 +95,7 @@ class FollowerIT {
                 .kill();
         long killedNanos = System.nanoTime();
         String key = "after-" + killedNanos;
-        photos.put(key, new byte[] {2});
+        cluster.bucket("photos").put(key, new byte[] {2});
         await().atMost(PATIENCE).until(() -> copy.exists(key));
         Duration gap = Duration.ofNanos(System.nanoTime() - killedNanos);
         await().atMost(PATIENCE).until(() -> !mirrors.list().get(0).node().equals(holder));
