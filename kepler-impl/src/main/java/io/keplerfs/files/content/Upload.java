@@ -52,6 +52,8 @@ public final class Upload {
     /** Most chunks in memory for which a last copy is still awaited. */
     private static final int MOST_PENDING = 1000;
 
+    private static final long NO_CHUNK = Long.MAX_VALUE;
+
     private final NodeContext node;
     private final Loop loop;
     private final Pin pin;
@@ -70,7 +72,7 @@ public final class Upload {
     private Durability durability;
 
     /** The earliest stage in which a chunk was last stored. */
-    private volatile long firstStage = Long.MAX_VALUE;
+    private volatile long firstStage = NO_CHUNK;
 
     private record PendingCopy(ChunkRef chunk, ChunkWrite write) {}
 
@@ -194,7 +196,11 @@ public final class Upload {
     }
 
     private boolean isInFirstStage() {
-        return node.views().ownership().filter(now -> now.stage() == firstStage).isPresent();
+        return firstStage == NO_CHUNK
+                || node.views()
+                        .ownership()
+                        .filter(now -> now.stage() == firstStage)
+                        .isPresent();
     }
 
     /** The same after the commit, with hints. An upload that was released meanwhile belongs to a replaced version. Thread-safe. */
@@ -342,7 +348,7 @@ public final class Upload {
     private CompletableFuture<Void> hintNewOwners(Manifest manifest) {
         return node.views()
                 .ownership()
-                .filter(now -> now.stage() != firstStage)
+                .filter(now -> firstStage != NO_CHUNK && now.stage() != firstStage)
                 .map(now -> new ChunkOffsets(node.chunkReader(), manifest, pin, GetOptions.defaults())
                         .hintAll(
                                 node.chunkHandoff(),

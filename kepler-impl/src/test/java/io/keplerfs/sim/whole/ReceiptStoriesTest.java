@@ -50,7 +50,7 @@ class ReceiptStoriesTest {
     private static final PutOptions PATIENT = PutOptions.defaults().withTimeout(Duration.ofMinutes(5));
     private static final PutOptions FAST = PATIENT.withDurability(Durability.FAST);
 
-    /** Its last chunk is so small that it travels with its pin. */
+    /** The survivor of a shrink did not own its first chunk. The last one is so small that it travels with its pin. */
     private static final String CONTENT = content(4 * WholeNode.CHUNK + 100);
 
     enum Way {
@@ -64,7 +64,7 @@ class ReceiptStoriesTest {
 
     private static String content(int bytes) {
         return IntStream.range(0, bytes / 4 + 1)
-                .mapToObj(number -> Integer.toString(1_000_000 + number, 36))
+                .mapToObj(number -> Integer.toString(1_001_280 + number, 36))
                 .collect(Collectors.joining())
                 .substring(0, bytes);
     }
