@@ -158,7 +158,10 @@ public interface Membership extends AutoCloseable {
             return false;
         }
 
-        /** Called when a greeting reached a node of another cluster, or of any cluster while this node has none. */
+        /**
+         * Called when a greeting reached a node of another cluster, or of any cluster while this node has none. A membership may also tell of a
+         * seed that has the id of this node and another address. One of the two then stops serving.
+         */
         void clusterMet(MemberInfo other, ClusterCard card);
     }
 }

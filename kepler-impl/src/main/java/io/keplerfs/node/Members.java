@@ -141,6 +141,9 @@ final class Members {
 
         @Override
         public void clusterMet(MemberInfo other, ClusterCard card) {
+            if (guard.metCopy(other)) {
+                return;
+            }
             members.strangers.put(other.id(), other);
             loop.execute(() -> {
                 founding.met(other, card);

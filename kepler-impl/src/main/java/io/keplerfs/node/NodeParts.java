@@ -415,6 +415,16 @@ public final class NodeParts {
         return guard.lookForTwin(host, transferPort).thenApply(checked -> !isTwin());
     }
 
+    /** For a node with seeds, before {@link #isAlone}. If it is the only member, it serves nothing until {@link #awaitSeeds} has ended. */
+    public void holdForSeeds() {
+        guard.holdForSeeds();
+    }
+
+    /** Looks among the seeds for a copy of this node. Call once, after {@link #start}. Completes with whether this node may serve. */
+    public CompletableFuture<Boolean> awaitSeeds() {
+        return guard.awaitSeeds(environment.membership()::seeds).thenApply(decided -> !isTwin());
+    }
+
     /** Whether this node stays out, because another process has its id. Thread-safe. */
     public boolean isTwin() {
         return guard.twin().isPresent();

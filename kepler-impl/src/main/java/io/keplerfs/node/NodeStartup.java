@@ -153,6 +153,9 @@ final class NodeStartup {
         int transferPort = advertised(options.advertiseTransferPort(), startTransport(parts, secrets.ring()));
         int gossipPort =
                 advertised(options.advertiseGossipPort(), membership.bind(options.bindHost(), options.gossipPort()));
+        if (!options.seeds().isEmpty() || backends.hasSeedProvider()) {
+            parts.holdForSeeds();
+        }
         boolean isAlone = parts.isAlone(host, transferPort).join();
         closeStack.add(() -> leave(parts));
         closeStack.add(() -> opened.environment().calls().drain(DRAIN_TIMEOUT));
@@ -169,6 +172,8 @@ final class NodeStartup {
         EmbeddedNode.uri(options, address, ports.s3()).ifPresent(parts::reportS3Uri);
         if (isAlone) {
             joinCluster(opened, address);
+        }
+        if (isAlone && parts.awaitSeeds().join()) {
             provisioning.start(threads.of("provisioning"));
             startFollowers(parts, targets.values());
             startExpiry(parts);

@@ -1,12 +1,16 @@
 package io.keplerfs.spring;
 
+import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.node.WeakSecretException;
 import io.keplerfs.node.host.OptionalLibrary;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -17,6 +21,7 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.SpringProperties;
 import org.springframework.core.env.Environment;
 
 /**
@@ -28,6 +33,8 @@ import org.springframework.core.env.Environment;
 @Configuration(proxyBeanMethods = false)
 @Conditional(KeplerAutoConfiguration.IsEmbedded.class)
 final class NodeConfiguration {
+    private static final Logger log = LoggerFactory.getLogger(NodeConfiguration.class);
+
     @Bean
     @ConditionalOnMissingBean({KeplerOptions.class, KeplerNode.class, KeplerCluster.class})
     KeplerOptions keplerOptions(
@@ -57,10 +64,26 @@ final class NodeConfiguration {
                     OptionalLibrary.NETTY.advice() + ", or turn the gateway off with the port -1");
         }
         try {
-            return KeplerNode.start(options);
+            return KeplerNode.start(isTrainingRun() ? forTraining(options) : options);
         } catch (IOException | IllegalArgumentException refused) {
             throw explain(refused, options);
         }
+    }
+
+    /** The run that builds a class archive or an AOT cache. Spring halts the JVM as soon as it has made the beans. */
+    private static boolean isTrainingRun() {
+        return "onRefresh".equalsIgnoreCase(SpringProperties.getProperty("spring.context.exit"));
+    }
+
+    /** Beans may use the cluster while they are made. They get one in memory, which leaves no file in the image and calls no seed. */
+    private static KeplerOptions forTraining(KeplerOptions real) {
+        log.info(
+                "this is a training run, so the node is alone and in memory. It does not use {}", real.dataDirectory());
+        KeplerOptions.Builder alone =
+                KeplerOptions.inMemory(real.label(), InMemoryNetwork.create()).buckets(real.buckets());
+        real.s3().keyFile().filter(Files::isReadable).ifPresent(alone::encryptionKeyFile);
+        real.encryptionKeys().ifPresent(alone::encryptionKeys);
+        return alone.build();
     }
 
     /** Messages about ports and certificates name their settings. Those about the secret and the directory do not. */

@@ -316,6 +316,9 @@ class LayersTest {
             // Polls on the thread of a blocking caller, until its timeout. No node runs it.
             .and(DescribedPredicate.describe(
                     "not RepairWait", type -> !type.getName().equals("io.keplerfs.admin.RepairWait")))
+            // Waits for another process of the machine, before a store opens.
+            .and(DescribedPredicate.describe(
+                    "not DirectoryLock", type -> !type.getName().endsWith(".DirectoryLock")))
             // Starts nodes for the tests of an application, and waits for them.
             .and(DescribedPredicate.not(resideInAPackage("io.keplerfs.junit..")))
             // Each runs blocking calls for the application on a thread of its own. No node runs them.

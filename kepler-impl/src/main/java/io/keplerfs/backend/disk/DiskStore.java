@@ -83,7 +83,7 @@ public final class DiskStore implements Store {
             throws IOException {
         this.opened = opened;
         WatchedDisk disk = new WatchedDisk(unwatched, options.root());
-        this.directory = DataDirectory.claim(options, disk, opened);
+        this.directory = DataDirectory.claim(options, disk, failure, opened);
         disk.lookForRoom();
         StartReserve reserve = new StartReserve(directory.root(), disk);
         if (reserve.isNeeded()) {

@@ -180,6 +180,9 @@ final class SwimProtocol {
         NodeId other = hello.sender().id();
         discovery.answered(address, other, nowNanos);
         meet(hello.sender(), hello.card(), nowNanos);
+        if (isSelf(other) && !hello.sender().address().equals(firstSelf.address())) {
+            effects.add(new Effect.ClusterMet(hello.sender(), hello.card()));
+        }
         boolean sameCluster = codec.cluster().isPresent()
                 && codec.cluster().equals(hello.card().clusterId());
         if (sameCluster && !isSelf(other) && !isLeaving() && !detector.isLiving(other)) {

@@ -8,15 +8,19 @@ import io.keplerfs.cluster.run.Run;
 import io.keplerfs.cluster.view.ViewAdmin;
 import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.cluster.view.Views;
+import io.keplerfs.spi.MemberInfo;
+import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Peer;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.spi.TransportException;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -90,6 +94,28 @@ public final class IdentityGuard {
         return checked;
     }
 
+    /** See {@link TwinCheck#holdForSeeds}. Call it before {@link #lookForTwin}, and {@link #awaitSeeds} once gossip runs. */
+    public void holdForSeeds() {
+        twins.holdForSeeds();
+    }
+
+    /** Completes when this node serves or is a twin. */
+    public CompletableFuture<Void> awaitSeeds(Supplier<List<Membership.Seed>> seeds) {
+        CompletableFuture<Void> held = twins.held();
+        loop.execute(() -> twins.awaitSeeds(seeds, loop.nanoTime()));
+        return held;
+    }
+
+    /** Is told of a node that a greeting has reached. Returns whether it has the id of this one. */
+    public boolean metCopy(MemberInfo other) {
+        boolean isCopy = other.id().equals(rpc.self());
+        if (isCopy) {
+            loop.execute(() -> twins.met(
+                    new Peer(other.id(), other.address().host(), other.address().transferPort())));
+        }
+        return isCopy;
+    }
+
     /** Call it on the loop, once. */
     public void start() {
         runs.start();
@@ -108,12 +134,16 @@ public final class IdentityGuard {
         // Read before the verdict, which is set before the check ends.
         CompletableFuture<Void> checked = twins.checked();
         boolean isChecked = checked.isDone();
+        CompletableFuture<Void> held = twins.held();
+        boolean isHeld = !held.isDone();
         if (twins.verdict().isPresent()) {
             return refuse(twins.verdict().get());
         } else if (kind == MessageKind.VIEW_OFFER.code()) {
             return PASS;
         } else if (!isChecked) {
             return checked.thenCompose(done -> admit(peer, kind));
+        } else if (isHeld && !peer.equals(rpc.self())) {
+            return held.thenCompose(done -> admit(peer, kind));
         } else if (hasForgotten(rpc.self()) || hasForgotten(peer)) {
             NodeId node = hasForgotten(peer) ? peer : rpc.self();
             return HEALING.contains(kind)
@@ -173,7 +203,7 @@ public final class IdentityGuard {
 
     /** Why this node serves no call. Empty if it serves. */
     public Optional<String> refusal() {
-        if (isSilent()) {
+        if (!twins.held().isDone() || isSilent()) {
             return twin().or(() -> Optional.of("this node checks whether another process has its id"));
         } else if (!hasForgotten(rpc.self())) {
             return Optional.empty();

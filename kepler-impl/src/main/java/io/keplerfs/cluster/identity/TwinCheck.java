@@ -6,17 +6,20 @@ import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.spi.Lane;
+import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Peer;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,6 +34,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A call that fails at once shows that nobody is there. One that <em>stalls</em> shows nothing, because either process may have been
  * paused, so it is repeated.
+ *
+ * <p>Copies of a node that was alone have no member to tell them of each other. They meet as seeds, and then call each other in the same way. One
+ * that has not served yet is <em>held</em>: it does not answer its own id, so the one that serves stays.
  */
 final class TwinCheck {
     /** Enough for the first TLS handshake of a process. */
@@ -49,6 +55,16 @@ final class TwinCheck {
     private static final Duration BETWEEN_CALLS = Duration.ofMillis(250);
 
     private static final Duration AGAIN_AFTER = Duration.ofSeconds(1);
+    /** How long silent seeds delay the start of a node that is alone in its view. */
+    private static final Duration SEEDS_WITHIN = Duration.ofSeconds(3);
+
+    private static final Duration LOOK_AT_SEEDS = Duration.ofMillis(20);
+
+    /** How long a copy is called. Of two that are both held, the one with the lower address gives up first, and then answers the other. */
+    private static final Duration CALL_HIGHER_COPY = Duration.ofSeconds(1);
+
+    private static final Duration CALL_LOWER_COPY = Duration.ofSeconds(8);
+
     /** Members that a starting node asks for the newest view. One answer is enough. */
     private static final int ASKED = 5;
 
@@ -61,6 +77,11 @@ final class TwinCheck {
     private final Set<Peer> called = new HashSet<>();
     private final AtomicInteger waiting = new AtomicInteger();
 
+    /** The copies that this node has met as seeds, and still calls. */
+    private final Set<Peer> copies = new HashSet<>();
+
+    private volatile boolean awaitsSeeds;
+    private volatile CompletableFuture<Void> held = CompletableFuture.completedFuture(null);
     private @Nullable Peer here;
     private volatile CompletableFuture<Void> checked = new CompletableFuture<>();
     private volatile Optional<String> verdict = Optional.empty();
@@ -84,7 +105,72 @@ final class TwinCheck {
 
     /** Whether another process with the id of this node gets an answer now. Thread-safe. */
     boolean answersOwnId() {
-        return checked.isDone() && waiting.get() == 0 && verdict.isEmpty();
+        return checked.isDone() && held.isDone() && waiting.get() == 0 && verdict.isEmpty();
+    }
+
+    /** Is not done while this node gossips, but must not serve yet. Never fails. Thread-safe. */
+    CompletableFuture<Void> held() {
+        return held;
+    }
+
+    /** Holds a node that would serve all by itself, until its seeds have answered. Call it before the start, on any thread. */
+    void holdForSeeds() {
+        if (views.ownership().isPresent() && knowsNoOtherMember()) {
+            awaitsSeeds = true;
+            held = new CompletableFuture<>();
+        }
+    }
+
+    private boolean knowsNoOtherMember() {
+        return views.ownership().stream()
+                .flatMap(known -> known.allMembers().stream())
+                .allMatch(self::equals);
+    }
+
+    void awaitSeeds(Supplier<List<Membership.Seed>> seeds, long beganNanos) {
+        if (!awaitsSeeds) {
+            return;
+        }
+        List<Membership.Seed> known = seeds.get();
+        boolean haveAnswered =
+                !known.isEmpty() && known.stream().allMatch(seed -> seed.node().isPresent());
+        boolean isOver = haveAnswered || loop.nanoTime() - beganNanos >= SEEDS_WITHIN.toNanos();
+        // Also at the end, because the news of a copy among these seeds may still be on its way to the loop.
+        loop.schedule(LOOK_AT_SEEDS, () -> {
+            awaitsSeeds = !isOver;
+            awaitSeeds(seeds, beganNanos);
+            releaseIfDecided();
+        });
+    }
+
+    /** Is told that a seed has the id of this node. Where a view has other members, its address decides instead. */
+    void met(Peer copy) {
+        if (verdict.isPresent() || !knowsNoOtherMember() || !copies.add(copy)) {
+            return;
+        } else if (views.ownership().isEmpty() && held.isDone()) {
+            held = new CompletableFuture<>();
+        }
+        Comparator<Peer> byAddress = Comparator.comparing(Peer::host).thenComparingInt(Peer::transferPort);
+        boolean isLower = here != null && byAddress.compare(copy, here) < 0;
+        callCopy(copy, loop.nanoTime() + (isLower ? CALL_LOWER_COPY : CALL_HIGHER_COPY).toNanos());
+    }
+
+    /** The pauses differ, because two that call each other at the same moment both get no answer. */
+    private void callCopy(Peer copy, long untilNanos) {
+        loop.when(call(copy), (ended, failure) -> {
+            if (verdict.isEmpty() && loop.nanoTime() - untilNanos < 0) {
+                loop.schedule(BETWEEN_CALLS.plusMillis(loop.random().nextInt(100)), () -> callCopy(copy, untilNanos));
+            } else {
+                copies.remove(copy);
+                releaseIfDecided();
+            }
+        });
+    }
+
+    private void releaseIfDecided() {
+        if (verdict.isPresent() || (!awaitsSeeds && copies.isEmpty())) {
+            held.complete(null);
+        }
     }
 
     /**
@@ -217,11 +303,13 @@ final class TwinCheck {
     }
 
     private void stayOut(Peer original) {
-        verdict = Optional.of(
-                "this node stays out, because a node with the same node id " + self + " is alive at "
-                        + original.host() + ":" + original.transferPort()
-                        + ". One data directory is a copy of the other. Stop this node. "
-                        + "To try a restore, use 'kepler rebuild --drill NEW_DIR COPIED_DIR'. To replace the other node, stop that and restart this one");
+        verdict = Optional.of("this node stays out, because a node with the same node id " + self + " is alive at "
+                + original.host() + ":" + original.transferPort()
+                + ". One data directory is a copy of the other. Stop this node. "
+                + "To try a restore, use 'kepler rebuild --drill NEW_DIR COPIED_DIR'. To replace the other node, stop that and restart this one"
+                + (copies.contains(original)
+                        ? ". To add this node as a member, start it with an empty data directory"
+                        : ""));
         log.error("{}", verdict.get());
     }
 }

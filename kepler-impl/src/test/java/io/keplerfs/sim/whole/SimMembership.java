@@ -27,6 +27,9 @@ final class SimMembership {
     /** Probability that one check finds a living node silent. */
     double mistakes;
 
+    /** Whether processes with one id greet each other. */
+    boolean copiesAreSeeds;
+
     SimMembership(SimLoop world, FaultyNetwork network) {
         this.world = world;
         this.network = network;
@@ -98,7 +101,7 @@ final class SimMembership {
                     || there == null
                     || mine == null
                     || theirs == null
-                    || me.id().equals(there.id())
+                    || (me.id().equals(there.id()) && (!copiesAreSeeds || other == this))
                     || mine.silent()) {
                 return;
             }
@@ -108,11 +111,13 @@ final class SimMembership {
                     && network.isOpen(machineOf(me), machineOf(there))
                     && network.isOpen(machineOf(there), machineOf(me));
             ClusterCard card = theirs.card();
-            if (answers && !card.clusterId().equals(mine.card().clusterId())) {
+            if (answers
+                    && (me.id().equals(there.id())
+                            || !card.clusterId().equals(mine.card().clusterId()))) {
                 mine.clusterMet(there, card);
                 return;
             }
-            KnownMember known = members.get(there.id());
+            KnownMember known = me.id().equals(there.id()) ? null : members.get(there.id());
             if (known == null && answers) {
                 KnownMember first = new KnownMember(there);
                 members.put(there.id(), first);

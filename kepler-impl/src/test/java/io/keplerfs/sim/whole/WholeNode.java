@@ -87,6 +87,9 @@ final class WholeNode {
     WholeNode labelOf = this;
     /** Whether it goes on after it has found no twin. */
     BooleanSupplier goesOnAlone = () -> true;
+    /** Whether it looks among its seeds for a copy of itself at the next start, see {@link SimMembership#copiesAreSeeds}. */
+    boolean awaitsSeeds;
+
     /** Wraps the store at the next start. */
     UnaryOperator<Store> storeWrapper = UnaryOperator.identity();
 
@@ -247,10 +250,16 @@ final class WholeNode {
             throw new IllegalStateException(impossible);
         }
         store.started();
+        if (awaitsSeeds) {
+            built.holdForSeeds();
+        }
         built.isAlone(address.host(), address.transferPort()).thenAccept(isAlone -> {
             parts = built;
             if (isAlone && goesOnAlone.getAsBoolean()) {
                 join(built, loop, self, known);
+                if (awaitsSeeds) {
+                    var unused = built.awaitSeeds();
+                }
             }
         });
     }

@@ -73,14 +73,17 @@ public final class DataDirectory {
      * @param opened gets the lock, which the caller must close, also after a failure
      * @throws IOException if the directory cannot be used. The message says why and what to do
      */
-    public static DataDirectory claim(DiskOptions options, Disk disk, Deque<AutoCloseable> opened) throws IOException {
+    public static DataDirectory claim(DiskOptions options, Disk disk, FailureLatch failure, Deque<AutoCloseable> opened)
+            throws IOException {
         Path root = options.root();
         try {
             SqlitePath.refuseTooLong(root.resolve(DATABASE));
             create(root, root, disk);
             refuseForeign(root);
-            opened.push(DirectoryLock.take(
-                    root, options.label(), options.wallMillis().getAsLong()));
+            DirectoryLock lock = DirectoryLock.take(
+                    root, options.label(), options.wallMillis().getAsLong());
+            opened.push(lock);
+            lock.keep(work -> options.thread("store-lock", work), failure);
             return new DataDirectory(root, options, disk);
         } catch (FileSystemException denied) {
             throw new IOException(

@@ -2,15 +2,19 @@ package io.keplerfs.backend.disk.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import java.io.Closeable;
 import java.io.File;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests two applications in one JVM, each with its own copy of the library. */
@@ -32,6 +36,21 @@ class DirectoryLockTest {
 
             takeWith(other).close();
         }
+    }
+
+    @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "no read drops a lock there")
+    void aStoreStopsWhenAnotherProcessHasGotIn() throws Exception {
+        FailureLatch failure = new FailureLatch();
+        Path file = root.resolve(DirectoryLock.FILE);
+        try (DirectoryLock held = DirectoryLock.take(root, "node-a", 0)) {
+            held.keep(Thread::new, failure);
+            Files.writeString(file, "process 7 (node-b, since today)\n");
+
+            await().until(() -> failure.reason().isPresent());
+        }
+        assertThat(failure.reason().orElseThrow()).contains("process 7 (node-b");
+        assertThat(file).content().contains("node-b");
     }
 
     private Closeable takeWith(ClassLoader loader) throws Exception {
