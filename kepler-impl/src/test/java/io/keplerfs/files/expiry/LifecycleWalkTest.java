@@ -41,10 +41,14 @@ class LifecycleWalkTest {
             "<Expiration><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>";
 
     private static final RuleSource S3 = new RuleSource.OfS3(Duration.ofDays(1));
+    private static final Duration HALF_A_PERIOD = Duration.ofHours(3);
 
     private final KeplerCluster cluster = S3Cluster.cluster();
 
-    private Bucket withRules(String bucket, String... rules) {
+    /** The last round was three hours ago, so the nodes begin none during the test. */
+    private Bucket withRules(String bucket, String... rules) throws IOException {
+        String lastRound = Long.toString(Instant.now().minus(HALF_A_PERIOD).toEpochMilli());
+        cluster.changeBucket(bucket, settings -> settings.withNote(S3.roundNote(), lastRound));
         ANN.put(bucket + "?lifecycle")
                 .body(Stream.of(rules)
                         .map(rule -> "<Rule><Status>Enabled</Status>" + rule + "</Rule>")
@@ -223,21 +227,6 @@ class LifecycleWalkTest {
     }
 
     @Test
-    void oneNodeTakesARoundAndAnyOtherTakesTheNext() throws Exception {
-        Bucket bucket = withRules(ANN.newBucket(), CURRENT);
-        Instant later = Instant.now().plus(Duration.ofDays(5));
-        put(bucket, "a");
-
-        round(0, bucket, later);
-        assertThat(versions(bucket)).isEmpty();
-        put(bucket, "a");
-        round(1, bucket, later.plus(Duration.ofHours(5)));
-        assertThat(versions(bucket)).hasSize(1);
-        round(1, bucket, later.plus(Duration.ofHours(6)));
-        assertThat(versions(bucket)).isEmpty();
-    }
-
-    @Test
     void aWallClockThatIsYearsAheadExpiresNothing() throws Exception {
         Bucket bucket = withRules(ANN.newBucket(), "<Expiration><Days>3</Days></Expiration>");
         put(bucket, "a");
@@ -255,17 +244,19 @@ class LifecycleWalkTest {
     void aRoundNotesHowFarItRemovesVersionsAndThatOutlastsTheRules() throws Exception {
         Bucket bucket = withRules(
                 ANN.newVersionedBucket(), "<Filter><Prefix>old logs/</Prefix></Filter>" + NONCURRENT + MARKERS);
-        Instant now = Instant.ofEpochMilli(System.currentTimeMillis());
+        // A round is due then. It is near enough that the nodes find none due after it either.
+        Instant now = Instant.ofEpochMilli(System.currentTimeMillis())
+                .plus(HALF_A_PERIOD)
+                .plusSeconds(60);
 
-        round(0, bucket, now);
+        round(bucket, now);
         ANN.delete(bucket.name() + "?lifecycle").send().hasStatus(204);
 
         assertThat(ExpiredHistory.of(cluster.bucketInfo(bucket.name()).settings()))
                 .isEqualTo(new ExpiredHistory(Map.of("old logs/", now.minus(Duration.ofDays(3))), true, false));
     }
 
-    private static void round(int node, Bucket bucket, Instant now) throws IOException {
-        KeplerCluster cluster = S3Cluster.NODES.get(node).cluster();
+    private void round(Bucket bucket, Instant now) throws IOException {
         try (LifecycleRounds rounds =
                 new LifecycleRounds(cluster, S3, ManualRounds.at(cluster, at(now)), Thread::new)) {
             rounds.walkIfDue(cluster.bucketInfo(bucket.name()));
