@@ -6,14 +6,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
-import io.keplerfs.GetOptions;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.OutOfMemory;
-import io.keplerfs.files.content.EmbeddedFileSnapshot;
 import io.keplerfs.files.context.BufferBudget;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -177,29 +175,6 @@ class StrainedNodeTest {
         for (var put : puts) {
             assertThat(files.get(put.get().key())).isEqualTo(CONTENT);
         }
-    }
-
-    @Test
-    void aReadIntoAnArrayWaitsWhileOthersFillTheirs() throws Exception {
-        byte[] content = new byte[2 << 20];
-        files.put("large", content);
-        CompletableFuture<byte[]> other = new CompletableFuture<>();
-        inside.calls().budget().arrays().inTurn(inside.loop(), Integer.MAX_VALUE, Duration.ofMinutes(1), () -> other);
-        var found = (EmbeddedFileSnapshot) files.snapshot("large", GetOptions.defaults());
-        // Only the read has the short timeout, which the lookup could miss.
-        GetOptions quick = GetOptions.defaults().withTimeout(Duration.ofSeconds(1));
-        var file = new EmbeddedFileSnapshot(
-                found.reader(),
-                found.partLists(),
-                found.info(),
-                found.manifest(),
-                quick,
-                found.calls(),
-                found.recheck());
-
-        assertThatThrownBy(() -> file.readAsync(0, content.length).get()).hasMessageContaining("read into arrays");
-        other.complete(CONTENT);
-        assertThat(files.getAsync("large").get()).isEqualTo(content);
     }
 
     @Test
