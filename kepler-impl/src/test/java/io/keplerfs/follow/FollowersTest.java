@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.DefaultWait;
 import io.keplerfs.Durability;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.InvalidRequestException;
@@ -118,7 +119,9 @@ class FollowersTest {
                 Bucket photos = node.cluster().createBucket("photos");
                 mirrors(node.cluster()).add("photos", "silent", OPTIONS);
                 mirrors(node.cluster()).add("photos", "sound", OPTIONS);
-                try (Socket waiting = silent.accept()) {
+                try (Socket trial = silent.accept();
+                        Socket waiting = silent.accept()) {
+                    assertThat(trial.getInputStream().read()).isPositive();
                     assertThat(waiting.getInputStream().read()).isPositive();
 
                     photos.put("file", CONTENT);
@@ -134,6 +137,12 @@ class FollowersTest {
                     node.close();
                     // The default wait is shorter than the timeout of the request.
                     await().until(() -> threadsOf("held").isEmpty());
+                    for (Socket request : List.of(trial, waiting)) {
+                        request.setSoTimeout((int) DefaultWait.PATIENCE.toMillis());
+                        assertThat(request.getInputStream().readAllBytes())
+                                .as("the rest of a request that was broken off")
+                                .isNotEmpty();
+                    }
                 }
             }
         }

@@ -430,12 +430,13 @@ class ApplicationCodeTest {
                 .succeedsWithin(BOUND);
     }
 
+    /** Other classes share nodes for the life of the JVM, so only the labels of this one count. */
     @AfterAll
     static void noThreadIsLeft() {
         Awaitility.await()
                 .atMost(BOUND)
                 .untilAsserted(() -> assertThat(Thread.getAllStackTraces().keySet())
-                        .filteredOn(thread -> thread.getName().startsWith("kepler-"))
+                        .filteredOn(thread -> thread.getName().matches("kepler-(app|client)-.*"))
                         .extracting(thread -> thread + " at " + List.of(thread.getStackTrace()))
                         .isEmpty());
     }
