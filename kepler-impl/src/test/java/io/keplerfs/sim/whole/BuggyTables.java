@@ -20,7 +20,7 @@ final class BuggyTables {
                 new Slip() {
                     @Override
                     public boolean keeps(QueueRow task) {
-                        return false;
+                        return !task.kind().equals("chunk");
                     }
                 };
             case REFERENCE_NOT_RECORDED ->

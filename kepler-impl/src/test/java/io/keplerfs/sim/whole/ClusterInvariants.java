@@ -1,6 +1,8 @@
 package io.keplerfs.sim.whole;
 
+import io.keplerfs.FileInfo;
 import io.keplerfs.cluster.register.TombstoneRemovalRpc;
+import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.ring.Ring;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
@@ -16,6 +18,7 @@ import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -49,11 +52,6 @@ final class ClusterInvariants {
         oneViewPerEpoch();
         noLiveChunkIsMissingEverywhere();
         queuesAreBounded();
-    }
-
-    void atTheEnd() {
-        everyKeyIsLinearizable();
-        everyLiveChunkHasItsCopies(true);
     }
 
     private void oneViewPerEpoch() {
@@ -100,14 +98,17 @@ final class ClusterInvariants {
         }
     }
 
-    /** Checks that a majority of three nodes has made the chunks of an acknowledged write durable. */
-    void acknowledged(Call call) {
+    /**
+     * Checks that a majority of three nodes has made the chunks of an acknowledged write durable. A node that pauses after its commit
+     * may acknowledge a version that was replaced long ago. Only then do the replicas count that were collected during the call.
+     */
+    void acknowledged(Call call, FileInfo version) {
         for (ChunkId id : ContentGenerator.chunksOf(call.content)) {
             long copies = world.nodes().stream()
                     .filter(node -> node.onDisk(tables -> tables.chunk(id)).isPresent()
                             || node.beforeRestore.hasGood(id)
-                            || (node.diskContent.purgedNanos.getOrDefault(id, 0L) > call.called
-                                    && wasReplacedMeanwhile(call)))
+                            || (node.diskContent.collectedNanos.getOrDefault(id, 0L) > call.called
+                                    && isReplaced(version)))
                     .count();
             if (copies < Ring.majority(WholeSimulation.REPLICATION)) {
                 world.violation("acknowledged with " + copies + " copies of chunk " + id + ": " + call);
@@ -115,13 +116,15 @@ final class ClusterInvariants {
         }
     }
 
-    /** A node that is paused after its commit can acknowledge a version whose chunks have rightly been collected by then. */
-    private boolean wasReplacedMeanwhile(Call call) {
-        return world.histories().stream()
-                .filter(history -> history.calls.contains(call))
-                .flatMap(history -> history.calls.stream())
-                .anyMatch(other ->
-                        other != call && other.kind != Kind.GET && other.mayCount() && other.returned > call.called);
+    /** Whether the newest value that any disk has of the file is another version. */
+    private boolean isReplaced(FileInfo version) {
+        return world.nodes().stream()
+                .flatMap(node -> node.onDisk(tables -> tables.registersAfter(null, Integer.MAX_VALUE)).stream())
+                .filter(row -> row.key().bucket().equals(version.bucket())
+                        && row.key().key().equals(version.key()))
+                .max(Comparator.comparing(RegisterRow::accepted))
+                .filter(newest -> !RegisterValue.decode(newest.value()).id().equals(version.version()))
+                .isPresent();
     }
 
     /** Checks that a listing contains every key whose write was acknowledged before, unless it may have been deleted. */
@@ -147,7 +150,7 @@ final class ClusterInvariants {
                 && call.returned < before;
     }
 
-    private void everyKeyIsLinearizable() {
+    void everyKeyIsLinearizable() {
         for (KeyHistory history : world.histories()) {
             boolean checked = !world.isLostWithItsNode(history) && !history.isOfRivals();
             if (checked && !history.isLinearizable()) {

@@ -19,8 +19,8 @@ final class DiskContent {
     /** Bytes by chunk, possibly damaged. A file counts only if its chunk has a row. */
     final NavigableMap<ChunkId, byte[]> files = new TreeMap<>();
 
-    /** When each chunk last left the trash for good. */
-    final Map<ChunkId, Long> purgedNanos = new HashMap<>();
+    /** When each chunk was last moved to the trash. It was live on this disk until then. */
+    final Map<ChunkId, Long> collectedNanos = new HashMap<>();
 
     /** Whether an undamaged copy would survive a power cut now. */
     boolean hasGood(ChunkId id) {

@@ -71,6 +71,10 @@ final class FaultInjector {
     final CopyFaults copies;
     private final double paceMillis;
     private final boolean operates;
+    private Runnable begin = () -> {
+        next();
+        operate();
+    };
     private @Nullable Kind dueAtAck;
     private boolean over;
 
@@ -96,9 +100,13 @@ final class FaultInjector {
         });
     }
 
+    /** Injects these kinds at regular times, and no random faults. Call before {@link #begin}. */
+    void injectOnly(List<Kind> only, Duration every) {
+        begin = () -> only.forEach(kind -> insistOn(kind, every));
+    }
+
     void begin() {
-        next();
-        operate();
+        begin.run();
     }
 
     /** Changes the view every few seconds, in half of the runs. */

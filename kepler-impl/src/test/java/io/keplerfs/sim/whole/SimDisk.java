@@ -400,6 +400,7 @@ final class SimDisk implements Store {
                 boolean needed = !tables.pins(id).isEmpty();
                 if (!needed && tables.isIn(ChunkRow.State.LIVE, id)) {
                     tables.become(id, ChunkRow.State.TRASH);
+                    diskContent.collectedNanos.put(id, world.nowNanos());
                     collected++;
                 } else if (!needed && tables.isIn(ChunkRow.State.QUARANTINE, id)) {
                     tables.removeChunk(id);
@@ -430,7 +431,6 @@ final class SimDisk implements Store {
                 })
                 .thenApply(old -> {
                     dropFiles(old);
-                    old.forEach(id -> diskContent.purgedNanos.put(id, world.nowNanos()));
                     return old.size();
                 });
     }

@@ -3,6 +3,7 @@ package io.keplerfs.sim.whole;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.sim.Figure;
+import io.keplerfs.sim.Seeds;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,7 +13,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs many seeds: {@code mvn -Psim test -Dtest=WholeNodeFigures -Dseeds=500 -Dminutes=10}. */
 class WholeNodeFigures {
-    private static final long FIRST = Long.getLong("seed", 0);
+    private static final long FIRST = Seeds.one(0);
     private static final long SEEDS = Long.getLong("seeds", 500);
     private static final Duration LENGTH = Duration.ofMinutes(Long.getLong("minutes", 10));
     /** Number of short runs that are repeated and compared. */

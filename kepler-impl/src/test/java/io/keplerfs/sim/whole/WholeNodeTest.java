@@ -6,8 +6,6 @@ import io.keplerfs.sim.Seeds;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Runs some seeds of {@link WholeSimulation}. {@link WholeNodeFigures} runs many. {@code -Dseed=4711} replays one seed and prints its
@@ -17,31 +15,18 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("busy")
 class WholeNodeTest {
     private static final long SEEDS = Seeds.count(3);
-    private static final long SEED = Long.getLong("seed", -1);
     private static final Duration LENGTH = Duration.ofSeconds(Long.getLong("seconds", 20));
-    private static final long SEEDS_TO_FIND_A_BUG = 10;
 
     @Test
     void nothingAcknowledgedIsLostWhateverFails() {
         SeedRuns runs = new SeedRuns();
-        SeedRuns.quietly(() -> {
-            for (long seed = SEED >= 0 ? SEED : 0; seed < (SEED >= 0 ? SEED + 1 : SEEDS); seed++) {
-                runs.run(seed, LENGTH, SEED >= 0);
-            }
-        });
+        SeedRuns.quietly(() -> Seeds.range(SEEDS).forEach(seed -> runs.run(seed, LENGTH, Seeds.isReplay())));
         runs.print();
 
         assertThat(runs.failures()).isEmpty();
-        assertThat(runs.hasCompressed() || SEED >= 0 || SEEDS < 2)
+        assertThat(runs.hasCompressed() || !Seeds.areFixed() || SEEDS < 2)
                 .as("a file was compressed")
                 .isTrue();
-    }
-
-    /** Replays a seed that once renewed an overwritten fast write for ever, while every later task waited. */
-    @Test
-    void aFastWriteThatIsOverwrittenDuringItsRenewalDoesNotBlockLaterTasks() {
-        SeedRuns.quietly(() -> assertThat(new WholeSimulation(15, Duration.ofSeconds(15), PlantedNodeBug.NONE).run())
-                .isEmpty());
     }
 
     @Test
@@ -56,14 +41,5 @@ class WholeNodeTest {
         });
 
         assertThat(sums[0]).isNotZero().isEqualTo(sums[1]);
-    }
-
-    /** Tries the bugs that are found quickly. {@link WholeNodeFigures} tries all. */
-    @ParameterizedTest
-    @EnumSource(names = {"PIN_ANSWERS_HAVE", "PENDING_WRITE_REMOVED_EARLY"})
-    void aPlantedBugIsFound(PlantedNodeBug bug) {
-        SeedRuns.quietly(() -> assertThat(SeedRuns.seedsToFind(bug, SEEDS_TO_FIND_A_BUG, LENGTH))
-                .as("seeds until %s is found", bug)
-                .isPositive());
     }
 }

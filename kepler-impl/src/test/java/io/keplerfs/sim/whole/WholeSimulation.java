@@ -99,6 +99,10 @@ final class WholeSimulation {
     Runnable whenFaultsBegin = () -> {};
     Runnable whenFaultsEnd = () -> {};
     Consumer<WholeNode> whenNodeIsAdded = node -> {};
+    /** The longest time between two calls of a client is one of these, in milliseconds. */
+    private List<Double> paces = List.of(60.0, 200.0, 600.0);
+
+    private String wanted = "";
     private long token;
     private int keysMade;
     private boolean over;
@@ -137,6 +141,22 @@ final class WholeSimulation {
             nodes.get(number).compresses = compresses(number);
         }
         return this;
+    }
+
+    /**
+     * Sets the scene for a planted bug, with the same nodes, pace and faults for all seeds. Call before {@link #run}.
+     *
+     * @param violation only violations that begin like this count, so that a certain invariant must find the bug
+     * @param kinds the only faults, each of which comes once a second
+     */
+    void lookFor(String violation, int size, List<FaultInjector.Kind> kinds) {
+        wanted = violation;
+        while (nodes.size() < size) {
+            addNode();
+        }
+        nodes.subList(size, nodes.size()).clear();
+        paces = List.of(200.0);
+        faults.injectOnly(kinds, Duration.ofSeconds(1));
     }
 
     private boolean compresses(int nodeNumber) {
@@ -186,7 +206,7 @@ final class WholeSimulation {
             return List.copyOf(violations);
         }
         // A long run leaves more time to the faults and clocks. With more operations too, it would take minutes.
-        double paceMillis = List.of(60.0, 200.0, 600.0).get(random.nextInt(3)) * Math.max(1, length.toSeconds() / 60.0);
+        double paceMillis = paces.get(random.nextInt(paces.size())) * Math.max(1, length.toSeconds() / 60.0);
         for (int i = 0; i < 5; i++) {
             clients.add(new RandomClient(this, "c" + i, paceMillis));
         }
@@ -263,12 +283,15 @@ final class WholeSimulation {
             invariants.everyLiveChunkHasItsCopies(false);
         }
         readEverything();
+        invariants.everyKeyIsLinearizable();
+        if (!violations.isEmpty()) {
+            return;
+        }
         if (!awaitsCleanUp) {
             // The third copy of the last file is still on its way.
             loop.runUntil(() -> false, CHECK_EVERY);
             // Nobody reads the chunks of a replaced file. A damaged copy of one needs the hours of the clean-up.
             if (invariants.missingCopies(true).isEmpty()) {
-                invariants.atTheEnd();
                 return;
             }
         }
@@ -283,7 +306,7 @@ final class WholeSimulation {
                 && !becomesTrue(() -> invariants.disagreements().isEmpty(), AGREED_WITHIN)) {
             violation("owners differ long after the cluster was idle: " + invariants.disagreements());
         }
-        invariants.atTheEnd();
+        invariants.everyLiveChunkHasItsCopies(true);
         if (violations.isEmpty()) {
             twoDaysLater();
         }
@@ -510,7 +533,7 @@ final class WholeSimulation {
             violation("the receipt is of another write: " + info + " for " + call);
         }
         if (!fast) {
-            invariants.acknowledged(call);
+            invariants.acknowledged(call, info);
         }
         faults.acknowledged(by);
     }
@@ -520,7 +543,7 @@ final class WholeSimulation {
     }
 
     void violation(String what) {
-        if (violations.add(what)) {
+        if (what.startsWith(wanted) && violations.add(what)) {
             trace.note("VIOLATION " + what);
         }
     }

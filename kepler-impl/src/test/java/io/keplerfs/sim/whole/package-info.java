@@ -7,6 +7,7 @@
  *     RandomClient       reads and writes, and notes each call in a KeyHistory
  *     FaultInjector      crashes, cuts, slows and corrupts
  *     ClusterInvariants  what must hold during the run and after it
+ * PlantedNodeBugsTest → WholeSimulation, with one PlantedNodeBug and the faults that bring it out
  * </pre>
  */
 @NullMarked
