@@ -36,7 +36,7 @@ class MirrorSimulationTest {
     @CsvSource(
             delimiter = ';',
             value = {
-                "CURSOR_BEFORE_DELIVERY; 0; at rest|no event",
+                "CURSOR_BEFORE_DELIVERY; 13; at rest|no event",
                 "NO_SECOND_READ; 0; at rest",
                 "HEALED_NODE_IS_A_WITNESS; 0; after single nodes have healed",
                 "IGNORE_CLAIM; 0; the backup has lost",

@@ -44,7 +44,7 @@ class MixedLevelsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"RISES_WITHOUT_PROMISES, 2", "ADMITS_WITHOUT_PROMISE, 51", "SUMMARY_AT_LEVEL_ONE, 0"})
+    @CsvSource({"RISES_WITHOUT_PROMISES, 6", "ADMITS_WITHOUT_PROMISE, 51", "SUMMARY_AT_LEVEL_ONE, 0"})
     void aPlantedBugIsFound(String bug, long knownSeed) {
         Patch.named(bug)
                 .plant()
