@@ -112,7 +112,8 @@ public interface ClusterViews {
      *   <li>Never call it while the other nodes may be running behind a broken network. What clients write there is lost too.
      * </ul>
      *
-     * <p>Refused unless a majority is really lost, every survivor answers, and every living member is a survivor.
+     * <p>Refused unless a majority is really lost, every survivor answers, and every living member is a survivor. A move of ownership
+     * that only dead nodes and full disks could end counts as such a loss.
      */
     default void force(List<NodeId> survivors) throws KeplerException {
         Waiting.forResult(Waiting.withoutCallbackExecutor(this).forceAsync(survivors));

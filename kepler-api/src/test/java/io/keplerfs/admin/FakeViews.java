@@ -15,6 +15,9 @@ public class FakeViews implements ClusterViews {
     private final List<String> asked = new ArrayList<>();
     public String obstacle = "no answer from node-b";
 
+    /** After a shrink has begun, so many more views still show the draining member. */
+    private int viewsUntilShrunk = Integer.MAX_VALUE;
+
     public List<String> asked() {
         return asked;
     }
@@ -27,8 +30,9 @@ public class FakeViews implements ClusterViews {
                 3,
                 0,
                 List.of(
-                        new ViewStatus.Member(ONE, "node-a", "", 1, ViewStatus.State.ACTIVE, -1),
-                        new ViewStatus.Member(TWO, "node-b", "east", 2, ViewStatus.State.DRAINING, 12)),
+                                new ViewStatus.Member(ONE, "node-a", "", 1, ViewStatus.State.ACTIVE, -1),
+                                new ViewStatus.Member(TWO, "node-b", "east", 2, ViewStatus.State.DRAINING, 12))
+                        .subList(0, viewsUntilShrunk-- > 0 ? 2 : 1),
                 List.of(GONE),
                 obstacle));
     }
@@ -36,6 +40,12 @@ public class FakeViews implements ClusterViews {
     @Override
     public CompletableFuture<Void> drainAsync(NodeId node) {
         return note("drain " + node);
+    }
+
+    @Override
+    public CompletableFuture<Void> drainAllButAsync(List<NodeId> nodes) {
+        viewsUntilShrunk = 2;
+        return note("keep " + nodes);
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.identity.IdentityGuard;
 import io.keplerfs.cluster.repair.Drain;
 import io.keplerfs.cluster.repair.RedundancyCheck;
+import io.keplerfs.cluster.replication.DiskUsageRpc;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.view.Ownership;
@@ -148,6 +149,10 @@ final class NodeViews implements ClusterViews {
             return CompletableFuture.failedFuture(
                     new PreconditionFailedException(guard.twin().get()));
         }
-        return viewAdmin.force(survivors).thenAccept(forced -> {});
+        List<NodeId> named = List.copyOf(survivors);
+        return new DiskUsageRpc(rpc)
+                .full(named)
+                .thenCompose(full -> viewAdmin.force(named, full))
+                .thenAccept(forced -> {});
     }
 }

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.keplerfs.Durability;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.backend.disk.tables.SqlTransaction;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
 import io.keplerfs.spi.ChunkRow;
@@ -315,6 +316,25 @@ class ScrubIT {
             await().atMost(DiskCluster.PATIENCE)
                     .untilAsserted(() -> assertThat(pair.node(0).health().reason())
                             .contains("ownership is moving", "damaged metadata"));
+        }
+    }
+
+    /** The node that stays still has the good value in its memory. */
+    @Test
+    void aShrinkFindsASmallFileThatIsDamagedOnlyOnTheDisk() throws Exception {
+        byte[] content = LOGGED.getBytes(StandardCharsets.ISO_8859_1);
+        try (DiskCluster pair = new DiskCluster(directories(2), SLOW_SCRUB)) {
+            pair.bucket(0).put("note", content);
+            pair.store(0).checkTables().join();
+            DiskCluster.damageLog(root.resolve("a"), LOGGED);
+
+            ClusterAdmin.of(pair.node(0).cluster())
+                    .views()
+                    .shrinkTo(List.of(pair.node(0).id()));
+
+            assertThat(pair.store(0).damagedRows()).isPositive();
+            emptyCacheOfFirstNode(pair);
+            assertThat(pair.read(0, "note")).isEqualTo(content);
         }
     }
 

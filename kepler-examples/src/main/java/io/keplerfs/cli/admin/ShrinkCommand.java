@@ -39,7 +39,7 @@ public final class ShrinkCommand extends ViewCommand {
         output().note("the other nodes hand over their data, and have it verified");
         awaitRemoval(
                 views,
-                view.members().stream()
+                views.status().members().stream()
                         .map(ViewStatus.Member::id)
                         .filter(id -> !kept.contains(id))
                         .toList());

@@ -520,6 +520,20 @@ class ClientCommandsTest {
     }
 
     @Test
+    void aShrinkFailsIfALeavingNodeOwnsDataAgain() {
+        Result cancelled = terminal.run("shrink", "--keep", "node-b");
+        assertThat(cancelled.exitCode()).isNotZero();
+        assertThat(cancelled.err()).contains("node node-a owns data again");
+    }
+
+    @Test
+    void aShrinkShowsItsProgress() {
+        Result shrunk = terminal.run("shrink", "--keep", "node-a");
+        assertThat(shrunk.exitCode()).isZero();
+        assertThat(shrunk.err()).contains("12 chunks and manifests to hand over and verify");
+    }
+
+    @Test
     void aForcedViewNeedsTheFlagThatAcceptsDataLoss() {
         assertThat(terminal.run("force-view", "--survivors", "node-a").exitCode())
                 .isEqualTo(2);

@@ -1,5 +1,6 @@
 package io.keplerfs.cluster.view;
 
+import com.google.common.collect.Sets;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Futures;
@@ -207,10 +208,20 @@ public record ViewAdmin(
      * refused if the survivors still have a majority of the voters and of every owner set, without those that have forgotten.
      */
     public CompletableFuture<View> force(List<NodeId> survivors) {
+        return force(survivors, Set.of());
+    }
+
+    /**
+     * As {@link #force(List)}. It is also allowed if a move can only end with a dead member, because others have no room for it.
+     *
+     * @param full the survivors whose disks are full
+     */
+    public CompletableFuture<View> force(List<NodeId> survivors, Set<NodeId> full) {
         Set<NodeId> named = new LinkedHashSet<>(survivors);
         List<NodeId> others =
                 named.stream().filter(id -> !id.equals(rpc.self())).toList();
-        return Futures.all(others, this::learnFromSurvivor).thenComposeAsync(learnt -> forceNow(named), loop::execute);
+        return Futures.all(others, this::learnFromSurvivor)
+                .thenComposeAsync(learnt -> forceNow(named, full), loop::execute);
     }
 
     private CompletableFuture<ViewGossip.Offer> learnFromSurvivor(NodeId survivor) {
@@ -223,13 +234,13 @@ public record ViewAdmin(
                                         + silent.getMessage() + "). Name only nodes that run with their old disks")));
     }
 
-    private CompletableFuture<View> forceNow(Set<NodeId> named) {
+    private CompletableFuture<View> forceNow(Set<NodeId> named, Set<NodeId> full) {
         try {
             Ownership known = views.newest()
                     .filter(newest -> !newest.hasEnded())
                     .orElseThrow(() ->
                             new PreconditionFailedException("this node knows no view yet, so it cannot force one"));
-            checkForce(known, named);
+            checkForce(known, named, full);
             List<ViewMember> survivors = named.stream()
                     .map(known::member)
                     .flatMap(Optional::stream)
@@ -250,7 +261,7 @@ public record ViewAdmin(
         }
     }
 
-    private void checkForce(Ownership known, Set<NodeId> named) throws PreconditionFailedException {
+    private void checkForce(Ownership known, Set<NodeId> named, Set<NodeId> full) throws PreconditionFailedException {
         if (!named.contains(rpc.self())) {
             throw new PreconditionFailedException(
                     "a view can only be forced on one of its survivors, but this node is not named");
@@ -268,8 +279,9 @@ public record ViewAdmin(
                                 + " is not dead and not named. Name it, or stop it if its data may be lost");
             }
         }
-        boolean isLeftToTheDead =
-                known.newest().owners().stream().anyMatch(known::hasWithdrawn) && !known.canSettleWith(named);
+        boolean isLeftToTheDead = known.canBeCancelled()
+                && !named.containsAll(known.newest().owners())
+                && !known.canSettleWith(Sets.difference(named, full));
         if (!isMajorityLost(known, remembering(named)) && !isLeftToTheDead) {
             throw new PreconditionFailedException(views.suspension()
                     .map(why -> "Run the command on the survivor, not on this replacement: " + why)

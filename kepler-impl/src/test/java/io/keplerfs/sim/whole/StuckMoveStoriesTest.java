@@ -187,6 +187,39 @@ class StuckMoveStoriesTest {
         assertServes(story);
     }
 
+    /** A join of a full node, during which an owner dies that could have settled the view instead. */
+    private static MoveStory joinLeftToDeadOwner() {
+        MoveStory story = withFiles(3);
+        story.add().fillUpTo(NO_ROOM);
+        story.within(Duration.ofSeconds(30), () -> known(story, 0).next().isPresent());
+        story.node(2).crash();
+        story.world.pass(Duration.ofSeconds(90));
+        assertThat(story.status(0).obstacle())
+                .contains("ownership is moving", "no answer from n3", "n4 has a full disk");
+        story.assertReadable(0);
+        return story;
+    }
+
+    @Test
+    void aMoveBetweenADeadAndAFullOwnerEndsWhenThereIsRoom() {
+        MoveStory story = joinLeftToDeadOwner();
+        story.store(3).foreignBytes = 0;
+        story.awaitSettled(4, 4);
+        assertServes(story);
+    }
+
+    @Test
+    void aMoveBetweenADeadAndAFullOwnerMayBeEndedByForce() {
+        MoveStory story = joinLeftToDeadOwner();
+        story.world.await(story.views(0)
+                .forceAsync(IntStream.of(0, 1, 3)
+                        .mapToObj(node -> story.node(node).id())
+                        .toList()));
+        story.awaitSettled(3, 3);
+        story.put(0, "afterwards", "served");
+        story.assertReadable(0);
+    }
+
     @Test
     void aDrainWhoseChunksDoNotFitEndsWithTheCommandThatHealthNames() {
         MoveStory story = new MoveStory(4);
