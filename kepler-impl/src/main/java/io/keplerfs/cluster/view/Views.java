@@ -351,7 +351,8 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
                         || !merged.newest().level().has(newest.newest().level()))) {
             log.error(
                     "this node is at {} of a history that the operator has ended, the others are at {}. "
-                            + "Stop this node and start it with an empty data directory",
+                            + "Stop this node and start it with an empty data directory. "
+                            + "If the others are then not ready, because they have waited for it, run 'kepler force-view' there again",
                     newest.newest(),
                     merged.newest());
             return;

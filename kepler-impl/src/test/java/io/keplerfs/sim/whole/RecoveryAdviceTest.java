@@ -3,6 +3,11 @@ package io.keplerfs.sim.whole;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.cluster.view.Release;
 import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.PatchedCode;
 import io.keplerfs.values.NodeId;
@@ -11,8 +16,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /**
  * Does what nodes advise when members are lost or wrong, until the cluster serves. {@link ReplacementStoriesTest} follows the advice
@@ -216,5 +224,77 @@ class RecoveryAdviceTest {
         story.restart(3);
         story.world.pass(UNTIL_DEAD);
         assertServes(story, 0, 3);
+    }
+
+    /** The nodes that were taken for lost have raised their level meanwhile, so they cannot follow the forced view. */
+    @Test
+    void aNodeOfAHistoryThatAForcedViewHasEndedJoinsWithAnEmptyDirectory() {
+        ClustersApart apart =
+                new ClustersApart(1, List.of(4), Duration.ofDays(100), node -> new Release("older", 1, 2));
+        WholeNode survivor = apart.nodes.get(0);
+        List<WholeNode> others = List.copyOf(apart.nodes.subList(1, 4));
+        for (WholeNode node : apart.nodes) {
+            node.crash();
+            node.release = Release.THIS;
+            node.start();
+        }
+        apart.pass(UNTIL_DEAD);
+        for (WholeNode other : others) {
+            apart.world.network().cut(survivor.id(), other.id());
+            apart.world.network().cut(other.id(), survivor.id());
+        }
+        apart.pass(UNTIL_DEAD);
+        apart.await(ClusterAdmin.of(survivor.cluster()).views().forceAsync(List.of(survivor.id())));
+        ClusterAdmin majority = ClusterAdmin.of(others.get(0).cluster());
+        apart.await(majority.views().evictAsync(survivor.id()));
+        apart.pass(UNTIL_DEAD);
+        apart.await(majority.upgrade().finishAsync());
+
+        assertThat(logUntilTheyHaveMet(apart))
+                .contains("start it with an empty data directory", "run 'kepler force-view' there again");
+
+        others.forEach(WholeNode::crash);
+        WholeNode empty = apart.newNode(false);
+        empty.labelOf = others.get(0);
+        empty.start();
+        apart.pass(UNTIL_DEAD);
+        apart.await(ClusterAdmin.of(survivor.cluster()).views().forceAsync(List.of(survivor.id())));
+        apart.awaitOne(List.of(survivor, empty));
+        apart.put(empty, "after the advice", "served");
+        assertThat(apart.read(survivor, "after the advice")).isEqualTo("served");
+    }
+
+    @Test
+    void theFilesOfAClusterWhoseTimeIsAheadAreCopiedAndItsNodeJoinsWithAnEmptyDirectory() {
+        ClustersApart apart = new ClustersApart(1, List.of(3, 1));
+        WholeNode larger = apart.clusters.get(0).get(0);
+        WholeNode ahead = apart.clusters.get(1).get(0);
+        ahead.life().age(Duration.ofDays(365));
+        apart.put(ahead, "file", "of the smaller cluster");
+
+        assertThat(logUntilTheyHaveMet(apart)).contains("Copy its files, and start its nodes with empty directories");
+
+        apart.put(larger, "file", apart.read(ahead, "file"));
+        ahead.crash();
+        WholeNode empty = apart.newNode(false);
+        empty.labelOf = ahead;
+        empty.start();
+        apart.awaitOne(
+                Stream.concat(apart.clusters.get(0).stream(), Stream.of(empty)).toList());
+        assertThat(apart.read(empty, "file")).isEqualTo("of the smaller cluster");
+    }
+
+    private static String logUntilTheyHaveMet(ClustersApart apart) {
+        Logger views = (Logger) LoggerFactory.getLogger("io.keplerfs.cluster.view");
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.start();
+        views.addAppender(lines);
+        try {
+            apart.meet();
+            apart.pass(UNTIL_DEAD);
+        } finally {
+            views.detachAppender(lines);
+        }
+        return lines.list.stream().map(ILoggingEvent::getFormattedMessage).collect(Collectors.joining("\n"));
     }
 }
