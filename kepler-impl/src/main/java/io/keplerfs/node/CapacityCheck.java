@@ -53,18 +53,22 @@ record CapacityCheck(Rpc rpc, Store store, ClusterRepair repair) {
         }
     }
 
-    /** Fails unless every node that takes over data has room, because a drain ends only when all of them have it. */
+    /** Fails unless every node that stays has room for its share, because a drain ends only when all of them have it. */
     CompletableFuture<Void> requireRoomForDrain(Ownership now, Predicate<ViewMember> stays) {
-        return require(now, stays, (after, lacking) -> true);
+        return require(now, stays, true, (after, lacking) -> true);
     }
 
     /** Fails if the full disks would be a majority of some owners. Beside fewer of them, puts go on. */
     CompletableFuture<Void> requireRoomForEviction(Ownership now, NodeId evicted) {
-        return require(now, member -> !member.draining() && !member.id().equals(evicted), CapacityCheck::stopsPuts);
+        return require(
+                now, member -> !member.draining() && !member.id().equals(evicted), false, CapacityCheck::stopsPuts);
     }
 
     private CompletableFuture<Void> require(
-            Ownership now, Predicate<ViewMember> stays, BiPredicate<View, Set<NodeId>> matters) {
+            Ownership now,
+            Predicate<ViewMember> stays,
+            boolean evenIfNoLarger,
+            BiPredicate<View, Set<NodeId>> matters) {
         View newest = now.newest();
         List<ViewMember> owners = newest.members().stream()
                 .filter(stays)
@@ -75,7 +79,7 @@ record CapacityCheck(Rpc rpc, Store store, ClusterRepair repair) {
             return completedFuture(null);
         }
         View after = newest.successor(owners);
-        return shortages(now.current(), after)
+        return shortages(now.current(), after, evenIfNoLarger)
                 .thenCompose(lacking -> lacking.isEmpty() || !matters.test(after, lacking.keySet())
                         ? completedFuture(null)
                         : CompletableFuture.failedFuture(new PreconditionFailedException("the data does not fit: "
@@ -96,7 +100,7 @@ record CapacityCheck(Rpc rpc, Store store, ClusterRepair repair) {
         if (joining.isEmpty() || !stopsPuts(proposal, joining)) {
             return completedFuture(Map.of());
         }
-        return shortages(current, proposal).thenApply(lacking -> {
+        return shortages(current, proposal, false).thenApply(lacking -> {
             Map<NodeId, String> small = Maps.filterKeys(lacking, joining::contains);
             return stopsPuts(proposal, small.keySet())
                     ? Maps.transformValues(
@@ -113,22 +117,27 @@ record CapacityCheck(Rpc rpc, Store store, ClusterRepair repair) {
         return new Ownership(view, Optional.empty(), Set.of()).writableShare(others) < 1;
     }
 
-    /** The figures of each node whose share grows beyond its disk. */
-    private CompletableFuture<Map<NodeId, String>> shortages(View before, View after) {
+    /**
+     * The figures of each node whose share grows beyond its disk.
+     *
+     * @param evenIfNoLarger whether a full node also counts if it lacks a part of the share that it has already
+     */
+    private CompletableFuture<Map<NodeId, String>> shortages(View before, View after, boolean evenIfNoLarger) {
         Map<NodeId, Disk> disks = new ConcurrentSkipListMap<>();
         List<NodeId> asked = Sets.union(Set.copyOf(before.ids()), Set.copyOf(after.ids())).stream()
                 .filter(rpc::reachable)
                 .sorted()
                 .toList();
         return Futures.all(asked, node -> ask(node).thenAccept(disk -> disk.ifPresent(known -> disks.put(node, known))))
-                .thenCompose(all -> shortages(before, after, disks).isEmpty()
-                        ? completedFuture(Map.of())
-                        : repair.statusAsync().thenApply(report -> {
-                            report.nodes()
-                                    .forEach(status -> disks.computeIfPresent(
-                                            status.node(), (node, disk) -> disk.withoutGarbage(status)));
-                            return shortages(before, after, disks);
-                        }));
+                .thenCompose(all ->
+                        shortages(before, after, disks, evenIfNoLarger).isEmpty()
+                                ? completedFuture(Map.of())
+                                : repair.statusAsync().thenApply(report -> {
+                                    report.nodes()
+                                            .forEach(status -> disks.computeIfPresent(
+                                                    status.node(), (node, disk) -> disk.withoutGarbage(status)));
+                                    return shortages(before, after, disks, evenIfNoLarger);
+                                }));
     }
 
     private CompletableFuture<Optional<Disk>> ask(NodeId node) {
@@ -141,13 +150,15 @@ record CapacityCheck(Rpc rpc, Store store, ClusterRepair repair) {
                 .exceptionally(silent -> Optional.empty());
     }
 
-    private static Map<NodeId, String> shortages(View before, View after, Map<NodeId, Disk> disks) {
+    private static Map<NodeId, String> shortages(
+            View before, View after, Map<NodeId, Disk> disks, boolean evenIfNoLarger) {
         double allBytes = sizeOfOneReplica(before, disks);
         Map<NodeId, String> lacking = new TreeMap<>();
         disks.forEach((node, disk) -> {
             double needed = allBytes * share(after, node) - disk.usedBytes();
             double room = Math.max(0, disk.roomBytes());
-            if (share(after, node) > share(before, node) && needed > room) {
+            boolean grows = share(after, node) > share(before, node);
+            if ((grows || (evenIfNoLarger && disk.isFull())) && needed > room) {
                 lacking.put(
                         node,
                         "node " + after.member(node).orElseThrow().label() + " would need about " + megabytes(needed)

@@ -36,7 +36,9 @@ public final class ShrinkCommand extends ViewCommand {
         }
         views.drainAllBut(kept);
         output().changes().add("begun to drain the other nodes");
-        output().note("the other nodes hand over their data, and have it verified");
+        if (view.members().stream().anyMatch(member -> !kept.contains(member.id()))) {
+            output().note("the other nodes hand over their data, and have it verified");
+        }
         awaitRemoval(
                 views,
                 views.status().members().stream()

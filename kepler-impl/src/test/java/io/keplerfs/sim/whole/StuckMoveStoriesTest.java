@@ -79,6 +79,22 @@ class StuckMoveStoriesTest {
         assertFindsBug("ORDERS_IGNORE_DISKS", StuckMoveStoriesTest::shrinkThatCannotFit);
     }
 
+    /** Each of three nodes owns everything, so the share of the one that stays does not grow. */
+    @Test
+    @Tag("promise")
+    void aShrinkToANodeThatIsFullAndLacksReplicasIsRefused() {
+        MoveStory story = withFiles(3);
+        story.store(2).fillUpTo(0);
+        for (int file = 0; file < 5; file++) {
+            story.put(0, "large " + file, ("in chunks " + file).repeat(50));
+        }
+
+        assertThatThrownBy(() -> story.shrinkTo(2))
+                .hasCauseInstanceOf(PreconditionFailedException.class)
+                .hasMessageContaining("node n3 would need about");
+        assertServes(story);
+    }
+
     @Test
     void anEvictionIsRefusedOnlyIfPutsWouldStop() {
         MoveStory story = withFiles(4);
@@ -116,6 +132,7 @@ class StuckMoveStoriesTest {
 
     /** Any two of the three could settle the view, so none can cancel the move alone. */
     @Test
+    @Tag("promise")
     void severalFullOwnersCancelAMoveTogether() {
         MoveStory story = withFiles(6);
         shrinkAndThenFill(story, 3, 4, 5);
