@@ -33,7 +33,8 @@ public final class DrainCommand extends ViewCommand {
 
     @Option(
             names = "--cancel",
-            description = "Cancel the drain. A node that was drained and removed becomes a member again.")
+            description =
+                    "Cancel the drain. A node that was drained and removed becomes a member again. Name it by its id.")
     private boolean cancel;
 
     @Override
