@@ -26,8 +26,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -50,19 +50,14 @@ class UpgradeIT {
     private Daemons nodes;
     private MixedWrites writes;
 
-    static List<String> earlierReleases() throws IOException {
-        return Files.readAllLines(Path.of("../.ci/earlier-releases"));
-    }
-
-    @Test
-    @Tag("gate")
-    void nodesOfTheLastReleaseAreUpdatedGoBackAndAreUpdatedAgain() throws Exception {
-        nodesAreUpdatedGoBackAndAreUpdatedAgainUnderWritesOfEveryKind(
-                Files.readString(Path.of("../.ci/last-release")).strip());
+    static Stream<String> releases() throws IOException {
+        return Stream.concat(
+                Files.readAllLines(Path.of("../.ci/last-release")).stream(),
+                Files.readAllLines(Path.of("../.ci/earlier-releases")).stream());
     }
 
     @ParameterizedTest
-    @MethodSource("earlierReleases")
+    @MethodSource("releases")
     void nodesAreUpdatedGoBackAndAreUpdatedAgainUnderWritesOfEveryKind(String commit) throws Exception {
         lastRelease = Path.of(outputOf("../.ci/build-last-release", "--path", commit));
         ToolCheck.require(Files.exists(lastRelease), "build the release first: .ci/build-last-release " + commit);
