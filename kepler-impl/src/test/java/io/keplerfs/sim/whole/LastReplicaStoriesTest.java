@@ -39,6 +39,7 @@ class LastReplicaStoriesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
+    @Tag("promise")
     void theNodeThatStaysIsHealedBeforeTheOthersLeave(int size) {
         shrinkToDamagedNode(size);
     }

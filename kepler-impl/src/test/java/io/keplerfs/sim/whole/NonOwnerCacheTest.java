@@ -66,6 +66,7 @@ class NonOwnerCacheTest {
     }
 
     @Test
+    @Tag("promise")
     void aGetFindsTheFileOfARecreatedBucket() {
         makeAnewWithAFile();
         assertThat(world.read(member, "file")).isEqualTo("new");

@@ -178,6 +178,7 @@ class ReceiptStoriesTest {
     }
 
     @Test
+    @Tag("promise")
     void aPutFindsTheNewOwnersWhenAllThatItKnewAreStopped() {
         ChangingOwners cluster = new ChangingOwners(Change.ONE_REPLICA_IS_REPLACED);
         Write write = begin(cluster, cluster.startNonOwner(), Way.PUT, ChangingOwners::storesChunks);

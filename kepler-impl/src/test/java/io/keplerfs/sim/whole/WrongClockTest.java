@@ -96,6 +96,7 @@ class WrongClockTest {
     }
 
     @Test
+    @Tag("promise")
     void aClockThatJumpsAheadExpiresNoFile() {
         change(settings -> settings.withExpiry("", AGE));
         putWithEveryId(right, 1, Durability.QUORUM);

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests two processes that open the same directory. */
 @Tag("long")
+@Tag("gate")
 class DirectoryLockIT {
     @TempDir
     private Path root;
