@@ -56,7 +56,7 @@ public final class Handover {
     private long changedNanos;
     private boolean running;
 
-    /** When the owners may be asked again, so that the hashing of each stays below the limit for repair traffic. */
+    /** When the owners may be asked again, so that their hashing stays below the limit for repair traffic. */
     private long hashedUntilNanos;
 
     public Handover(RepairContext node, AntiEntropy antiEntropy) {
@@ -205,7 +205,7 @@ public final class Handover {
     }
 
     private void restAfter(Collection<Lacking> answers) {
-        long bytes = answers.stream().mapToLong(Lacking::hashedBytes).max().orElse(0);
+        long bytes = answers.stream().mapToLong(Lacking::hashedBytes).sum();
         hashedUntilNanos =
                 loop.nanoTime() + (long) (bytes * 1e9 / node.bandwidth().bytesPerSecond());
     }
