@@ -55,7 +55,10 @@ public final class UploadWindow {
 
     private long durableBytes;
     private long durableAtNanos;
-    private long numbers;
+
+    /** Begins above the number of an upload that has never waited, or that one would take another out of the line when it leaves. */
+    private long numbers = 1;
+
     private boolean sweeps;
 
     UploadWindow(int chunkBytes) {

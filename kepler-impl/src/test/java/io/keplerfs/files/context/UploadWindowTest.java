@@ -85,6 +85,19 @@ class UploadWindowTest {
     }
 
     @Test
+    void anUploadThatNeverWaitedTakesNoOtherOutOfTheLine() {
+        CompletableFuture<?> first = put(2);
+        puts(2, 1);
+        pass(10);
+        assertThat(first).isNotDone();
+
+        window.enter(loop, PutOptions.defaults(), Patience.ENDLESS, () -> 0).leave();
+        pass(5_000);
+
+        assertThat(first).isCompleted();
+    }
+
+    @Test
     void aPutThatHasBegunGoesBeforeThoseThatWait() {
         List<CompletableFuture<?>> puts = puts(30, 2);
         pass(70_000);
