@@ -182,20 +182,29 @@ public final class Registers {
             RegisterKey key, Duration timeout, Function<RegisterAnswer.Found, CompletableFuture<Boolean>> fits) {
         return onLoop(() -> {
             OwnerSets now = acceptors.ownersOf(key);
-            Message query = new RegisterRequest.Query(now.stage(), key, true).encode();
             List<NodeId> others = Stream.concat(
                             now.owners().stream(), acceptors.ownerLookup().drainingMembers().stream())
                     .distinct()
                     .filter(owner -> !owner.equals(acceptors.self()) && acceptors.reachable(owner))
                     .toList();
-            return Futures.anyTrue(others, owner -> {
-                CompletableFuture<@Nullable RegisterAnswer> answered = new CompletableFuture<>();
-                acceptors.ask(
-                        owner, query, acceptors.deadline(timeout), (answer, failure) -> answered.complete(answer));
-                return answered.thenCompose(answer ->
-                        answer instanceof RegisterAnswer.Found copy ? fits.apply(copy) : completedFuture(false));
-            });
+            return Futures.anyTrue(
+                    others,
+                    owner -> copyOf(owner, key, now.stage(), timeout)
+                            .thenCompose(answer -> answer instanceof RegisterAnswer.Found copy
+                                    ? fits.apply(copy)
+                                    : completedFuture(false)));
         });
+    }
+
+    /** Follows an owner into its later stage, because the damaged row may be what keeps this node from entering that. */
+    private CompletableFuture<@Nullable RegisterAnswer> copyOf(
+            NodeId owner, RegisterKey key, long stage, Duration timeout) {
+        CompletableFuture<@Nullable RegisterAnswer> answered = new CompletableFuture<>();
+        Message query = new RegisterRequest.Query(stage, key, true).encode();
+        acceptors.ask(owner, query, acceptors.deadline(timeout), (answer, failure) -> answered.complete(answer));
+        return answered.thenCompose(answer -> answer instanceof RegisterAnswer.Stale later && later.stage() > stage
+                ? copyOf(owner, key, later.stage(), timeout)
+                : answered);
     }
 
     /** Has a majority accept the current value under a new ballot of this window. Completes with whether it did. */

@@ -93,7 +93,8 @@ final class StoredOwnership {
                     || me.filter(member -> member.joinedEpoch() == memberSince(tables))
                             .isEmpty()
                     || mayHaveLostMember(before, after);
-            Optional<RegisterKey> next = me.flatMap(member -> outdated(tables, member, before, after))
+            Optional<RegisterKey> next = me.filter(member -> mayBeLastCopy || !returnsToSoleOwner(after))
+                    .flatMap(member -> outdated(tables, member, before, after))
                     .flatMap(partitions -> clear(tables, after, partitions, mayBeLastCopy, cursor));
             if (next.isPresent()) {
                 return next;
@@ -107,6 +108,16 @@ final class StoredOwnership {
         // Stored together with the view. A founder that knew only its cluster would wait for ever for a view.
         putCluster(tables, Optional.of(after.current().clusterId()));
         return Optional.empty();
+    }
+
+    /**
+     * Whether a drain is cancelled that has left one replica of each register. The owner may not have read its own yet, so those of
+     * this node stay. None of them outlives a tombstone, because a member removes its row when it agrees to a sweep.
+     */
+    private boolean returnsToSoleOwner(Ownership after) {
+        View current = after.current();
+        return current.isDraining(self)
+                && Math.min(current.replication(), current.owners().size()) == 1;
     }
 
     /** Returns the partitions whose registers must go, and stops answering if this node owns some of them now. */

@@ -1,0 +1,49 @@
+package io.keplerfs.sim.whole;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.spi.RegisterRow;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Moves ownership while a node has a damaged register that nobody has noticed yet. */
+@Tag("long")
+@Tag("busy")
+class DamagedRowStoryTest {
+    @Test
+    void aNodeRepairsTheRowThatKeepsItOutOfAStageFromOwnersThatHaveGoneAhead() {
+        MoveStory story = new MoveStory(4);
+        story.putSmallFiles(8);
+        story.node(1).onDisk(tables -> tables.registersAfter(null, Integer.MAX_VALUE)).stream()
+                .map(RegisterRow::key)
+                .filter(key -> key.key().startsWith("small"))
+                .forEach(key -> story.store(1).damage(key.key()));
+
+        story.world.await(story.views(0).drainAsync(story.node(3).id()));
+        story.within(Duration.ofSeconds(5), () -> story.store(1).awaitsRepair());
+        assertThat(story.node(1).ownership().newest().owners()).hasSize(4);
+
+        story.awaitSettled(3, 3);
+        story.node(3).crash();
+        story.assertReadable(1);
+    }
+
+    @Test
+    void aCancelledDrainKeepsTheReplicaThatTheSoleOwnerNeeds() {
+        MoveStory story = new MoveStory(2);
+        story.putSmallFiles(1);
+        story.store(0).damage("small 0");
+        story.views(0).drainAsync(story.node(1).id());
+        story.awaitSettled(1, 2);
+
+        story.views(0).cancelDrainAsync(story.node(1).id());
+        story.within(
+                Duration.ofSeconds(1),
+                () -> story.node(1).ownership().newest().owners().size() == 2);
+        assertThat(story.store(0).isDamaged()).isTrue();
+
+        story.awaitSettled(2, 2);
+        story.assertReadable(0);
+    }
+}
