@@ -125,16 +125,17 @@ final class NodeViews implements ClusterViews {
 
     private CompletableFuture<Void> ifItFits(
             Function<Ownership, CompletableFuture<Void>> check, Supplier<CompletableFuture<View>> order) {
-        return views.ownership()
-                .map(check)
-                .orElseGet(() -> CompletableFuture.completedFuture(null))
-                .thenCompose(fits -> order.get())
+        return viewAdmin
+                .inNewestView(() -> views.ownership()
+                        .map(check)
+                        .orElseGet(() -> CompletableFuture.completedFuture(null))
+                        .thenCompose(fits -> order.get()))
                 .thenAccept(agreed -> {});
     }
 
     @Override
     public CompletableFuture<Void> cancelDrainAsync(NodeId node) {
-        return viewAdmin.cancelDrain(node).thenAccept(agreed -> {});
+        return viewAdmin.inNewestView(() -> viewAdmin.cancelDrain(node)).thenAccept(agreed -> {});
     }
 
     @Override

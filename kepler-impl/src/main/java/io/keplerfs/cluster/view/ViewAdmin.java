@@ -11,12 +11,15 @@ import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -33,6 +36,47 @@ public record ViewAdmin(
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private static final Logger log = LoggerFactory.getLogger(ViewAdmin.class);
+
+    /**
+     * Gives an order, and makes sure that it holds in the newest view. A node that was paused or cut off may find nothing to change in
+     * the view that it knows. It then asks the voters, and repeats the order if there is a later view.
+     */
+    public CompletableFuture<View> inNewestView(Supplier<CompletableFuture<View>> order) {
+        long knownEpoch = views.ownership().map(known -> known.newest().epoch()).orElse(0L);
+        return order.get()
+                .thenComposeAsync(
+                        view -> view.epoch() > knownEpoch && proposer.hasProposed(view)
+                                ? CompletableFuture.completedFuture(view)
+                                : confirm(view, order),
+                        loop::execute);
+    }
+
+    private CompletableFuture<View> confirm(View view, Supplier<CompletableFuture<View>> order) {
+        List<NodeId> voters = view.ring().voters(Ring.MAX_VOTERS);
+        Set<NodeId> answered = new HashSet<>(Set.of(rpc.self()));
+        Predicate<Ownership> isLater = known -> known.newest().epoch() > view.epoch();
+        BooleanSupplier isMajority = () -> Ownership.isMajority(voters, answered::contains);
+        CompletableFuture<Boolean> asked = Futures.anyTrue(
+                voters.stream().filter(voter -> !answered.contains(voter)).toList(),
+                voter -> views.gossip()
+                        .learnFrom(voter)
+                        .thenApply(told -> answered.add(voter) && isMajority.getAsBoolean())
+                        .exceptionally(silent -> false));
+        return loop.onLoop(asked).thenCompose(enough -> {
+            if (views.newest().filter(isLater).isPresent()) {
+                return views.await(isLater, TIMEOUT)
+                        .thenCompose(later -> later.isPresent() ? inNewestView(order) : unconfirmed(view));
+            }
+            return isMajority.getAsBoolean() ? CompletableFuture.completedFuture(view) : unconfirmed(view);
+        });
+    }
+
+    private static CompletableFuture<View> unconfirmed(View view) {
+        return CompletableFuture.failedFuture(
+                new UnavailableException(
+                        "there is nothing to change in " + view
+                                + ", but this node cannot make sure that it is the newest one. Repeat the order, or give it to another node"));
+    }
 
     /**
      * Makes a member give up its ownership, so that it can be removed once the other owners have all its data.

@@ -149,6 +149,11 @@ public final class ViewProposer {
         return done;
     }
 
+    /** Whether this is the last view that this node has proposed. Call it on the loop. */
+    boolean hasProposed(View view) {
+        return view.equals(lastProposal);
+    }
+
     /** Looks at the membership now, and proposes what it finds without waiting for further changes. Thread-safe. */
     public void proposeNow() {
         loop.execute(() -> tick(false));
