@@ -90,6 +90,10 @@ final class FaultyNetwork {
         cutSince.putIfAbsent(new Link(from, to), world.nowNanos());
     }
 
+    void mend(NodeId from, NodeId to) {
+        cutSince.remove(new Link(from, to));
+    }
+
     void slow(NodeId node, double millis) {
         slowMillis.put(node, millis);
     }

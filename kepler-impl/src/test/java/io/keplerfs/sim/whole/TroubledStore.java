@@ -39,7 +39,7 @@ final class TroubledStore extends ForwardingStore {
     /** Whether no copy of another node fits a damaged row. */
     boolean isBeyondRepair;
 
-    private TroubledStore(WholeNode node, Store disk) {
+    TroubledStore(WholeNode node, Store disk) {
         super(disk);
         this.node = node;
     }
@@ -157,6 +157,21 @@ final class TroubledStore extends ForwardingStore {
                 .filter(row -> noticed.contains(row.key()))
                 .map(row -> new RegisterRow(row.key(), row.promised(), Ballot.ZERO, new byte[0], new byte[0]))
                 .toList());
+    }
+
+    @Override
+    public CompletableFuture<Boolean> replaceDamaged(RegisterRow row) {
+        if (isBeyondRepair || !damaged.containsKey(row.key())) {
+            return completedFuture(false);
+        }
+        return super.write(tables -> {
+                    tables.putRegister(row);
+                    return true;
+                })
+                .thenApply(replaced -> {
+                    noticed.remove(row.key());
+                    return damaged.remove(row.key()) != null;
+                });
     }
 
     @Override

@@ -34,6 +34,7 @@ import io.keplerfs.values.VersionId;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -43,6 +44,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
+import javax.crypto.SecretKey;
+import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the production parts of one node on a simulated disk and network, through crashes and restarts. */
@@ -82,6 +85,9 @@ final class WholeNode {
     boolean compresses;
 
     int replication = WholeSimulation.REPLICATION;
+
+    /** Whether it has the default key for encrypted buckets. For the next start. */
+    boolean hasKeys;
 
     /** The member whose label it has from the next start on. */
     WholeNode labelOf = this;
@@ -228,7 +234,7 @@ final class WholeNode {
                         TestCalls.of(name()),
                         SignedLink.Signer.NONE,
                         Runnable::run,
-                        new WrappingKeys(Optional.empty(), new SplittableRandom(1))),
+                        keys(loop)),
                 new NodeParts.Policy(
                         new ViewPolicy(world.evictAfter(), true, OptionalInt.empty()),
                         1 << 20,
@@ -262,6 +268,16 @@ final class WholeNode {
                 }
             }
         });
+    }
+
+    private WrappingKeys keys(SimProcess loop) {
+        if (!hasKeys) {
+            return new WrappingKeys(Optional.empty(), new SplittableRandom(1));
+        }
+        SecretKey key = new SecretKeySpec(new byte[32], "AES");
+        WrappingKeys keys = new WrappingKeys(Optional.of(() -> Map.of("default", List.of(key))), loop.random());
+        keys.loadOn(Runnable::run).join();
+        return keys;
     }
 
     private void join(NodeParts built, SimProcess loop, MemberInfo self, List<MemberInfo> known) {
