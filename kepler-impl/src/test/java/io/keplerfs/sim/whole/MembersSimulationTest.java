@@ -8,9 +8,11 @@ import org.junit.jupiter.api.Test;
 
 /** Runs some seeds of {@link MembersSimulation}. {@link MembersFigures} runs many. {@code -Dseed=4711} replays one seed. */
 @Tag("long")
-@Tag("seeds")
+@Tag("busy")
 class MembersSimulationTest {
     @Test
+    @Tag("promise")
+    @Tag("seeds")
     void noChangeOfMembersLosesAnAcknowledgedFile() {
         SeedRuns.quietly(() -> Seeds.each(Seeds.count(5), seed -> {
             MembersSimulation simulation = new MembersSimulation(seed);

@@ -18,6 +18,8 @@ class WholeNodeTest {
     private static final Duration LENGTH = Duration.ofSeconds(Long.getLong("seconds", 20));
 
     @Test
+    @Tag("gate")
+    @Tag("seeds")
     void nothingAcknowledgedIsLostWhateverFails() {
         SeedRuns runs = new SeedRuns();
         SeedRuns.quietly(() -> Seeds.range(SEEDS).forEach(seed -> runs.run(seed, LENGTH, Seeds.isReplay())));
