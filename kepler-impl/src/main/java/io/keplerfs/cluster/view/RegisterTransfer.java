@@ -186,8 +186,13 @@ public final class RegisterTransfer {
             if (othersDecide || moving.withWithdrawn(rpc.self()).next().isEmpty()) {
                 views.withdraw(moving, "its disk is full, with " + store.usage().freeBytes() + " bytes free");
             }
-        } else if (fails && pace.isAwaited() && moving.allMembers().stream().allMatch(rpc::reachable)) {
-            views.withdraw(moving, "it cannot copy the registers, and the next view waits");
+        } else if (fails && moving.allMembers().stream().allMatch(rpc::reachable)) {
+            if (pace.isAwaited()) {
+                views.withdraw(moving, "it cannot copy the registers, and the next view waits");
+            } else if (store.awaitsRepair()) {
+                // The repair may need a write without this node, which the new owners alone cannot make.
+                views.withdraw(moving, "it cannot copy the registers before its damaged metadata is repaired");
+            }
         }
     }
 
