@@ -115,6 +115,11 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
         return ownsData;
     }
 
+    /** Whether this node knows the views of its cluster, and is in none of them. It has left, or has yet to join. Thread-safe. */
+    public boolean isOutside() {
+        return ownership().filter(known -> known.member(self).isEmpty()).isPresent();
+    }
+
     LevelPromise promise() {
         return promise;
     }

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * every node that it reaches of a change. Other nodes follow the old settings for that while, or as long as a partition hides the new ones.
  * Thread-safe.
  *
- * <p>Nobody waits for a member without data, so its cache proves nothing. Each of its calls reads the record first, or {@linkplain #read beside
+ * <p>Nobody waits for a member without data, or for another node that is in no view, so its cache proves nothing. Each of its calls reads the record first, or {@linkplain #read beside
  * the file}. Only the later steps of that call use the cache.
  *
  * <p>Of every bucket the catalog keeps the record without its notes, unless they are tiny, and of recently used ones the whole. So only
@@ -126,7 +126,8 @@ public final class BucketCatalog {
             Consistency consistency,
             Duration timeout,
             Function<BucketRecord, CompletableFuture<T>> read) {
-        Optional<BucketRecord> guess = isAwaitedByChanges() ? Optional.empty() : cached(bucket);
+        Optional<BucketRecord> guess =
+                isAwaitedByChanges() || versions.isLocal(consistency) ? Optional.empty() : cached(bucket);
         if (guess.isEmpty()) {
             return require(bucket, consistency, timeout).thenCompose(read);
         }
@@ -207,7 +208,7 @@ public final class BucketCatalog {
 
     /** Whether a change of a bucket waits until this node has heard it. Nobody waits for a node that is in no view. */
     public boolean isAwaitedByChanges() {
-        return versions.views().ownsData();
+        return versions.views().ownsData() && !versions.views().isOutside();
     }
 
     private static CompletableFuture<BucketRecord> requireSpace(

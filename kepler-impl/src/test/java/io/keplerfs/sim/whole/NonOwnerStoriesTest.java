@@ -121,6 +121,27 @@ class NonOwnerStoriesTest {
                 .hasSize(2);
     }
 
+    /** A node that has left is in no view either, and so is waited for only by those who know it from gossip. */
+    @Test
+    void aDrainedNodeThatItDoesNotKnowReplacesNoVersion() {
+        world = new ClustersApart(1, List.of(4));
+        WholeNode drained = owner(3);
+        world.await(ClusterAdmin.of(owner(0).cluster()).views().drainAsync(drained.id()));
+        world.until(() -> drained.ownership().member(drained.id()).isEmpty());
+        WholeNode node = startNonOwner(drained);
+        world.put(drained, "file", "first");
+
+        world.await(node.cluster()
+                .changeBucketAsync(WholeSimulation.BUCKET, settings -> settings.withVersioning(Versioning.ON)));
+        world.put(drained, "file", "second");
+
+        assertThat(world.await(ClustersApart.files(owner(0))
+                                .versions()
+                                .listPageAsync(ListOptions.prefix(""), Optional.empty()))
+                        .versions())
+                .hasSize(2);
+    }
+
     @Test
     void itAcknowledgesNoPutIntoABucketWhoseDeleteItHasMissed() {
         WholeNode node = startNonOwner(owner(0));
