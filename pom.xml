@@ -172,6 +172,8 @@
           <additionalClasspathElements>${test.configuration}</additionalClasspathElements>
           <groups>${test.groups}</groups>
           <forkCount>2</forkCount>
+          <!-- UpgradeIT takes by far the longest. It starts early, so that the other fork has work until the end. -->
+          <runOrder>reversealphabetical</runOrder>
           <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dtest.log=target/it-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
         </configuration>
         <executions>
