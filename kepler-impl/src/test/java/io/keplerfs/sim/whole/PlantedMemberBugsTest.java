@@ -20,19 +20,19 @@ class PlantedMemberBugsTest {
     private static final long MOST_SEEDS = 100;
 
     @ParameterizedTest
-    @CsvSource(delimiter = ';', textBlock = """
-            STUCK_OWNER_NEVER_WITHDRAWS;     OVERFILL;  6; an order neither ends nor is cancelled
-            ORDERS_IGNORE_DISKS;             OVERFILL;  4; an order that cannot fit
-            FORMER_OWNERS_RECEIPT_COUNTS;    SHRINK;   20; a file is lost
-            DRAIN_TRUSTS_CHUNKS;             SHRINK;    2; a file is lost
-            DRAIN_TRUSTS_REGISTERS;          SHRINK;   10; an order does not end
-            NO_REPAIR_FROM_DRAINING_NODES;   SHRINK;    4; an order does not end
-            DRAINED_NODE_KEEPS_FAST_WRITES;  SHRINK;    0; a file is lost
-            ORDER_TRUSTS_AN_OLD_VIEW;        CANCEL;    1; an order cannot be cancelled
-            CANCEL_DROPS_THE_GOOD_REPLICA;   CANCEL;    4; an order cannot be cancelled
-            SKIPPED_OWNER_IS_NOT_ASKED;      STOP;      4; a put fails although
-            EXPIRY_TRUSTS_THE_ID;            JOIN;      6; a file is lost
-            """)
+    @CsvSource({
+        "STUCK_OWNER_NEVER_WITHDRAWS, OVERFILL, 6, an order neither ends nor is cancelled",
+        "ORDERS_IGNORE_DISKS, OVERFILL, 4, an order that cannot fit",
+        "FORMER_OWNERS_RECEIPT_COUNTS, SHRINK, 20, a file is lost",
+        "DRAIN_TRUSTS_CHUNKS, SHRINK, 2, a file is lost",
+        "DRAIN_TRUSTS_REGISTERS, SHRINK, 10, an order does not end",
+        "NO_REPAIR_FROM_DRAINING_NODES, SHRINK, 4, an order does not end",
+        "DRAINED_NODE_KEEPS_FAST_WRITES, SHRINK, 0, a file is lost",
+        "ORDER_TRUSTS_AN_OLD_VIEW, CANCEL, 1, an order cannot be cancelled",
+        "CANCEL_DROPS_THE_GOOD_REPLICA, CANCEL, 4, an order cannot be cancelled",
+        "SKIPPED_OWNER_IS_NOT_ASKED, STOP, 4, a put fails although",
+        "EXPIRY_TRUSTS_THE_ID, JOIN, 6, a file is lost"
+    })
     void aRecordedSeedFindsTheBug(String bug, Order order, long recorded, String violation) {
         PatchedCode planted = Patch.named(bug).plant();
 
