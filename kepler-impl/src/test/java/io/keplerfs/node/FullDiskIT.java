@@ -243,6 +243,11 @@ class FullDiskIT {
                     .store(() -> open(data.get(0)))
                     .build();
             try (KeplerNode node = KeplerNode.start(options)) {
+                if (!ofInodes) {
+                    assertThat(data.get(0).resolve("commitlog/spare-for-start-0"))
+                            .as("a part of the reserve is kept for the next start")
+                            .isNotEmptyFile();
+                }
                 Bucket bucket = node.cluster().bucket("files");
                 try (InputStream in = bucket.open(key(i))) {
                     assertThat(in).hasBinaryContent(content(i, 1));

@@ -86,10 +86,12 @@ public final class DiskStore implements Store {
         this.directory = DataDirectory.claim(options, disk, failure, opened);
         disk.lookForRoom();
         StartReserve reserve = new StartReserve(directory.root(), disk);
+        StartReserve ofBytes = new StartReserve(directory.root(), unwatched);
+        boolean lacksBytes = ofBytes.isNeeded();
         if (reserve.isNeeded()) {
             reserve.release();
             // Closing frees the files beside meta.db, and another program would take their room.
-            opened.push(new StartReserve(directory.root(), unwatched)::takeAll);
+            opened.push(ofBytes::takeAll);
         }
         this.metadata = MetadataDatabase.open(directory, options, disk, failure, opened);
         directory.publish();
@@ -108,6 +110,8 @@ public final class DiskStore implements Store {
         opened.push(backups::close);
         if (!reserve.isNeeded()) {
             reserve.take();
+        } else if (lacksBytes) {
+            ofBytes.takeHalf();
         }
         log.info("opened {} as node {} ({}): {}", directory.root(), nodeId(), options.label(), usage());
     }

@@ -31,6 +31,20 @@ record StartReserve(Path root, Disk disk) {
         }
     }
 
+    /**
+     * Takes back half of what a start on a full disk has left, because another program would fill all of it. The other half is for deletes. It
+     * uses one file, because inodes may be as scarce.
+     */
+    void takeHalf() {
+        List<SpareFile> files = SpareFile.forStart(root, disk);
+        long wholeBytes = files.stream().mapToLong(SpareFile::bytes).sum();
+        try {
+            new SpareFile(root, disk, files.get(0).name(), Math.min(wholeBytes, disk.freeBytes(root) / 2)).ensure();
+        } catch (IOException noRoom) {
+            log.debug("no reserve for the next start in {}: {}", root, noRoom.toString());
+        }
+    }
+
     /** As {@link #take}, and also takes a rest that is smaller than one file. A stop frees no more than that. */
     void takeAll() {
         take();
