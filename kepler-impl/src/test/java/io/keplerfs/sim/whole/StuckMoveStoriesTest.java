@@ -276,16 +276,32 @@ class StuckMoveStoriesTest {
     }
 
     @Test
-    void aMoveThatDamageHoldsUpWaitsForTheOperatorsCancel() {
+    void aMoveThatDamageHoldsUpNamesTheNodeAndIsCancelled() {
         MoveStory story = withFiles(3);
         story.store(2).damage("small 7");
         story.store(2).isBeyondRepair = true;
         story.shrinkTo(2);
-        story.world.pass(Duration.ofSeconds(40));
+        story.world.pass(Duration.ofSeconds(15));
         assertThat(story.status(0).obstacle()).contains("ownership is moving", "n3 repairs damaged metadata");
         story.put(0, "meanwhile", "small");
 
+        story.awaitSettled(3, 3);
+        assertServes(story);
+    }
+
+    @Test
+    void aMoveWhoseOldOwnersCannotSendWaitsForTheOperatorsCancel() {
+        MoveStory story = withFiles(3);
+        story.store(0).failsScans = true;
+        story.store(1).failsScans = true;
+        story.shrinkTo(2);
+        story.world.pass(Duration.ofSeconds(40));
+        assertThat(story.status(0).obstacle()).contains("ownership is moving");
+        story.put(0, "meanwhile", "small");
+
         story.world.await(story.views(0).cancelDrainAsync(story.node(0).id()));
+        story.store(0).failsScans = false;
+        story.store(1).failsScans = false;
         story.awaitSettled(3, 3);
         assertServes(story);
     }
