@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -93,6 +94,23 @@ public final class CopyAccess {
     /** The notes for a copy with this key. */
     public Notes notesOf(FileInfo original, String key) {
         return keep(original.key().equals(key) ? underSameKey : underOtherKey, original.notes());
+    }
+
+    /**
+     * The notes for a restored file, without the grants that may have been revoked since. It keeps those that the replaced file has
+     * too, and those of its own owner. If it replaces none, it keeps all but the public ones.
+     */
+    public static Notes withoutNewGrants(Notes restored, Optional<Notes> replaced) {
+        if (replaced.isEmpty()) {
+            return keep(Kept.OF_USERS, restored);
+        }
+        String ofOwner = ":" + restored.pairs().getOrDefault(S3Notes.OWNER, "");
+        Set<String> present = S3Notes.grantsIn(replaced.get().pairs());
+        Set<String> grants = S3Notes.grantsIn(restored.pairs());
+        if (!grants.removeIf(grant -> !present.contains(grant) && !grant.endsWith(ofOwner))) {
+            return restored;
+        }
+        return grants.isEmpty() ? restored.without(S3Notes.ACL) : restored.with(S3Notes.ACL, String.join(",", grants));
     }
 
     private static Notes keep(Kept kept, Notes notes) {

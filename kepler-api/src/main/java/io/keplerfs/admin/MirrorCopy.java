@@ -6,8 +6,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
@@ -49,15 +52,20 @@ public interface MirrorCopy extends AutoCloseable {
     /**
      * Copies the files from the target into the bucket, with type, metadata, notes and parts. They get new ids and dates. A copy
      * whose bytes are not those of its original is not written. A damaged file of the bucket is replaced. Nothing is deleted.
+     * A copy that the cluster cannot decrypt fails, and is not written. A plain one is encrypted if the bucket says so.
      *
      * <p>The index at the target tells which files the backup should have. The listener hears of each that is missing, too old or
      * foreign, and the report is then not clean. Such a copy never replaces a file. See {@link Report#completeAt()} for a backup
      * without an index.
      *
-     * <p>A bucket that is missing is made with the settings of the original, without its mirrors, webhooks and quota. One that exists gets
-     * the settings that it lacks. A bucket with another name gets no policy, and files keep their grants as {@link
-     * io.keplerfs.CopyAccess} says. A restore {@linkplain RestoreOptions#withTime to a time} sets no expiry or lifecycle rules, because
-     * they could delete the files again.
+     * <p>A bucket that is missing is made with the settings of the original, without its mirrors, webhooks and quota. One that exists keeps
+     * its settings, also those that it lacks: see {@link Report#differingSettings()} and {@link RestoreOptions#withApplySettings}. A
+     * bucket with another name gets no policy. A restore {@linkplain RestoreOptions#withTime to a time} sets no expiry or lifecycle
+     * rules, because they could delete the files again.
+     *
+     * <p>Files keep their grants as {@link io.keplerfs.CopyAccess} says, but for those that the owner may have revoked. A file gets no
+     * grant that the replaced one lacks. One that replaces none gets public grants only if the current copies go into a new bucket, and
+     * the cluster does not have the original.
      *
      * @throws io.keplerfs.NotFoundException if the bucket at the target is missing or empty
      * @throws io.keplerfs.PreconditionFailedException if the copy is of a bucket with another name, and this bucket has files, unless
@@ -112,7 +120,7 @@ public interface MirrorCopy extends AutoCloseable {
      * @param key its key in the bucket
      * @param outcome what the call has found
      * @param sizeBytes its length if it is equal or restored, and otherwise 0
-     * @param detail the reason for people. Empty if it is equal or restored
+     * @param detail the reason for people. If it is equal or restored, empty or a remark
      * @param ofBackup whether it speaks against the whole backup, which may lack files or be too old. The key then names no file
      */
     record Finding(String key, Outcome outcome, long sizeBytes, String detail, boolean ofBackup) {
@@ -130,10 +138,25 @@ public interface MirrorCopy extends AutoCloseable {
      * @param completeAt the backup has all changes before this time, by the clock of its source. It is at most about an hour ago while
      *     the mirror keeps up. Empty if the backup has no index, as before format level 3. A clean restore then does not show that
      *     no file is missing
+     * @param differingSettings the settings in which the bucket differs from the backup after a restore, such as {@code policy}, each
+     *     with a sentence that says how. They do not keep the report from being clean
+     * @param appliedSettings the settings of an existing bucket that {@link RestoreOptions#withApplySettings} has changed
      */
-    record Report(Map<Outcome, Long> counts, long bytes, Optional<Instant> completeAt) {
+    record Report(
+            Map<Outcome, Long> counts,
+            long bytes,
+            Optional<Instant> completeAt,
+            Map<String, String> differingSettings,
+            List<String> appliedSettings) {
         public Report {
             counts = Map.copyOf(counts);
+            differingSettings = Collections.unmodifiableMap(new TreeMap<>(differingSettings));
+            appliedSettings = List.copyOf(appliedSettings);
+        }
+
+        /** For a call that has compared no settings. */
+        public Report(Map<Outcome, Long> counts, long bytes, Optional<Instant> completeAt) {
+            this(counts, bytes, completeAt, Map.of(), List.of());
         }
 
         /** For a backup without an index. */
@@ -157,8 +180,11 @@ public interface MirrorCopy extends AutoCloseable {
         private final Optional<Instant> time;
         private final boolean overwrites;
         private final Optional<Duration> maxAge;
+        private final boolean appliesSettings;
 
-        private RestoreOptions(Optional<Instant> time, boolean overwrites, Optional<Duration> maxAge) {
+        private RestoreOptions(
+                Optional<Instant> time, boolean overwrites, Optional<Duration> maxAge, boolean appliesSettings) {
+            this.appliesSettings = appliesSettings;
             this.maxAge = maxAge;
             this.time = time;
             this.overwrites = overwrites;
@@ -166,17 +192,30 @@ public interface MirrorCopy extends AutoCloseable {
 
         /** Restores the current copies. A file of the bucket is replaced only if it is older than the original of its copy. */
         public static RestoreOptions defaults() {
-            return new RestoreOptions(Optional.empty(), false, Optional.empty());
+            return new RestoreOptions(Optional.empty(), false, Optional.empty(), false);
         }
 
         /** Sets {@link #time()}. The target must keep versions. */
         public RestoreOptions withTime(Instant value) {
-            return new RestoreOptions(Optional.of(value), overwrites, maxAge);
+            return new RestoreOptions(Optional.of(value), overwrites, maxAge, appliesSettings);
         }
 
         /** Replaces {@link #overwrites()}. */
         public RestoreOptions withOverwrite(boolean value) {
-            return new RestoreOptions(time, value, maxAge);
+            return new RestoreOptions(time, value, maxAge, appliesSettings);
+        }
+
+        /** Replaces {@link #appliesSettings()}. */
+        public RestoreOptions withApplySettings(boolean value) {
+            return new RestoreOptions(time, overwrites, maxAge, value);
+        }
+
+        /**
+         * Whether a bucket that exists gets the settings of the backup in place of its own, and files get the ACLs of their copies. That
+         * can make files public. Mirrors, webhooks and the quota stay.
+         */
+        public boolean appliesSettings() {
+            return appliesSettings;
         }
 
         /**
@@ -188,7 +227,7 @@ public interface MirrorCopy extends AutoCloseable {
             if (value.isNegative() || value.isZero()) {
                 throw new IllegalArgumentException("the greatest age of a backup must be positive, and is " + value);
             }
-            return new RestoreOptions(time, overwrites, Optional.of(value));
+            return new RestoreOptions(time, overwrites, Optional.of(value), appliesSettings);
         }
 
         /**

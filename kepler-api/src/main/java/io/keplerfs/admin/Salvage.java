@@ -147,11 +147,20 @@ public interface Salvage extends AutoCloseable {
      * fencing token. Versions and markers keep their order. The time of modification is new. Files that exist in the cluster are not
      * changed, so it is safe to repeat the call.
      *
+     * <p>A bucket that exists keeps its settings, and its new files get no public grants. {@link Summary#unreadable} then names the
+     * settings that are not restored. It does get the versioning and holds that its versions need. A file that the cluster cannot
+     * decrypt is written all the same, and its {@link Result#detail} says so.
+     *
      * @param cluster target, best a new cluster
      * @param listener called with the result of each version
      * @throws io.keplerfs.KeplerException if the cluster refuses a write. Repeat the call later
      */
     void restoreInto(KeplerCluster cluster, Consumer<Result> listener) throws IOException;
+
+    /** As {@link #restoreInto}, but a bucket that exists gets each setting that the salvaged one had, and its new files keep their ACLs. */
+    default void restoreWithSettingsInto(KeplerCluster cluster, Consumer<Result> listener) throws IOException {
+        throw new UnsupportedOperationException(getClass().getName() + " applies no settings");
+    }
 
     /**
      * Restores everything as {@link #restoreInto} does, but into the new data directory of a <em>restore drill</em>.

@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param name the key without the prefix of the folder. For a local name that cannot be decoded, it only resembles that name
  * @param action what was done
  * @param sizeBytes length of the file. 0 if it was skipped or has failed, or if the call has not seen it
- * @param reason why it was skipped or has failed, as a sentence for people. Otherwise empty
+ * @param reason why it was skipped or has failed, or what a restore has left out, as a sentence for people. Otherwise empty
  * @param failure present if it has failed
  */
 public record FileResult(String name, Action action, long sizeBytes, String reason, Optional<IOException> failure) {

@@ -105,6 +105,11 @@ public final class FolderOptions {
         return with(changed -> changed.dryRun = true);
     }
 
+    /** Lets a {@link PastFolder} give each file the ACL of its older version, even with grants that the present file lacks. */
+    public FolderOptions withApplySettings() {
+        return with(changed -> changed.appliesSettings = true);
+    }
+
     /**
      * Lets a sync take a local file for unchanged if it has the size and the time of the stored one, without reading it. That is faster,
      * but misses a change that keeps both.
@@ -218,6 +223,10 @@ public final class FolderOptions {
         return values.dryRun;
     }
 
+    boolean appliesSettings() {
+        return values.appliesSettings;
+    }
+
     boolean trustsTimes() {
         return values.trustsTimes;
     }
@@ -270,6 +279,7 @@ public final class FolderOptions {
         OptionalLong maxDelete = OptionalLong.empty();
         Optional<Predicate<FolderRisk>> confirmation = Optional.empty();
         Optional<Consumer<String>> unmatchedGlobs = Optional.empty();
+        boolean appliesSettings;
         boolean trustsTimes;
         boolean followsLinks;
         OptionalInt parallelism = OptionalInt.empty();
@@ -290,6 +300,7 @@ public final class FolderOptions {
             maxDelete = from.maxDelete;
             confirmation = from.confirmation;
             unmatchedGlobs = from.unmatchedGlobs;
+            appliesSettings = from.appliesSettings;
             trustsTimes = from.trustsTimes;
             followsLinks = from.followsLinks;
             parallelism = from.parallelism;

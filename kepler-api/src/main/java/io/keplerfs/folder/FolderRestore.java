@@ -7,6 +7,7 @@ import io.keplerfs.Hold;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
 import io.keplerfs.folder.FileResult.Action;
 import java.io.IOException;
 import java.time.Instant;
@@ -188,7 +189,8 @@ final class FolderRestore {
                     "the bucket " + current.bucket()
                             + " has another file with this key, and keeps no versions. Delete that file, or turn versioning on");
         } else if (wanted != null) {
-            writes.copy(past.name(), wanted, current);
+            Notes notes = notesOf(wanted, current);
+            writes.copy(past.name(), wanted, current, notes.equals(access.notesOf(wanted.notes())) ? null : notes);
         } else {
             writes.delete(past.name(), Objects.requireNonNull(current));
         }
@@ -205,6 +207,14 @@ final class FolderRestore {
                 && current.sizeBytes() == wanted.sizeBytes()
                 && current.notes()
                         .withHold(Hold.NONE)
-                        .equals(access.notesOf(wanted.notes()).withHold(Hold.NONE));
+                        .equals(notesOf(wanted, current).withHold(Hold.NONE));
+    }
+
+    /** The ACL of a version changes in place, so a deleted file has the one that its owner has set last. */
+    private Notes notesOf(FileInfo wanted, @Nullable FileInfo current) {
+        Notes allowed = access.notesOf(wanted.notes());
+        return current == null || options.appliesSettings()
+                ? allowed
+                : CopyAccess.withoutNewGrants(allowed, Optional.of(current.notes()));
     }
 }

@@ -62,6 +62,9 @@ public final class PastFolder {
      * without its hold. No byte moves. A file that was deleted at that time gets a marker. No version is removed, so a restore to the
      * time before this call takes it back.
      *
+     * <p>A file gets no grant that the replaced one lacks, but see {@link FolderOptions#withApplySettings}. It fails, also in a dry run,
+     * if the cluster cannot decrypt its older version.
+     *
      * <p>A file fails if somebody writes it between the listing and its restore. A repetition leaves the restored files {@linkplain
      * FileResult.Action#UNCHANGED unchanged}.
      *
@@ -94,7 +97,7 @@ public final class PastFolder {
                     Optional<BucketInfo> present = inPlace ? Optional.of(source) : find(bucket);
                     BucketSettings settings = present.map(BucketInfo::settings).orElse(OF_NEW_BUCKET);
                     CopyAccess access = CopyAccess.between(source.name(), source.settings(), bucket, settings);
-                    RestoreWrites writes = new RestoreWrites(run, target.bucket(), files / batches);
+                    RestoreWrites writes = new RestoreWrites(run, folder.bucket(), target.bucket(), files / batches);
                     FolderRestore restore =
                             new FolderRestore(run, folder, path, time, access, new HistoryGaps(source, time), writes);
                     restore.requireHistory();

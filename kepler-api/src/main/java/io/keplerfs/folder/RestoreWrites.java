@@ -6,30 +6,47 @@ import io.keplerfs.CopyResult;
 import io.keplerfs.DeleteResult;
 import io.keplerfs.Deletion;
 import io.keplerfs.FileInfo;
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.GetOptions;
+import io.keplerfs.Hold;
+import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
+import io.keplerfs.Notes;
 import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.Waiting;
 import io.keplerfs.folder.FileResult.Action;
+import io.keplerfs.text.S3Notes;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Makes the copies and deletes of a restore in batches. Each has the file that the listing has shown as its condition. For the caller's thread. */
 final class RestoreWrites {
     private final FolderRun run;
     private final FolderOptions options;
+    private final Bucket source;
     private final Bucket target;
     private final FolderBatches<Write> copies;
     private final FolderBatches<Write> deletes;
 
-    /** @param file the version to copy, or the file to delete */
+    /**
+     * @param file the version to copy, or the file to delete
+     * @param fewerGrants the notes of the copy, if it gets only a part of the ACL
+     */
     private record Write(
             String name,
             Action action,
             FileInfo file,
-            @Nullable FileInfo replaced) implements FolderBatches.Change {
+            @Nullable FileInfo replaced,
+            @Nullable Notes fewerGrants) implements FolderBatches.Change {
         @Override
         public void end(FolderRun run, FileResult result) {
             run.record(result);
@@ -41,7 +58,14 @@ final class RestoreWrites {
         }
 
         FileResult success() {
-            return FileResult.of(name, action, file.sizeBytes());
+            return new FileResult(
+                    name,
+                    action,
+                    file.sizeBytes(),
+                    fewerGrants == null
+                            ? ""
+                            : "its ACL of that time has grants that the present file lacks, which are left out",
+                    Optional.empty());
         }
 
         FileResult failure(KeplerException reason) {
@@ -53,7 +77,8 @@ final class RestoreWrites {
         }
     }
 
-    RestoreWrites(FolderRun run, Bucket target, int batchSize) {
+    RestoreWrites(FolderRun run, Bucket source, Bucket target, int batchSize) {
+        this.source = source;
         this.run = run;
         this.options = run.options();
         this.target = target;
@@ -61,18 +86,18 @@ final class RestoreWrites {
         this.deletes = new FolderBatches<>(run, batchSize, this::sendDeletes);
     }
 
-    void copy(String name, FileInfo wanted, @Nullable FileInfo current) {
-        add(copies, new Write(name, Action.TRANSFERRED, wanted, current));
+    void copy(String name, FileInfo wanted, @Nullable FileInfo current, @Nullable Notes fewerGrants) {
+        add(copies, new Write(name, Action.TRANSFERRED, wanted, current, fewerGrants));
     }
 
     /** @throws IOException beyond the limit of deletes */
     void delete(String name, FileInfo extra) throws IOException {
         run.guards().claimDelete();
-        add(deletes, new Write(name, Action.DELETED, extra, null));
+        add(deletes, new Write(name, Action.DELETED, extra, null, null));
     }
 
     private void add(FolderBatches<Write> batches, Write write) {
-        if (options.dryRun()) {
+        if (options.dryRun() && !needsKey(write)) {
             write.end(run, write.success());
         } else {
             batches.add(write);
@@ -84,21 +109,77 @@ final class RestoreWrites {
         deletes.flush();
     }
 
+    private boolean needsKey(Write write) {
+        return write.action == Action.TRANSFERRED
+                && S3Notes.needsKeyOfNode(write.file.notes().pairs());
+    }
+
+    /** A server-side copy needs no key, so it would also copy what nobody can read. */
     private List<FileResult> sendCopies(List<Write> batch) throws KeplerException {
-        List<CopyResult> results =
-                target.copyBatch(batch.stream().map(this::copyOf).toList());
-        return FolderBatches.outcomes(batch, results, (write, result) -> write.outcome(result.failure()));
+        List<CompletableFuture<?>> reads =
+                batch.stream().<CompletableFuture<?>>map(this::decryptFirstByte).toList();
+        List<Optional<KeplerException>> obstacles =
+                reads.stream().map(RestoreWrites::failureOf).toList();
+        List<Copy> readable = IntStream.range(0, batch.size())
+                .filter(at -> obstacles.get(at).isEmpty() && !options.dryRun())
+                .mapToObj(at -> copyOf(batch.get(at)))
+                .toList();
+        Iterator<CopyResult> results = readable.isEmpty()
+                ? Collections.emptyIterator()
+                : target.copyBatch(readable).iterator();
+        List<FileResult> outcomes = new ArrayList<>();
+        for (int at = 0; at < batch.size(); at++) {
+            Optional<KeplerException> obstacle = obstacles.get(at);
+            outcomes.add(batch.get(at)
+                    .outcome(
+                            obstacle.isPresent() || options.dryRun()
+                                    ? obstacle
+                                    : results.next().failure()));
+        }
+        return outcomes;
+    }
+
+    private CompletableFuture<?> decryptFirstByte(Write write) {
+        FileInfo file = write.file;
+        return needsKey(write)
+                ? Waiting.withoutCallbackExecutor(source)
+                        .versions()
+                        .snapshotAsync(file.key(), file.version(), GetOptions.defaults())
+                        .thenCompose(found -> found.readAsync(0, (int) Math.min(1, file.sizeBytes())))
+                : CompletableFuture.completedFuture(true);
+    }
+
+    /** A missing key is the fault of one file. Many refusals in a row would stop the call. */
+    private static Optional<KeplerException> failureOf(CompletableFuture<?> read) {
+        try {
+            Waiting.forResult(read);
+            return Optional.empty();
+        } catch (ForbiddenException withoutKey) {
+            return Optional.of(new InvalidRequestException(
+                    "the cluster cannot decrypt its version of that time: " + withoutKey.getMessage(), withoutKey));
+        } catch (KeplerException failure) {
+            return Optional.of(failure);
+        }
     }
 
     /** The id is made just before it is sent, because a write with an old id needs a second round. */
     private Copy copyOf(Write write) {
-        PutOptions given = options.putOptions();
+        PutOptions given = write.fewerGrants == null ? options.putOptions() : described(write.file, write.fewerGrants);
         PutOptions conditional =
                 write.replaced == null ? given.withIfAbsent() : given.withIfMatch(write.replaced.etag());
         return new Copy(
                 Piece.of(write.file),
                 write.file.key(),
                 conditional.withVersion(CopyIds.forCopyOf(write.file.version())));
+    }
+
+    /** A copy with notes of its own inherits nothing. One without any would inherit the ACL, so it gets an empty one. */
+    private PutOptions described(FileInfo file, Notes notes) {
+        Notes own = notes.withHold(Hold.NONE);
+        return options.putOptions()
+                .withContentType(file.contentType())
+                .withMetadata(file.metadata())
+                .withNotes(own.equals(Notes.NONE) ? own.with(S3Notes.ACL, "") : own);
     }
 
     private List<FileResult> sendDeletes(List<Write> batch) throws KeplerException {

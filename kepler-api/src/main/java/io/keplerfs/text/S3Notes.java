@@ -1,7 +1,11 @@
 package io.keplerfs.text;
 
+import java.util.Arrays;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Names the notes of the S3 endpoint that copies, restores and events have to mind too. */
 public final class S3Notes {
@@ -41,4 +45,17 @@ public final class S3Notes {
             "x-amz-website-redirect-location", "s3.redirect");
 
     private S3Notes() {}
+
+    /** The entries of the ACL in these notes, such as {@code READ:*all} and {@code FULL_CONTROL:ann}. Only groups have a star. */
+    public static Set<String> grantsIn(Map<String, String> notes) {
+        return Arrays.stream(notes.getOrDefault(ACL, "").split(","))
+                .filter(grant -> !grant.isEmpty())
+                .collect(Collectors.toCollection(LinkedHashSet::new));
+    }
+
+    /** Whether a node needs one of its keys to read a file with these notes. That of SSE-C comes with each request. */
+    public static boolean needsKeyOfNode(Map<String, String> notes) {
+        return notes.containsKey(ENCRYPTION)
+                && !notes.getOrDefault(ENCRYPTION, "").startsWith("CUSTOMER ");
+    }
 }

@@ -124,8 +124,10 @@ class LayersTest {
         layers.put("access", with(base, "json"));
         layers.put("files", with(owned, "cluster.replication", "cluster.repair", "access", "base.encryption"));
         layers.put("client", with(base, "base.net", "access", "json"));
-        // Of the registers, it only reads the time in a cursor.
-        layers.put("follow", with(base, "base.net", "json", "client", "lock", "folder", "cluster.register"));
+        // Of the registers, it only reads the time in a cursor. Of the encryption, it only knows the formats.
+        layers.put(
+                "follow",
+                with(base, "base.net", "json", "client", "lock", "folder", "cluster.register", "base.encryption"));
         layers.put("gateway.web", with(base, "cluster.monitor"));
         layers.put("gateway.http", with(base, "gateway.web", "access", "json", "cluster.monitor"));
         layers.put("gateway.s3", with(base, "gateway.web", "access", "base.encryption"));

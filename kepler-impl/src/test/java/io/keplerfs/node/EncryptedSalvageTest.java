@@ -11,6 +11,7 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.Notes;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.Salvage;
@@ -27,6 +28,7 @@ import java.util.Random;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -75,6 +77,34 @@ class EncryptedSalvageTest {
         return files;
     }
 
+    @Test
+    void aBucketThatExistsStaysClosedAndEncryptsUntilTheSettingsAreAskedFor() throws IOException {
+        try (KeplerNode lost = start("lost", false)) {
+            lost.cluster().createBucket("docs", BucketSettings.DEFAULTS.withNote("s3.policy", "{}"));
+            lost.cluster().bucket("docs").put("a", random(9), PUT.withNotes(Notes.NONE.with("s3.acl", "READ:*all")));
+        }
+        try (Salvage salvage = Salvage.open(List.of(home.resolve("lost")));
+                KeplerNode fresh = start("fresh", true)) {
+            KeplerCluster cluster = fresh.cluster();
+            BucketSettings closed = BucketSettings.DEFAULTS.withEncryption();
+            cluster.createBucket("docs", closed);
+
+            salvage.restoreInto(cluster, result -> {});
+
+            assertThat(cluster.bucketInfo("docs").settings()).isEqualTo(closed);
+            assertThat(salvage.summary().unreadable())
+                    .singleElement()
+                    .asString()
+                    .contains("s3.policy");
+            assertThat(cluster.bucket("docs").find("a").orElseThrow().notes().pairs())
+                    .containsOnlyKeys("s3.encryption");
+            assertThat(cluster.bucket("docs").get("a")).isEqualTo(random(9));
+
+            salvage.restoreWithSettingsInto(cluster, result -> {});
+            assertThat(cluster.bucketInfo("docs").settings()).isEqualTo(closed.withNote("s3.policy", "{}"));
+        }
+    }
+
     @ParameterizedTest
     @CsvSource({"OFF, true", "ON, false"})
     void filesComeBackReadableAndEncryptedAsBefore(Versioning versioning, boolean hasKeyMeanwhile) throws IOException {
@@ -91,6 +121,11 @@ class EncryptedSalvageTest {
                 List<Salvage.Result> results = new ArrayList<>();
                 salvage.restoreInto(remote, results::add);
                 assertThat(results).hasSize(files.size()).allMatch(result -> result.outcome() == expected);
+                assertThat(results)
+                        .allMatch(result -> result.detail().contains("cannot decrypt")
+                                == (expected == Outcome.RESTORED
+                                        && !hasKeyMeanwhile
+                                        && result.file().isEncrypted()));
             }
         }
 

@@ -155,7 +155,9 @@ class VersionSalvageTest {
                     result -> meanwhile.add(
                             fresh.cluster().bucketInfoAsync("logs").join()));
 
-            assertThat(meanwhile).extracting(BucketInfo::settings).containsExactly(BucketSettings.DEFAULTS);
+            assertThat(meanwhile)
+                    .extracting(BucketInfo::settings)
+                    .containsExactly(BucketSettings.DEFAULTS.withNote("kepler.restoring", ""));
             assertThat(fresh.cluster()
                             .bucketInfo("logs")
                             .settings()

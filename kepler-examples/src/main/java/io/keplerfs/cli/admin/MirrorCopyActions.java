@@ -2,6 +2,7 @@ package io.keplerfs.cli.admin;
 
 import static io.keplerfs.cli.admin.FollowerCommand.names;
 
+import com.google.gson.Gson;
 import com.google.gson.JsonObject;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
@@ -15,6 +16,7 @@ import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Visible;
 import io.keplerfs.settings.Settings;
+import io.keplerfs.text.ExpiryNote;
 import io.keplerfs.text.PathText;
 import io.keplerfs.text.TimeText;
 import io.keplerfs.text.Words;
@@ -34,6 +36,8 @@ final class MirrorCopyActions {
     /** More lines would push the summary off the screen. */
     private static final int MOST_LINES = 100;
 
+    private static final int MOST_REMARKS = 10;
+
     private long lines;
 
     /** Harmless findings are counted apart, so that they hide no lost file. */
@@ -41,6 +45,9 @@ final class MirrorCopyActions {
 
     /** The findings that are of the whole backup, and of no file. */
     private long gaps;
+
+    /** Files that are in order, and have a remark. */
+    private long remarks;
 
     /** The target of the call, once the node has answered. */
     private Optional<Target> called = Optional.empty();
@@ -76,6 +83,12 @@ final class MirrorCopyActions {
         private boolean overwrite;
 
         @Option(
+                names = "--apply-settings",
+                description =
+                        "Give an existing bucket the settings of the backup, and files their ACLs. That can make them public.")
+        private boolean applySettings;
+
+        @Option(
                 names = "--target-bucket",
                 paramLabel = "BUCKET",
                 description = "The bucket at the target. Default: the target's field 'bucket', else BUCKET.")
@@ -88,8 +101,9 @@ final class MirrorCopyActions {
         private Optional<String> maxAge = Optional.empty();
 
         private MirrorCopy.RestoreOptions restoreOptions(Output output) {
-            MirrorCopy.RestoreOptions plain =
-                    MirrorCopy.RestoreOptions.defaults().withOverwrite(overwrite);
+            MirrorCopy.RestoreOptions plain = MirrorCopy.RestoreOptions.defaults()
+                    .withOverwrite(overwrite)
+                    .withApplySettings(applySettings);
             MirrorCopy.RestoreOptions options = maxAge.map(
                             text -> Words.named("--max-age", () -> plain.withMaxAge(TimeText.duration(text))))
                     .orElse(plain);
@@ -120,8 +134,30 @@ final class MirrorCopyActions {
         Target target = flags.targetBucket.map(named::withBucket).orElse(named);
         try (MirrorCopy copy = open(cluster, bucket, target)) {
             MirrorCopy.Report report = copy.restore(flags.restoreOptions(output), finding -> print(finding, output));
-            return show(report, bucket, target, output);
+            int exitCode = show(report, bucket, target, output);
+            showSettings(report, flags, output);
+            if (report.count(MirrorCopy.Outcome.RESTORED) > 0 && hasRules(cluster, bucket)) {
+                output.note("The expiry or lifecycle rules of " + bucket
+                        + " also apply to the restored files, and may delete them");
+            }
+            return exitCode;
         }
+    }
+
+    private static void showSettings(MirrorCopy.Report report, RestoreFlags flags, Output output) {
+        if (output.json()) {
+            return;
+        } else if (!report.appliedSettings().isEmpty()) {
+            output.line("set as in the backup: " + Visible.name(String.join(", ", report.appliedSettings())));
+        }
+        report.differingSettings().forEach((name, how) -> output.line(Visible.name(name + " differs: " + how)));
+        if (!report.differingSettings().isEmpty() && !flags.applySettings) {
+            output.note("--apply-settings takes the settings of the backup");
+        }
+    }
+
+    private static boolean hasRules(KeplerCluster cluster, String bucket) throws IOException {
+        return cluster.bucketInfo(bucket).settings().notes().keySet().stream().anyMatch(ExpiryNote::hasRules);
     }
 
     /** Returns the exit code. */
@@ -165,7 +201,11 @@ final class MirrorCopyActions {
         }
         boolean isLater = finding.outcome() == MirrorCopy.Outcome.LATER;
         if (!finding.outcome().needsALook() && !isLater) {
-            return;
+            boolean hasRemark = finding.outcome() != MirrorCopy.Outcome.CHANGING
+                    && !finding.detail().isEmpty();
+            if (hasRemark && ++remarks <= MOST_REMARKS) {
+                output.note(Visible.name(finding.key() + ": " + finding.detail()));
+            }
         } else if (!output.json() && finding.ofBackup()) {
             gaps++;
             output.line(finding.detail());
@@ -201,6 +241,12 @@ final class MirrorCopyActions {
         }
         json.addProperty("bytes", report.bytes());
         report.completeAt().ifPresent(time -> json.addProperty("completeAt", time.toString()));
+        if (!report.differingSettings().isEmpty()) {
+            json.add("differingSettings", new Gson().toJsonTree(report.differingSettings()));
+        }
+        if (!report.appliedSettings().isEmpty()) {
+            json.add("appliedSettings", new Gson().toJsonTree(report.appliedSettings()));
+        }
         return json;
     }
 }

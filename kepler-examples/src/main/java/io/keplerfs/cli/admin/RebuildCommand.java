@@ -20,6 +20,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -74,6 +75,12 @@ public final class RebuildCommand extends Subcommand implements Callable<Integer
     @ArgGroup(multiplicity = "1")
     private Action action = new Action();
 
+    @Option(
+            names = "--apply-settings",
+            description =
+                    "With --into: give a bucket that exists the salvaged settings, and its files their public grants.")
+    private boolean applySettings;
+
     @Parameters(
             preprocessor = Wildcards.class,
             arity = "1..*",
@@ -84,6 +91,7 @@ public final class RebuildCommand extends Subcommand implements Callable<Integer
     @Override
     public Integer call() throws IOException {
         Output output = output();
+        require(!applySettings || !action.into.isEmpty(), "--apply-settings is only for --into");
         if (action.fromPeers) {
             return fromPeers(output).code();
         }
@@ -98,14 +106,19 @@ public final class RebuildCommand extends Subcommand implements Callable<Integer
                 output.note("start the drill with: kepler node --node-id drill --data-dir " + action.drill);
             } else {
                 try (KeplerCluster cluster = environment().connector().connect(action.into)) {
-                    salvage.restoreInto(cluster, result -> {
+                    Consumer<Salvage.Result> listener = result -> {
                         if (result.outcome() == Outcome.RESTORED) {
                             output.changes()
                                     .add("restored " + result.file().bucket() + "/"
                                             + result.file().key());
                         }
                         results.add(result);
-                    });
+                    };
+                    if (applySettings) {
+                        salvage.restoreWithSettingsInto(cluster, listener);
+                    } else {
+                        salvage.restoreInto(cluster, listener);
+                    }
                 }
             }
             Salvage.Summary after = salvage.summary();

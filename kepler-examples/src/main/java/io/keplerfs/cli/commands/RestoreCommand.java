@@ -58,6 +58,11 @@ public final class RestoreCommand extends ClientCommand {
             description = "Delete the files that were created after that time. Their versions stay.")
     private boolean deleteNewer;
 
+    @Option(
+            names = "--apply-settings",
+            description = "Give each file its ACL of that time, even with grants that the present file lacks.")
+    private boolean applySettings;
+
     @Mixin
     private final FolderFlags folder = new FolderFlags();
 
@@ -95,7 +100,8 @@ public final class RestoreCommand extends ClientCommand {
         long[] changed = new long[1];
         try {
             return folder.run(output, Verb.RESTORE, target.bucket() + "/" + target.key(), options -> {
-                FolderOptions guarded = noClobber.applyTo(maxDelete.applyTo(options));
+                FolderOptions guarded =
+                        noClobber.applyTo(maxDelete.applyTo(applySettings ? options.withApplySettings() : options));
                 FolderReport report = past.restoreInto(
                         target.bucket(),
                         deleteNewer ? FolderOutput.warningOfUnmatchedGlobs(guarded.withDelete(), output) : guarded);

@@ -93,7 +93,7 @@ public final class FolderOutput {
         } else if (output.json() || (dryRun && file.reason().isEmpty())) {
             Verb done = file.action() == Action.DELETED ? Verb.DELETE : verb;
             output.result(() -> "would " + JsonShapes.word(done) + " " + Visible.name(file.name()), () -> asJson(file));
-        } else if (file.action() == Action.FAILED || (file.action() == Action.SKIPPED && !output.quiet())) {
+        } else if (file.action() == Action.FAILED || (!file.reason().isEmpty() && !output.quiet())) {
             if (progress != null) {
                 progress.clearLine();
             }

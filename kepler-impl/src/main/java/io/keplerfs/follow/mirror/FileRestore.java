@@ -1,53 +1,78 @@
 package io.keplerfs.follow.mirror;
 
 import io.keplerfs.Bucket;
-import io.keplerfs.CopyAccess;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.GetOptions;
-import io.keplerfs.PutOptions;
+import io.keplerfs.Notes;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Restores one file. A copy that is not proven may fill a gap, and never replaces a file. Thread-safe.
+ * Restores one file. A copy that is not proven may fill a gap, and never replaces a file. One that the cluster cannot decrypt is not
+ * written at all. Thread-safe.
  *
  * @param isBackup whether a mirror has written to the site, as far as that can be told
  */
 record FileRestore(
-        Bucket bucket, Site site, BackupProof proof, CopyAccess access, boolean isBackup, boolean overwrites) {
+        Bucket bucket, Site site, BackupProof proof, RestoredGrants grants, boolean isBackup, boolean overwrites) {
     MirrorCopy.Finding run(String key, Site.Entry copy, Instant arrivedAt) throws IOException {
         Optional<FileSnapshot> file = StoredContent.find(bucket, key);
         Optional<MirrorCopy.Finding> doubt =
                 copy.origin().isPresent() ? proof.doubt(key, copy.origin().get()) : doubtOfForeign(key);
-        if (file.isPresent()) {
-            Optional<MirrorCopy.Finding> left = doubt.isPresent()
-                    ? Optional.of(with(doubt.get(), "so the bucket keeps its file"))
-                    : reasonToKeep(key, copy, comparable(copy, file.get()), arrivedAt);
-            if (left.isPresent()) {
-                return left.get();
-            }
+        if (file.isPresent() && doubt.isPresent()) {
+            return with(doubt.get(), "so the bucket keeps its file");
         }
         Site.Content content = site.open(copy);
+        Optional<MirrorCopy.Finding> left =
+                file.isPresent() ? reasonToKeep(copy, content, file.get(), arrivedAt) : Optional.empty();
+        if (left.isPresent()) {
+            return left.get();
+        }
+        Notes original = content.description().notes();
+        Optional<String> obstacle = KeyProof.obstacle(bucket, key, original);
+        if (obstacle.isPresent()) {
+            return undecryptable(key, obstacle.get(), file.isPresent());
+        }
+        Notes notes = grants.ofRestored(original, file.map(FileSnapshot::info));
         try (InputStream bytes = CopyCheck.open(copy, content)) {
             StoredContent.write(
                     bucket,
                     key,
-                    restored(content),
+                    content.description().withNotes(notes),
                     bytes,
-                    file.map(seen -> seen.info().etag()),
-                    isContent(copy, content) ? options -> options : PutOptions::withStoredBytes);
+                    file.map(seen -> seen.info().etag()));
         }
+        MirrorCopy.Finding restored = inOrder(key, MirrorCopy.Outcome.RESTORED, content, notes);
         return doubt.map(found ->
                         with(found, copy.origin().isPresent() ? "which was restored" : "and was restored unchecked"))
-                .orElseGet(() -> new MirrorCopy.Finding(key, MirrorCopy.Outcome.RESTORED, copy.sizeBytes(), ""));
+                .orElse(restored);
+    }
+
+    private MirrorCopy.Finding inOrder(String key, MirrorCopy.Outcome outcome, Site.Content copy, Notes ofFile) {
+        String ofAcl = grants.record(key, copy.description().notes(), ofFile);
+        return new MirrorCopy.Finding(
+                key,
+                outcome,
+                copy.sizeBytes(),
+                KeyProof.isOfClient(ofFile) ? "only an S3 client has its key (SSE-C), so it was not decrypted" : ofAcl);
+    }
+
+    private static MirrorCopy.Finding undecryptable(String key, String obstacle, boolean hasFile) {
+        return new MirrorCopy.Finding(
+                key,
+                MirrorCopy.Outcome.FAILED,
+                0,
+                obstacle + (hasFile ? ". The bucket keeps its file" : ". It was not written"));
     }
 
     private Optional<MirrorCopy.Finding> doubtOfForeign(String key) {
@@ -63,66 +88,75 @@ record FileRestore(
         return new MirrorCopy.Finding(doubt.key(), doubt.outcome(), 0, doubt.detail() + ", " + consequence);
     }
 
-    private Optional<MirrorCopy.Finding> reasonToKeep(String key, Site.Entry copy, FileSnapshot file, Instant arrivedAt)
-            throws IOException {
+    private Optional<MirrorCopy.Finding> reasonToKeep(
+            Site.Entry copy, Site.Content content, FileSnapshot file, Instant arrivedAt) throws IOException {
         FileInfo info = file.info();
         boolean hasChecksum = copy.origin().isPresent();
         boolean mayReplace = overwrites
                 || (hasChecksum && (KeyCopy.isOfVersion(copy, info) || CopyCheck.isOlder(info, copy, arrivedAt)));
+        boolean isSame;
         try {
-            if (CopyCheck.hasSameBytes(site, copy, file) || wasRestoredWithFewerGrants(copy, file)) {
-                return Optional.of(new MirrorCopy.Finding(key, MirrorCopy.Outcome.EQUAL, copy.sizeBytes(), ""));
-            } else if (!mayReplace) {
-                return Optional.of(
-                        new MirrorCopy.Finding(
-                                key,
-                                MirrorCopy.Outcome.KEPT,
-                                0,
-                                hasChecksum
-                                        ? "the bucket has a newer file with this key"
-                                        : "the bucket has another file with this key, and the object has no checksum of a mirror"));
-            }
+            isSame = hasSameContent(copy, content, file);
         } catch (CorruptFileException | UnavailableException unreadable) {
             // A newer file may be back when its nodes are.
             if (!mayReplace && (unreadable instanceof UnavailableException || !hasChecksum)) {
                 throw unreadable;
             }
+            return Optional.empty();
         }
-        return Optional.empty();
+        if (isSame) {
+            return KeyProof.canOpen(bucket, info) ? Optional.of(ofEqual(content, info)) : Optional.empty();
+        }
+        return mayReplace
+                ? Optional.empty()
+                : FileWalk.found(
+                        info.key(),
+                        MirrorCopy.Outcome.KEPT,
+                        hasChecksum
+                                ? "the bucket has a newer file with this key"
+                                : "the bucket has another file with this key, and the object has no checksum of a mirror");
     }
 
-    private boolean wasRestoredWithFewerGrants(Site.Entry copy, FileSnapshot file) throws IOException {
-        if (copy.origin().isEmpty()
-                || copy.sizeBytes() != file.info().sizeBytes()
-                || KeyCopy.looksLike(copy, file.info())) {
+    /** After a rotation the file is readable, and its copy may not be. */
+    private MirrorCopy.Finding ofEqual(Site.Content content, FileInfo file) throws IOException {
+        Notes original = content.description().notes();
+        boolean hasSameKey = Objects.equals(
+                original.pairs().get(S3Notes.ENCRYPTION), file.notes().pairs().get(S3Notes.ENCRYPTION));
+        Optional<String> obstacle = hasSameKey ? Optional.empty() : KeyProof.obstacle(bucket, file.key(), original);
+        if (obstacle.isPresent()) {
+            return undecryptable(file.key(), obstacle.get(), true);
+        }
+        Notes notes = grants.ofEqual(original, file.notes());
+        if (!notes.equals(file.notes())) {
+            bucket.versions().replaceNotes(file, notes, false);
+        }
+        return inOrder(file.key(), MirrorCopy.Outcome.EQUAL, content, notes);
+    }
+
+    /** Who may read the file, and how the bucket has encrypted it, do not count. Of an object that no mirror has written, only the bytes do. */
+    private boolean hasSameContent(Site.Entry copy, Site.Content content, FileSnapshot stored) throws IOException {
+        FileInfo info = stored.info();
+        Site.Description ofFile = new Site.Description(info.contentType(), info.metadata(), info.notes(), List.of());
+        if (copy.sizeBytes() != info.sizeBytes()
+                || (copy.origin().isPresent() && !essence(content.description()).equals(essence(ofFile)))) {
             return false;
         }
-        return Fingerprint.describeAlike(Fingerprint.of(restored(site.open(copy))), Fingerprint.of(file.info()))
-                && CheckedStream.sha256(StoredContent.of(file))
-                        .equals(copy.origin().get().sha256());
-    }
-
-    private Site.Description restored(Site.Content content) {
-        Site.Description copy = content.description();
-        return new Site.Description(copy.contentType(), copy.metadata(), access.notesOf(copy.notes()), copy.parts());
-    }
-
-    /** An object of another store is encrypted as the bucket says. What a mirror has written comes back as it was stored. */
-    private boolean isContent(Site.Entry copy, Site.Content content) {
-        return !isBackup
-                && copy.origin().isEmpty()
-                && !content.description().notes().pairs().containsKey(S3Notes.ENCRYPTION);
-    }
-
-    /** The file with the bytes that the copy would have. */
-    private FileSnapshot comparable(Site.Entry copy, FileSnapshot stored) throws IOException {
-        FileInfo file = stored.info();
         try {
-            return file.isEncrypted() && copy.origin().isEmpty() && isContent(copy, site.open(copy))
-                    ? bucket.versions().snapshot(file.key(), file.version(), GetOptions.defaults())
-                    : stored;
+            FileSnapshot file = StoredContent.isEncrypted(content.description()) || !info.isEncrypted()
+                    ? stored
+                    : bucket.versions().snapshot(info.key(), info.version(), GetOptions.defaults());
+            return CheckedStream.sha256(StoredContent.of(file))
+                    .equals(copy.origin().isPresent() ? copy.origin().get().sha256() : CheckedStream.sha256(content));
         } catch (ForbiddenException withoutKey) {
-            return stored;
+            return false;
         }
+    }
+
+    private static String essence(Site.Description file) {
+        Notes notes = file.notes().without(S3Notes.ACL).without(S3Notes.OWNER);
+        for (String name : S3Notes.OF_STORED_BYTES) {
+            notes = notes.without(name);
+        }
+        return Fingerprint.of(file.withNotes(notes));
     }
 }

@@ -9,6 +9,7 @@ import io.keplerfs.FileSnapshot;
 import io.keplerfs.FileVersion;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.GetOptions;
+import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ListPage;
@@ -17,27 +18,42 @@ import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.VersionPage;
+import io.keplerfs.base.encryption.SaltedTag;
 import io.keplerfs.client.TargetClient;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.Target;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.Optional;
 
 /**
  * A bucket of another KeplerFS cluster. A copy is an ordinary file with the type, metadata, notes and parts of the original. One more
  * note, {@value #ORIGIN}, has its {@link Origin}. If the original has a note with that name, its value follows after a line break.
+ *
+ * <p>A bucket that encrypts does so with the copies of plain files too. The site gives them back as they came.
  */
 public final class KeplerSite implements Site {
     private static final String ORIGIN = "kepler.origin";
 
+    /** Encrypting a file drops these notes. So the copy also has them with {@link #SPARE} before their names. */
+    private static final List<String> OF_PLAIN_BYTES = List.of(S3Notes.CHECKSUM, S3Notes.MULTIPART);
+
+    private static final String SPARE = ORIGIN + ".";
+
     private static final int VERSION_DIGITS = 32;
+
+    private static final GetOptions STORED = GetOptions.defaults().withStoredBytes();
 
     private final KeplerCluster cluster;
     private final Bucket bucket;
+
+    /** Whether the bucket encrypted when it was last seen. Empty until that matters. */
+    private volatile Optional<Boolean> encrypts = Optional.empty();
 
     /** The site closes the cluster. */
     public KeplerSite(KeplerCluster cluster, String bucket) {
@@ -80,22 +96,19 @@ public final class KeplerSite implements Site {
 
     @Override
     public Optional<Entry> stat(String key, Optional<String> version) throws KeplerException {
-        return find(key, version).map(FileSnapshot::info).map(file -> {
+        return find(key, version, STORED).map(FileSnapshot::info).map(file -> {
             String note = file.notes().pairs().getOrDefault(ORIGIN, "");
             return new Entry(key, file.sizeBytes(), file.etag(), version, Origin.parse(note.split("\n", 2)[0]));
         });
     }
 
-    private Optional<FileSnapshot> find(String key, Optional<String> version) throws KeplerException {
-        if (version.isEmpty()) {
-            return StoredContent.find(bucket, key);
-        }
+    private Optional<FileSnapshot> find(String key, Optional<String> version, GetOptions options)
+            throws KeplerException {
         try {
-            return Optional.of(bucket.versions()
-                    .snapshot(
-                            key,
-                            VersionId.parse(version.get()),
-                            GetOptions.defaults().withStoredBytes()));
+            return Optional.of(
+                    version.isEmpty()
+                            ? bucket.snapshot(key, options)
+                            : bucket.versions().snapshot(key, VersionId.parse(version.get()), options));
         } catch (NotFoundException absent) {
             return Optional.empty();
         }
@@ -150,9 +163,31 @@ public final class KeplerSite implements Site {
         return new Listed(file.key(), file.sizeBytes(), Optional.of(file.etag()), file.modifiedAt(), version.marker());
     }
 
+    /** It asks for the content first, because an access key with few permissions cannot see whether a file is encrypted. */
     @Override
     public Content open(Entry entry) throws KeplerException {
-        FileSnapshot file = find(entry.key(), entry.version())
+        if (entry.origin().isEmpty()) {
+            return open(entry, STORED);
+        }
+        StoredContent content;
+        try {
+            content = open(entry, GetOptions.defaults());
+        } catch (ForbiddenException withoutKey) {
+            StoredContent stored = open(entry, STORED);
+            if (asItCame(entry, stored).isPresent()) {
+                throw withoutKey;
+            }
+            return stored;
+        }
+        Optional<Content> plain = asItCame(entry, content);
+        if (plain.isPresent()) {
+            return plain.get();
+        }
+        return content.file().info().isEncrypted() ? open(entry, STORED) : content;
+    }
+
+    private StoredContent open(Entry entry, GetOptions options) throws KeplerException {
+        FileSnapshot file = find(entry.key(), entry.version(), options)
                 .filter(found -> found.info().etag().equals(entry.etag()))
                 .orElseThrow(() -> new PreconditionFailedException("'" + entry.key() + "' has changed at the target"));
         Notes notes = file.info().notes();
@@ -163,21 +198,83 @@ public final class KeplerSite implements Site {
         return StoredContent.of(file, notes);
     }
 
+    /** The copy of a plain file, without what the encryption of this bucket has changed. Empty for any other copy. */
+    private static Optional<Content> asItCame(Entry entry, StoredContent content) {
+        Description copy = content.description();
+        Notes notes = copy.notes().without(S3Notes.ENCRYPTION);
+        for (String name : OF_PLAIN_BYTES) {
+            String spare = notes.pairs().get(SPARE + name);
+            notes = spare == null
+                    ? notes.without(name)
+                    : notes.without(SPARE + name).with(name, spare);
+        }
+        List<Part> parts = StoredContent.isEncrypted(copy)
+                ? copy.parts().stream()
+                        .map(part -> new Part(
+                                part.number(),
+                                part.sizeBytes(),
+                                SaltedTag.parse(part.tag()).name().replace("%20", " ")))
+                        .toList()
+                : copy.parts();
+        Description plain = new Description(copy.contentType(), copy.metadata(), notes, parts);
+        return Fingerprint.describeAlike(entry.origin().orElseThrow().fingerprint(), Fingerprint.of(plain))
+                ? Optional.of(new StoredContent(content.file(), plain))
+                : Optional.empty();
+    }
+
     @Override
     public void put(String key, Origin origin, Content content, Optional<String> seen) throws IOException {
-        if (key.equals(SiteKeys.CLAIM)) {
-            guardGrants(MirrorClaim.read(content).map(MirrorClaim::settings).orElse(BucketSettings.DEFAULTS));
-        }
         Description file = content.description();
         String own = file.notes().pairs().get(ORIGIN);
-        Notes notes = file.notes().with(ORIGIN, origin.toText() + (own == null ? "" : "\n" + own));
+        Description copy = file.withNotes(file.notes().with(ORIGIN, origin.toText() + (own == null ? "" : "\n" + own)));
+        if (key.equals(SiteKeys.CLAIM)) {
+            guardGrants(MirrorClaim.read(content).map(MirrorClaim::settings).orElse(BucketSettings.DEFAULTS));
+            // Like the index, the claim has no content of a file, and each release must be able to read it.
+            try (InputStream bytes = CheckedStream.open(key, content, origin.sha256())) {
+                bucket.put(key, bytes, StoredContent.optionsOf(copy, seen).withStoredBytes());
+            }
+            return;
+        }
+        Description spared = withSpares(copy);
+        if (spared.equals(copy) || encrypts()) {
+            write(key, origin, content, spared, seen);
+            return;
+        }
+        FileInfo written = write(key, origin, content, copy, seen);
+        if (written.isEncrypted()) {
+            encrypts = Optional.of(true);
+            write(key, origin, content, spared, Optional.of(written.etag()));
+        }
+    }
+
+    private static Description withSpares(Description copy) {
+        Notes notes = copy.notes();
+        for (String name : OF_PLAIN_BYTES) {
+            String value = notes.pairs().get(name);
+            notes = value == null || StoredContent.isEncrypted(copy) ? notes : notes.with(SPARE + name, value);
+        }
+        return copy.withNotes(notes);
+    }
+
+    private boolean encrypts() throws KeplerException {
+        if (encrypts.isEmpty()) {
+            encrypts = Optional.of(
+                    cluster.bucketInfo(bucket.name()).settings().encryptionKey().isPresent());
+        }
+        return encrypts.orElseThrow();
+    }
+
+    private FileInfo write(String key, Origin origin, Content content, Description copy, Optional<String> seen)
+            throws IOException {
         try (InputStream bytes = CheckedStream.open(key, content, origin.sha256())) {
-            StoredContent.write(
-                    bucket,
-                    key,
-                    new Description(file.contentType(), file.metadata(), notes, file.parts()),
-                    bytes,
-                    seen);
+            return StoredContent.write(bucket, key, copy, bytes, seen);
+        } catch (ForbiddenException refused) {
+            // A target that lacks the key of its bucket still takes the files that are encrypted already.
+            if (!refused.isQuotaExceeded() && !StoredContent.isEncrypted(copy) && encrypts()) {
+                throw new InvalidRequestException(
+                        "the target cannot encrypt the file: " + refused.getMessage(), refused);
+            }
+            throw refused;
         }
     }
 

@@ -86,7 +86,8 @@ record MirrorClaim(
         return ReservedNotes.withoutRules(settings)
                 .withoutNote(S3Notes.LIFECYCLE_ROUND)
                 .withoutNote(ExpiryNote.ROUND)
-                .withoutNote(MirrorRestore.RESTORED_FROM);
+                .withoutNote(MirrorRestore.RESTORED_FROM)
+                .withoutNote(ReservedNotes.RESTORING);
     }
 
     boolean isOf(BucketInfo source) {

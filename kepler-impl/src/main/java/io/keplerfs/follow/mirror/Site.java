@@ -160,6 +160,10 @@ public interface Site extends AutoCloseable {
             metadata = Map.copyOf(metadata);
             parts = List.copyOf(parts);
         }
+
+        Description withNotes(Notes others) {
+            return new Description(contentType, metadata, others, parts);
+        }
     }
 
     /** One line of the table of parts, as in {@link io.keplerfs.PartInfo}. */

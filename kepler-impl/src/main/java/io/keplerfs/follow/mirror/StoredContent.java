@@ -13,6 +13,7 @@ import io.keplerfs.Notes;
 import io.keplerfs.PartChoice;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PutOptions;
+import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -45,33 +46,19 @@ record StoredContent(FileSnapshot file, Site.Description description) implements
     }
 
     /**
-     * Writes a file that this class would describe in the same way. The parts keep their numbers and tags, because S3 needs them to
-     * decrypt.
+     * Writes a file with its description. An encrypted one is stored as it is, and its parts keep their numbers and tags, because these
+     * are needed to decrypt it. Any other file is encrypted if the bucket says so.
      *
      * @param seen the etag of the version to replace. Empty if there must be none
      */
-    static void write(Bucket bucket, String key, Site.Description description, InputStream bytes, Optional<String> seen)
+    static FileInfo write(
+            Bucket bucket, String key, Site.Description description, InputStream bytes, Optional<String> seen)
             throws IOException {
-        write(bucket, key, description, bytes, seen, PutOptions::withStoredBytes);
-    }
-
-    /** @param meaning adds to the options whether the bytes are stored ones */
-    static void write(
-            Bucket bucket,
-            String key,
-            Site.Description description,
-            InputStream bytes,
-            Optional<String> seen,
-            UnaryOperator<PutOptions> meaning)
-            throws IOException {
-        PutOptions options = meaning.apply(seen.map(PutOptions::ifMatch)
-                .orElse(PutOptions.ifAbsent())
-                .withContentType(Fingerprint.inAHeader(description.contentType()))
-                .withMetadata(description.metadata())
-                .withNotes(description.notes()));
+        UnaryOperator<PutOptions> meaning =
+                isEncrypted(description) ? PutOptions::withStoredBytes : UnaryOperator.identity();
+        PutOptions options = meaning.apply(optionsOf(description, seen));
         if (description.parts().isEmpty()) {
-            bucket.put(key, bytes, options);
-            return;
+            return bucket.put(key, bytes, options);
         }
         PartUpload upload = bucket.beginParts(key, options);
         try {
@@ -84,7 +71,7 @@ record StoredContent(FileSnapshot file, Site.Description description) implements
             if (bytes.read() >= 0) {
                 throw new CorruptFileException("'" + key + "' has more bytes than its table of parts");
             }
-            upload.complete(parts, options);
+            return upload.complete(parts, options);
         } catch (IOException failure) {
             try {
                 upload.abort();
@@ -93,6 +80,18 @@ record StoredContent(FileSnapshot file, Site.Description description) implements
             }
             throw failure;
         }
+    }
+
+    static PutOptions optionsOf(Site.Description description, Optional<String> seen) {
+        return seen.map(PutOptions::ifMatch)
+                .orElse(PutOptions.ifAbsent())
+                .withContentType(Fingerprint.inAHeader(description.contentType()))
+                .withMetadata(description.metadata())
+                .withNotes(description.notes());
+    }
+
+    static boolean isEncrypted(Site.Description description) {
+        return description.notes().pairs().containsKey(S3Notes.ENCRYPTION);
     }
 
     @Override

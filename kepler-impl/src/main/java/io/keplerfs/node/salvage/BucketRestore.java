@@ -4,7 +4,6 @@ import com.google.common.collect.Iterables;
 import com.google.common.collect.Maps;
 import com.google.common.io.ByteStreams;
 import io.keplerfs.Bucket;
-import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.CopyAccess;
@@ -13,6 +12,7 @@ import io.keplerfs.DeleteOptions;
 import io.keplerfs.ExpiredHistory;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.Hold;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
@@ -24,6 +24,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.Salvage.Outcome;
 import io.keplerfs.admin.Salvage.Result;
+import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.files.lookup.SalvagedVersion;
 import io.keplerfs.text.ExpiryNote;
 import io.keplerfs.text.S3Notes;
@@ -31,11 +32,13 @@ import io.keplerfs.values.VersionId;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
@@ -46,6 +49,7 @@ import java.util.function.UnaryOperator;
  * <p>A version stays unversioned only if it is written while versioning is off. So those that begin a history come first, for all keys.
  *
  * @param hasSettings false if the record of the bucket is lost, so that the settings are a guess
+ * @param appliesSettings whether a bucket that exists gets these settings too
  * @param losses told of settings that cannot be restored
  */
 record BucketRestore(
@@ -53,6 +57,7 @@ record BucketRestore(
         String name,
         BucketSettings settings,
         boolean hasSettings,
+        boolean appliesSettings,
         Consumer<Result> listener,
         Consumer<String> losses) {
 
@@ -62,10 +67,22 @@ record BucketRestore(
                 settings.notes(),
                 note -> !note.equals(S3Notes.LIFECYCLE_ROUND)
                         && !note.equals(ExpiryNote.ROUND)
+                        && !note.equals(ReservedNotes.RESTORING)
                         && !note.equals(ExpiredHistory.NOTE));
-        restoreNotes(Maps.filterKeys(notes, note -> !ExpiryNote.hasRules(note)));
-        restoreFiles(files);
-        restoreNotes(Maps.filterKeys(notes, ExpiryNote::hasRules));
+        Map<String, String> first = Maps.filterKeys(notes, note -> !ExpiryNote.hasRules(note));
+        BucketSettings created = new BucketSettings(Versioning.OFF, false, first).withNote(ReservedNotes.RESTORING, "");
+        boolean isNew = cluster.createBucket(name, created).settings().notes().equals(created.notes());
+        if (!isNew && !appliesSettings) {
+            restoreFiles(files);
+            reportDifferences(notes, changeNotes(Map.of()));
+        } else if (appliesSettings) {
+            changeNotes(first);
+            restoreFiles(files);
+            changeNotes(notes);
+        } else {
+            new BucketRestore(cluster, name, settings, hasSettings, true, listener, losses).restoreFiles(files);
+            changeNotes(Maps.filterKeys(notes, ExpiryNote::hasRules));
+        }
     }
 
     private void restoreFiles(Iterable<Iterable<SalvagedVersion>> files) throws IOException {
@@ -89,21 +106,29 @@ record BucketRestore(
         }
     }
 
-    /** A bucket that exists keeps the notes that it has. */
-    private void restoreNotes(Map<String, String> notes) throws KeplerException {
-        BucketInfo bucket = cluster.createBucket(name, new BucketSettings(Versioning.OFF, false, notes));
-        if (!bucket.settings().notes().keySet().containsAll(notes.keySet())) {
-            bucket = cluster.changeBucket(name, now -> {
-                Map<String, String> both = new HashMap<>(notes);
-                both.putAll(now.notes());
-                return new BucketSettings(now.versioning(), now.holds(), both);
-            });
-        }
-        Maps.difference(notes, bucket.settings().notes())
-                .entriesDiffering()
-                .keySet()
-                .forEach(note ->
-                        losses.accept("the note " + note + " of the bucket " + name + ". The cluster has another one"));
+    /** Sets these notes, ends the mark of a new bucket, and returns all notes. */
+    private Map<String, String> changeNotes(Map<String, String> notes) throws KeplerException {
+        UnaryOperator<BucketSettings> edit = now -> {
+            Map<String, String> both =
+                    new HashMap<>(now.withoutNote(ReservedNotes.RESTORING).notes());
+            both.putAll(notes);
+            return new BucketSettings(now.versioning(), now.holds(), both);
+        };
+        BucketSettings present = cluster.bucketInfo(name).settings();
+        return (edit.apply(present).equals(present)
+                        ? present
+                        : cluster.changeBucket(name, edit).settings())
+                .notes();
+    }
+
+    private void reportDifferences(Map<String, String> salvaged, Map<String, String> present) {
+        new TreeMap<>(salvaged).forEach((note, value) -> {
+            if (!value.equals(present.get(note))) {
+                losses.accept("the note " + note + " of the bucket " + name + ". The cluster has "
+                        + (present.containsKey(note) ? "another one" : "that bucket without it")
+                        + ", and --apply-settings sets it");
+            }
+        });
     }
 
     private static boolean comesFirst(SalvagedVersion oldest) {
@@ -149,13 +174,18 @@ record BucketRestore(
             Optional<FileVersion> newest = bucket().versions().find(file.key(), Optional.empty());
             Optional<VersionId> newestId = newest.map(found -> found.file().version());
             if (newestId.equals(before)) {
-                boolean versioned = write(version, newest, notes);
-                return new Result(
-                        file,
-                        Outcome.RESTORED,
-                        versioned && !file.versioned()
-                                ? "version " + file.version() + " was not versioned, and now it is"
-                                : "");
+                Notes allowed = CopyAccess.hasGrants(notes) ? access().notesOf(notes) : notes;
+                Notes kept = appliesSettings ? allowed : CopyAccess.withoutNewGrants(allowed, Optional.empty());
+                boolean versioned = write(version, newest, kept);
+                List<String> remarks = new ArrayList<>();
+                if (versioned && !file.versioned()) {
+                    remarks.add("version " + file.version() + " was not versioned, and now it is");
+                }
+                if (!kept.equals(allowed)) {
+                    remarks.add("it has lost its public grants, because the bucket was there before");
+                }
+                whyUndecryptable(file).ifPresent(remarks::add);
+                return new Result(file, Outcome.RESTORED, String.join("; ", remarks));
             }
             return bucket().versions()
                             .find(file.key(), Optional.of(file.version()))
@@ -176,6 +206,19 @@ record BucketRestore(
         }
     }
 
+    /** The sources may be all that is left of a file, and its key may come later. So it is written first. */
+    private Optional<String> whyUndecryptable(FileInfo file) throws IOException {
+        if (!S3Notes.needsKeyOfNode(file.notes().pairs())) {
+            return Optional.empty();
+        }
+        try {
+            bucket().open(file.key()).close();
+            return Optional.empty();
+        } catch (ForbiddenException withoutKey) {
+            return Optional.of("the cluster cannot decrypt it: " + withoutKey.getMessage());
+        }
+    }
+
     /** Returns whether the version is versioned now. */
     private boolean write(SalvagedVersion version, Optional<FileVersion> newest, Notes notes) throws IOException {
         FileInfo file = version.info();
@@ -193,11 +236,12 @@ record BucketRestore(
         // Owners cannot tell whether they have forgotten a write with an old id, once they have forgotten any.
         condition = newest.isEmpty() ? condition.retryOf(file.version()) : condition.withVersion(file.version());
         condition = token.isPresent() ? condition.withFencingToken(token.getAsLong()) : condition;
-        Notes kept = CopyAccess.hasGrants(notes) ? access().notesOf(notes) : notes;
-        UnaryOperator<PutOptions> described = options -> options.withContentType(file.contentType())
+        // A bucket that has begun to encrypt in this cluster does so with these files too.
+        boolean isStored = file.isEncrypted() || settings.encryptionKey().isPresent();
+        UnaryOperator<PutOptions> meaning = isStored ? PutOptions::withStoredBytes : UnaryOperator.identity();
+        UnaryOperator<PutOptions> described = options -> meaning.apply(options.withContentType(file.contentType())
                 .withMetadata(file.metadata())
-                .withNotes(kept)
-                .withStoredBytes();
+                .withNotes(notes));
         List<PartInfo> parts = version.parts();
         try (InputStream content = version.open()) {
             return (parts.isEmpty()
@@ -206,6 +250,7 @@ record BucketRestore(
                                     bucket().beginParts(file.key(), described.apply(PutOptions.defaults())),
                                     parts,
                                     content,
+                                    meaning.apply(PutOptions.defaults()),
                                     condition))
                     .versioned();
         }
@@ -213,17 +258,15 @@ record BucketRestore(
 
     /** The parts keep their numbers and tags, because a writer may need them to make sense of the bytes. */
     private static FileInfo writeParts(
-            PartUpload upload, List<PartInfo> parts, InputStream content, PutOptions condition) throws IOException {
+            PartUpload upload, List<PartInfo> parts, InputStream content, PutOptions ofPart, PutOptions condition)
+            throws IOException {
         try {
             for (PartInfo part : parts) {
                 InputStream bytes = new FilterInputStream(ByteStreams.limit(content, part.sizeBytes())) {
                     @Override
                     public void close() {}
                 };
-                upload.put(
-                        part.number(),
-                        bytes,
-                        PutOptions.defaults().withStoredBytes().withNotes(Notes.NONE.withTag(part.tag())));
+                upload.put(part.number(), bytes, ofPart.withNotes(Notes.NONE.withTag(part.tag())));
             }
             return upload.complete(parts.stream().map(PartInfo::choice).toList(), condition);
         } catch (CorruptFileException | InvalidRequestException | PreconditionFailedException refused) {

@@ -350,6 +350,15 @@ final class DirectorySalvage implements Salvage {
 
     @Override
     public void restoreInto(KeplerCluster cluster, Consumer<Result> listener) throws IOException {
+        restore(cluster, false, listener);
+    }
+
+    @Override
+    public void restoreWithSettingsInto(KeplerCluster cluster, Consumer<Result> listener) throws IOException {
+        restore(cluster, true, listener);
+    }
+
+    private void restore(KeplerCluster cluster, boolean appliesSettings, Consumer<Result> listener) throws IOException {
         for (Map.Entry<String, BucketSettings> bucket : buckets.entrySet()) {
             String name = bucket.getKey();
             BucketSettings settings = bucket.getValue();
@@ -357,7 +366,14 @@ final class DirectorySalvage implements Salvage {
                 unreadable.add("the settings of the bucket " + name + ". It gets versioning, because it has versions");
                 settings = settings.withVersioning(BucketSettings.Versioning.ON);
             }
-            new BucketRestore(cluster, name, settings, !withoutRecord.contains(name), listener, unreadable::add)
+            new BucketRestore(
+                            cluster,
+                            name,
+                            settings,
+                            !withoutRecord.contains(name),
+                            appliesSettings,
+                            listener,
+                            unreadable::add)
                     .run(Iterables.transform(filesOf(name).entrySet(), this::versions));
         }
     }

@@ -99,7 +99,7 @@ class SiteCopyTest {
         restored.delete("a");
         assertThat(restore().counts()).as("a repetition").isEqualTo(Map.of(Outcome.RESTORED, 1L));
         assertThat(MirrorClaim.kept(two.cluster.bucketInfo(restored.name()).settings()))
-                .isEqualTo(VERSIONED);
+                .isEqualTo(BucketSettings.DEFAULTS);
 
         String empty = two.cluster.createBucket(newName()).name();
         assertThat(two.restore(empty, RestoreOptions.defaults()).counts()).isEqualTo(Map.of(Outcome.RESTORED, 1L));

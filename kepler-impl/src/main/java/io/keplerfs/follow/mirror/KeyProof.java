@@ -1,0 +1,69 @@
+package io.keplerfs.follow.mirror;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.FileInfo;
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.KeplerException;
+import io.keplerfs.Notes;
+import io.keplerfs.PartUpload;
+import io.keplerfs.PutOptions;
+import io.keplerfs.text.S3Notes;
+import java.io.IOException;
+import java.util.Optional;
+
+/** Finds out whether a cluster can decrypt a file. A restore has no keys, so it lets a node unwrap the data key. */
+final class KeyProof {
+    private KeyProof() {}
+
+    /**
+     * Says why the cluster could not decrypt a file with these notes. It begins an upload with their data key, and has the node encrypt
+     * one byte. That leaves no file, no version and no event.
+     *
+     * @return empty if it can, if the file is plain, or if {@link #isOfClient}
+     */
+    static Optional<String> obstacle(Bucket bucket, String key, Notes notes) throws IOException {
+        String wrapped = notes.pairs().get(S3Notes.ENCRYPTION);
+        if (wrapped == null || isOfClient(notes)) {
+            return Optional.empty();
+        }
+        PartUpload trial = bucket.beginParts(
+                key, PutOptions.defaults().withStoredBytes().withNotes(Notes.NONE.with(S3Notes.ENCRYPTION, wrapped)));
+        try {
+            trial.put(1, new byte[1]);
+            return Optional.empty();
+        } catch (ForbiddenException refused) {
+            if (refused.isQuotaExceeded()) {
+                throw refused;
+            }
+            return Optional.of("the cluster cannot decrypt it: " + refused.getMessage());
+        } finally {
+            abort(trial);
+        }
+    }
+
+    private static void abort(PartUpload trial) {
+        try {
+            trial.abort();
+        } catch (KeplerException expiresByItself) {
+            // The result of the trial stands.
+        }
+    }
+
+    /** Whether the cluster gives the content of a file that it has. */
+    static boolean canOpen(Bucket bucket, FileInfo file) throws IOException {
+        if (!file.isEncrypted() || isOfClient(file.notes())) {
+            return true;
+        }
+        try {
+            bucket.open(file.key()).close();
+            return true;
+        } catch (ForbiddenException withoutKey) {
+            return false;
+        }
+    }
+
+    /** Whether only an S3 client has the key (SSE-C), so that no cluster can tell. */
+    static boolean isOfClient(Notes notes) {
+        return notes.pairs().containsKey(S3Notes.ENCRYPTION) && !S3Notes.needsKeyOfNode(notes.pairs());
+    }
+}
