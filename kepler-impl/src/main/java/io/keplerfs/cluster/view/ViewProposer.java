@@ -273,8 +273,7 @@ public final class ViewProposer {
         deciding = true;
         var unused = joinGate.admits(current, proposal).whenComplete((admitted, failure) -> {
             deciding = false;
-            boolean isCurrent = views.ownership().equals(Optional.of(Ownership.settled(current)));
-            if (isCurrent && !Boolean.FALSE.equals(admitted)) {
+            if (settledAt(current).isPresent() && !Boolean.FALSE.equals(admitted)) {
                 propose(current, proposal);
             }
         });
@@ -315,9 +314,15 @@ public final class ViewProposer {
     }
 
     private void adopt(View before, View decided) {
-        views.ownership()
-                .filter(known -> known.next().isEmpty() && known.current().equals(before) && decided.canFollow(before))
-                .ifPresent(known -> views.learn(known.movingTo(decided)));
+        if (decided.canFollow(before)) {
+            settledAt(before).ifPresent(known -> views.learn(known.movingTo(decided)));
+        }
+    }
+
+    /** Compares the views alone, because early releases have stored their ready members also with a settled view. */
+    private Optional<Ownership> settledAt(View view) {
+        return views.ownership()
+                .filter(known -> known.next().isEmpty() && known.current().equals(view));
     }
 
     private static boolean isAlive(@Nullable MemberInfo info) {

@@ -14,6 +14,7 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.lock.Lease;
 import io.keplerfs.lock.LeaseOptions;
@@ -207,6 +208,12 @@ class OldClusterTest {
         for (KeplerNode node : nodes) {
             NodeAdmin.of(node).keys().use(Keyring.fingerprint("the first secret"));
         }
+        // A rise of the level writes a view of this release. The node must also join the view that the old one has
+        // left.
+        await().atMost(TIMEOUT)
+                .ignoreExceptions()
+                .until(() ->
+                        ClusterAdmin.of(nodes.get(0).cluster()).upgrade().hold().held());
         nodes.add(KeplerNode.start(KeplerOptions.local("d", parent.resolve("d"))
                 .clusterSecret("the first secret")
                 .seeds("127.0.0.1:" + nodes.get(0).address().gossipPort())
