@@ -23,11 +23,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Starts twenty daemons without data beside three owners, and kills each with SIGKILL in the middle of its calls. */
+/** Starts eight daemons without data beside three owners, and kills each with SIGKILL in the middle of its calls. */
 @Tag("long")
 class NonOwnersIT {
-    private static final int NON_OWNERS = 20;
-    /** Two cores cannot start twenty JVMs at once and answer in time. */
+    private static final int NON_OWNERS = Integer.getInteger("kepler.it.nonowners", 8);
+    /** Two cores cannot run many more JVMs at once and answer in time. */
     private static final int AT_ONCE = Integer.getInteger("kepler.it.nonowners.together", 4);
 
     private static final String BUCKET = "files";

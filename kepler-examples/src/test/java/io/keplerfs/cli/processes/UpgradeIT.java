@@ -242,8 +242,9 @@ class UpgradeIT {
 
     private void stop(Daemon node) throws Exception {
         writes.avoid(node);
-        node.terminate();
+        node.askToStop();
         writes.roundThrough(node.equals(nodes.a()) ? nodes.b() : nodes.a());
+        node.awaitExit();
     }
 
     private void start(Daemon node, Path jar) throws Exception {
