@@ -31,6 +31,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} can write only {{ $value | humanizePercentage }} of the files"
           description: "Owners are down or full. Run 'kepler status', and start these nodes or give them room."
+      - alert: KeplerEncryptionKeys
+        expr: kepler_encryption_key_problem == 1
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has a problem with its encryption keys"
+          description: "Run 'kepler status' against this node. Give every node the same keys, and destroy none."
       - alert: KeplerNodeSlow
         expr: kepler_gossip_local_health > 2
         for: 10m

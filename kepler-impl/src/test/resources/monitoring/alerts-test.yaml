@@ -36,6 +36,14 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 30m
         exp_samples: [ { labels: '{alertname="KeplerWritesRefused"}', value: 1 } ]
+  - name: EncryptionKeys
+    interval: 1m
+    input_series:
+      - { series: 'kepler_encryption_key_problem{job="kepler",instance="a"}', values: '1+0x30' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [ { labels: '{alertname="KeplerEncryptionKeys"}', value: 1 } ]
   - name: NodeSlow
     interval: 1m
     input_series:

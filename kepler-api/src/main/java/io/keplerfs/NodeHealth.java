@@ -13,5 +13,13 @@ package io.keplerfs;
  *     Every member then answers, has room, has all its copies and owes none, and the nodes suffice for the configured number of copies,
  *     which is 3 or more
  * @param reason one sentence for the operator. It says what is missing while {@code ready} or {@code redundant} is false
+ * @param keyProblem what is wrong with the encryption keys: they differ between nodes, cannot be loaded, or lack one that files need.
+ *     Empty if nothing is. The reason ends with it too
  */
-public record NodeHealth(boolean live, boolean ready, double writableShare, boolean redundant, String reason) {}
+public record NodeHealth(
+        boolean live, boolean ready, double writableShare, boolean redundant, String reason, String keyProblem) {
+    /** The health of a node without a problem with its keys. */
+    public NodeHealth(boolean live, boolean ready, double writableShare, boolean redundant, String reason) {
+        this(live, ready, writableShare, redundant, reason, "");
+    }
+}

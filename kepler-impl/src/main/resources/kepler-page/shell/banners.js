@@ -50,6 +50,12 @@ function ConnectionBanner() {
     <//>`;
 }
 
+function KeyBanner() {
+  const problem = useStore(cluster, state => state.health?.keyProblem);
+  return problem && html`
+    <${Banner} tone="bad" title="Check the encryption keys.">${problem.replace(/^./, first => first.toUpperCase())}.<//>`;
+}
+
 export function Banners() {
   const { error, delay, progress, announcement } = useStore(notices);
   const { lostAt } = useStore(connection);
@@ -57,6 +63,7 @@ export function Banners() {
   return html`
     <div role="status" aria-atomic="false">
       <${ConnectionBanner}/>
+      <${KeyBanner}/>
       ${delay && !lostAt && html`<${Banner}><${Delay} ...${delay}/><//>`}
       ${progress && html`<${Banner} tone="plain" onClose=${dismiss('progress')}>${progress}<//>`}
       ${error && html`<${Banner} tone="bad" title=${error.title} onClose=${dismiss('error')}>${error.text}<//>`}

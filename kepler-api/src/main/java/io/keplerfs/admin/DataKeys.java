@@ -22,7 +22,8 @@ public interface DataKeys {
      * @param current data keys that the first key of their name had wrapped already
      * @param rewrapped those that it wraps now
      * @param left those that an old key still wraps: of open uploads, of conflicts, and of files that changed meanwhile. From format
-     *     level 3 on, each member that has another first key or does not answer also counts as one
+     *     level 3 on, a node also counts as one if it has another first key, is unreachable, or has a running put or a pending fast
+     *     write under an old key
      * @param unreadable those that no key of the node unwraps
      * @param examples names up to {@value #MOST_EXAMPLES} of the last two kinds, for people
      */
@@ -49,22 +50,69 @@ public interface DataKeys {
     }
 
     /**
+     * One key of the node that ran the pass.
+     *
+     * @param fingerprint tells keys apart, and reveals nothing of them. Logs and status show the same one
+     * @param position among the keys of its name, from 1
+     * @param wraps whether it wraps new data keys. That is the first key, unless other nodes lack it
+     * @param dataKeys how many were found under it, or were put under it
+     */
+    record Key(String name, String fingerprint, int position, boolean wraps, long dataKeys) {
+        private Key plus(List<Key> earlier) {
+            long before = earlier.stream()
+                    .filter(key -> key.name.equals(name) && key.fingerprint.equals(fingerprint))
+                    .findFirst()
+                    .map(Key::dataKeys)
+                    .orElse(0L);
+            return new Key(name, fingerprint, position, wraps, dataKeys + before);
+        }
+    }
+
+    /**
      * One step of a pass through the cluster.
      *
      * @param next the cursor of the next step. Empty after the last
+     * @param keys all keys of the node, with the data keys of this step. Empty from a node of release 9536aa84
      */
-    record Step(Counts counts, Optional<String> next) {}
+    record Step(Counts counts, Optional<String> next, List<Key> keys) {
+        public Step {
+            keys = List.copyOf(keys);
+        }
+
+        /** A step that names no keys. */
+        public Step(Counts counts, Optional<String> next) {
+            this(counts, next, List.of());
+        }
+    }
 
     /**
      * The result of {@link #rewrap}.
      *
      * @param rewrapped the data keys that all passes have wrapped anew
      * @param last what the last pass has found
+     * @param keys by name and position, with the data keys of the last pass
      */
-    record Report(long rewrapped, Counts last) {
+    record Report(long rewrapped, Counts last, List<Key> keys) {
+        public Report {
+            keys = List.copyOf(keys);
+        }
+
+        /** A report that names no keys. */
+        public Report(long rewrapped, Counts last) {
+            this(rewrapped, last, List.of());
+        }
+
+        /** The keys that no file needs. Check that the key that you want to retire is among them: it is not while it comes first. */
+        public List<Key> keysThatCanGo() {
+            return keys.stream()
+                    .filter(key -> oldKeysCanGo() && key.position > 1)
+                    .toList();
+        }
+
         /**
-         * Whether the last pass has found every data key under the first key of its name. The keys after the first can then go. Below
-         * format level 3, check yourself that all nodes have the same first key. Backups and versions at a mirror from before still need them.
+         * Whether the last pass has found every data key under the first key of its name. The keys after the first can then go, see
+         * {@link #keysThatCanGo}. Below format level 3, check yourself that all nodes have the same first key.
+         * Backups and versions at a mirror from before still need them.
          */
         public boolean oldKeysCanGo() {
             return last.rewrapped + last.left + last.unreadable == 0;
@@ -81,17 +129,22 @@ public interface DataKeys {
         long rewrapped = 0;
         for (int pass = 1; ; pass++) {
             Counts found = Counts.NONE;
+            List<Key> keys = List.of();
             Optional<String> cursor = Optional.empty();
             do {
                 Step step =
                         Waiting.forResult(Waiting.withoutCallbackExecutor(this).rewrapStepAsync(cursor));
                 found = found.plus(step.counts);
+                List<Key> earlier = keys;
+                keys = step.keys.isEmpty()
+                        ? earlier
+                        : step.keys.stream().map(key -> key.plus(earlier)).toList();
                 cursor = step.next;
                 progress.accept(found);
             } while (cursor.isPresent());
             rewrapped += found.rewrapped;
             if (found.rewrapped == 0 || pass == MOST_PASSES) {
-                return new Report(rewrapped, found);
+                return new Report(rewrapped, found, keys);
             }
         }
     }

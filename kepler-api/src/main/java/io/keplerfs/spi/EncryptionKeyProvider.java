@@ -12,8 +12,8 @@ import javax.crypto.SecretKey;
 @FunctionalInterface
 public interface EncryptionKeyProvider {
     /**
-     * Fetches all keys. A node asks at its start, then once a minute, and before it wraps data keys anew. It asks on one thread at a time,
-     * which may block.
+     * Fetches all keys. A node asks at its start, then once a minute, and when a rewrap or a difference between nodes calls for it. It asks on one thread at a time,
+     * which may block. A call that has not returned after 10 s is logged, and one at the start is interrupted after a minute.
      *
      * @return AES keys by name, with the name {@code default} among them. The first key of a name wraps, and all of its keys unwrap.
      *     A name has 1 to 255 ASCII characters without a blank

@@ -504,6 +504,14 @@ class EveryWayInTest {
                         .run("buckets", "--encrypt", "set", "--encryption-key", "two words")
                         .exitCode())
                 .isEqualTo(2);
-        assertThat(ways.run(List.of("rewrap"))).contains("0 wrapped anew", "old keys can go");
+        assertThat(ways.run(List.of("rewrap")))
+                .contains("0 wrapped anew", "old keys can go")
+                .containsPattern("key 1 of default, fingerprint \\p{XDigit}{16}: \\d+ data keys, wraps new files");
+        String pasted = "A".repeat(42) + "E=";
+        for (String words : List.of("payrol", pasted, "default " + pasted)) {
+            var refused = ways.terminal().run(("buckets --encrypt set --encryption-key " + words).split(" "));
+            assertThat(refused.exitCode()).isEqualTo(2);
+            assertThat(refused.err()).isNotEmpty().doesNotContain(pasted);
+        }
     }
 }

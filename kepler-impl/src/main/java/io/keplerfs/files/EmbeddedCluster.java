@@ -57,6 +57,7 @@ import io.keplerfs.files.write.PartSweep;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.Measure;
+import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.List;
@@ -66,6 +67,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Serves the cluster to the process that runs this node. Thread-safe. */
 public final class EmbeddedCluster
@@ -169,6 +172,19 @@ public final class EmbeddedCluster
         new PartSweep(node.loop(), node.disk(), node.views(), node.rpc(), services.partUploads, services.parts).start();
         new DeletedBucketSweep(node, services.buckets, services.committer).start();
         services.formerClusterFiles.start();
+        EmbeddedDataKeys dataKeys = new EmbeddedDataKeys(node, forGateway(), calls.direct());
+        services.keyComparison.start(() -> services.droppedKeys.keysChanged(dataKeys::findUnreadable));
+    }
+
+    /** Is told that a member has joined, restarted or changed its state. */
+    public void memberChanged(NodeId member) {
+        services.keyComparison.memberChanged(member);
+    }
+
+    /** What is wrong with the encryption keys, as this node sees it. Empty if nothing is. */
+    public String keyProblem() {
+        return Stream.concat(services.droppedKeys.problem().stream(), services.keyComparison.problems().stream())
+                .collect(Collectors.joining(". Also, "));
     }
 
     @Override
@@ -185,7 +201,9 @@ public final class EmbeddedCluster
 
     @Override
     public CompletableFuture<BucketInfo> createBucketAsync(String name, BucketSettings settings) {
-        return calls.write((write, patience) -> services.bucketChanges.create(name, settings, write, patience));
+        return calls.write((write, patience) -> after(
+                services.keyNames.ofNew(name, settings),
+                () -> services.bucketChanges.create(name, settings, write, patience)));
     }
 
     @Override
@@ -198,8 +216,19 @@ public final class EmbeddedCluster
 
     @Override
     public CompletableFuture<BucketInfo> replaceSettingsAsync(BucketInfo seen, BucketSettings settings) {
-        return calls.write(
-                (write, patience) -> services.bucketChanges.replaceSettings(seen, settings, write, patience));
+        return calls.write((write, patience) -> after(
+                services.keyNames.ofChange(seen.name(), seen.settings(), settings),
+                () -> services.bucketChanges.replaceSettings(seen, settings, write, patience)));
+    }
+
+    private static <T> CompletableFuture<T> after(CompletableFuture<Void> check, AsyncCalls.Call<T> change) {
+        return check.thenCompose(passed -> {
+            try {
+                return change.start();
+            } catch (InvalidRequestException refused) {
+                return failedFuture(refused);
+            }
+        });
     }
 
     @Override

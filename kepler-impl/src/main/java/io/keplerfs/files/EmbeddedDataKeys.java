@@ -3,30 +3,24 @@ package io.keplerfs.files;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import com.google.common.collect.Lists;
-import io.keplerfs.Bucket;
-import io.keplerfs.Conflict;
-import io.keplerfs.FileInfo;
-import io.keplerfs.FileVersion;
-import io.keplerfs.ListOptions;
-import io.keplerfs.NotFoundException;
-import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
 import io.keplerfs.admin.DataKeys;
-import io.keplerfs.base.async.Futures;
-import io.keplerfs.base.encryption.WrappedKey;
-import io.keplerfs.files.RewrapCursor.Stage;
+import io.keplerfs.base.encryption.KeyAgreement;
+import io.keplerfs.base.encryption.WrappingKeys;
+import io.keplerfs.files.KeyMessages.Response;
 import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.files.context.Demand;
 import io.keplerfs.files.context.NodeContext;
-import io.keplerfs.values.VersionId;
+import io.keplerfs.values.NodeId;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Stream;
 
 /**
  * Wraps data keys anew on this node. A step holds no turn itself: each of its calls waits for one. Thread-safe.
@@ -35,9 +29,6 @@ import java.util.stream.Stream;
  */
 record EmbeddedDataKeys(NodeContext node, EmbeddedCluster cluster, AsyncCalls calls)
         implements DataKeys, Waiting.Direct<DataKeys> {
-    /** The versions whose notes change at the same time. */
-    private static final int AT_ONCE = 16;
-
     @Override
     public DataKeys direct() {
         return new EmbeddedDataKeys(node, cluster, calls.direct());
@@ -46,148 +37,128 @@ record EmbeddedDataKeys(NodeContext node, EmbeddedCluster cluster, AsyncCalls ca
     @Override
     public CompletableFuture<Step> rewrapStepAsync(Optional<String> cursor) {
         return calls.read(Demand.EXEMPT, () -> {
+            RewrapStep found = new RewrapStep(node.wrappingKeys());
+            CompletableFuture<Optional<RewrapCursor>> next;
             if (cursor.isEmpty()) {
-                return load().thenCompose(this::begin);
+                next = comparison().reload().thenCompose(loaded -> begin(found));
+            } else {
+                RewrapCursor at = RewrapCursor.parse(cursor.get());
+                next = requireKeys(at.keys()).thenCompose(same -> walk().step(at, found));
             }
-            RewrapCursor at = RewrapCursor.parse(cursor.get());
-            return requireKeys(at.keys())
-                    .thenCompose(same -> step(at).exceptionallyCompose(
-                                    Futures.recover(NotFoundException.class, deleted -> afterBucket(at, Counts.NONE))));
+            return next.thenApply(following -> found.toStep(following.map(RewrapCursor::toString)));
         });
     }
 
-    /** The members are asked first, because one that changes its key later may have written behind the pass. */
-    private CompletableFuture<Step> begin(String keys) {
-        return cluster.services()
-                .keyComparison
-                .differences()
-                .thenCompose(members ->
-                        afterBucket(keys, ListOptions.prefix(""), new Counts(0, 0, members.size(), 0, members)));
+    private KeyComparison comparison() {
+        return cluster.services().keyComparison;
     }
 
-    /** Completes with the fingerprint. */
-    private CompletableFuture<String> load() {
-        return node.wrappingKeys()
-                .loadOn(node.workers().blocking())
-                .thenApply(loaded -> node.wrappingKeys().fingerprint());
+    private DataKeyWalk walk() {
+        return new DataKeyWalk(node.loop(), cluster);
     }
 
-    private CompletableFuture<String> requireKeys(String wanted) {
-        return (node.wrappingKeys().fingerprint().equals(wanted) ? completedFuture(wanted) : load())
-                .thenCompose(
-                        own -> own.equals(wanted)
-                                ? completedFuture(own)
-                                : failedFuture(
-                                        new PreconditionFailedException(
-                                                "this node has other encryption keys than those with which the run began. Give every node the same keys, and run it again")));
+    /**
+     * The nodes are asked first, because one that changes its key later may have written behind the pass. The second round tells them
+     * that the first keys are in use. From then on none of them begins a write under an old key, and each names those that it has begun.
+     */
+    private CompletableFuture<Optional<RewrapCursor>> begin(RewrapStep found) {
+        WrappingKeys keys = node.wrappingKeys();
+        String fingerprint = keys.fingerprint();
+        return comparison()
+                .inspectAll()
+                .thenCompose(first -> {
+                    KeyAgreement agreement = keys.agreement();
+                    if (!obstacles(first).isEmpty()) {
+                        return completedFuture(first);
+                    }
+                    keys.noteInUse(agreement.names().stream()
+                            .filter(agreement::isFirstShared)
+                            .flatMap(name -> agreement.own().first(name).stream())
+                            .toList());
+                    return comparison().inspectAll();
+                })
+                .thenCompose(responses -> {
+                    obstacles(responses).forEach(found::addLeft);
+                    return walk().first(fingerprint);
+                });
     }
 
-    private CompletableFuture<Step> step(RewrapCursor at) {
-        Bucket bucket = cluster.bucket(at.bucket());
-        return switch (at.stage()) {
-            case UPLOADS ->
-                bucket.partUploads()
-                        .listPageAsync(at.page())
-                        .thenApply(page -> goOn(
-                                page.uploads().stream()
-                                        .map(upload -> count(
-                                                upload.notes(),
-                                                "the open upload of " + at.bucket() + "/" + upload.key())),
-                                at.then(page.next(), Stage.CONFLICTS)));
-            case CONFLICTS ->
-                bucket.conflicts()
-                        .listPageAsync(at.page())
-                        .thenApply(page -> goOn(
-                                page.conflicts().stream()
-                                        .map(Conflict::loser)
-                                        .map(loser -> count(loser.notes(), "the conflict of " + name(loser))),
-                                at.then(page.next(), Stage.VERSIONS)));
-            case VERSIONS -> versions(at, (EmbeddedVersions) bucket.versions());
-        };
-    }
-
-    private static Step goOn(Stream<Counts> found, RewrapCursor next) {
-        return new Step(found.reduce(Counts.NONE, Counts::plus), Optional.of(next.toString()));
-    }
-
-    private CompletableFuture<Step> versions(RewrapCursor at, EmbeddedVersions versions) {
-        return versions.listPageAsync(at.page(), Optional.of(at.version()).filter(id -> !id.equals(VersionId.NONE)))
-                .thenCompose(page -> rewrapAll(versions, page.versions())
-                        .thenCompose(counts -> page.next()
-                                .map(key -> new RewrapCursor(
-                                        at.keys(),
-                                        at.bucket(),
-                                        at.stage(),
-                                        page.nextVersion().orElse(VersionId.NONE),
-                                        key))
-                                .map(next -> completedFuture(goOn(Stream.of(counts), next)))
-                                .orElseGet(() -> afterBucket(at, counts))));
-    }
-
-    private CompletableFuture<Counts> rewrapAll(EmbeddedVersions versions, List<FileVersion> page) {
-        List<FileInfo> encrypted = page.stream()
-                .map(FileVersion::file)
-                .filter(FileInfo::isEncrypted)
+    /** A sentence for each node that may need an old key. */
+    private List<String> obstacles(Map<NodeId, Optional<Response>> responses) {
+        return responses.entrySet().stream()
+                .flatMap(told ->
+                        obstacle(told.getValue()).map(text -> node.rpc().nameOf(told.getKey()) + " " + text).stream())
+                .sorted()
                 .toList();
-        AtomicReference<Counts> sum = new AtomicReference<>(Counts.NONE);
-        return node.loop()
-                .forEach(
-                        Lists.partition(encrypted, AT_ONCE),
-                        some -> Futures.all(
-                                some,
-                                file -> rewrap(versions, file)
-                                        .thenApply(one -> sum.accumulateAndGet(one, Counts::plus))))
-                .thenApply(done -> Objects.requireNonNull(sum.get()));
     }
 
-    private CompletableFuture<Counts> rewrap(EmbeddedVersions versions, FileInfo file) {
-        Counts found = count(file.notes(), "version " + file.version() + " of " + name(file));
-        return found.left() == 0
-                ? completedFuture(found)
-                : WrappedKey.in(file.notes())
-                        .flatMap(node.wrappingKeys()::unwrap)
-                        .map(key -> versions.rewrap(file, node.wrappingKeys().renewed(key))
-                                .thenApply(done -> new Counts(0, 1, 0, 0, List.of()))
-                                .exceptionallyCompose(Futures.fallback(PreconditionFailedException.class, found)))
-                        .orElseGet(() -> completedFuture(found));
-    }
-
-    private Counts count(Notes notes, String what) {
-        Optional<WrappedKey> wrapped = WrappedKey.in(notes).filter(key -> !key.isOfCustomer());
-        if (wrapped.isEmpty()) {
-            return Counts.NONE;
+    private Optional<String> obstacle(Optional<Response> told) {
+        if (told.isEmpty() || !told.get().failure().isEmpty()) {
+            return Optional.of("has not told which keys it uses. It is down, or cannot load them");
         }
+        Response response = told.get();
+        List<String> first = response.keys().byName().values().stream()
+                .map(keys -> keys.get(0))
+                .toList();
         return node.wrappingKeys()
-                .unwrap(wrapped.get())
-                .map(key -> node.wrappingKeys().renewed(key).wrapping().equals(key.wrapping())
-                        ? new Counts(1, 0, 0, 0, List.of())
-                        : new Counts(0, 0, 1, 0, List.of(what + " has an old key")))
-                .orElseGet(() -> new Counts(
-                        0,
-                        0,
-                        0,
-                        1,
-                        List.of(what + " needs a key '" + wrapped.get().name() + "' that the node lacks")));
+                .agreement()
+                .wrapsOtherwise(response.keys())
+                .or(() -> first.isEmpty() || first.containsAll(response.unfinished())
+                        ? Optional.empty()
+                        : Optional.of("has a running put or a pending fast write under an old key"));
     }
 
-    private static String name(FileInfo file) {
-        return file.bucket() + "/" + file.key();
+    private CompletableFuture<Void> requireKeys(String wanted) {
+        WrappingKeys keys = node.wrappingKeys();
+        CompletableFuture<Void> loaded = keys.fingerprint().equals(wanted)
+                ? completedFuture(null)
+                : comparison().reload();
+        return loaded.thenCompose(
+                done -> keys.fingerprint().equals(wanted)
+                        ? comparison().known(true)
+                        : failedFuture(
+                                new PreconditionFailedException(
+                                        "this node has other encryption keys than those with which the run began. Give every node the same keys, and run it again")));
     }
 
-    private CompletableFuture<Step> afterBucket(RewrapCursor at, Counts counts) {
-        return afterBucket(at.keys(), ListOptions.prefix("").withAfter(at.bucket()), counts);
+    /** Looks for a data key under one of these names that this node cannot unwrap, and changes nothing. Completes with where it is. */
+    CompletableFuture<Optional<String>> findUnreadable(Set<String> names) {
+        WrappingKeys keys = node.wrappingKeys();
+        AtomicReference<Optional<String>> found = new AtomicReference<>(Optional.empty());
+        DataKeyWalk.Visitor search = (wrapped, what, replace) -> {
+            if (names.contains(wrapped.name()) && keys.unwrap(wrapped).isEmpty()) {
+                found.set(Optional.of(what));
+            }
+            return completedFuture(null);
+        };
+        return comparison().inspectAll().thenCompose(responses -> {
+            Optional<String> unfinished = responses.entrySet().stream()
+                    .filter(told -> told.getValue().stream()
+                            .flatMap(response -> response.unfinished().stream())
+                            .anyMatch(key -> !key.equals(KeyAgreement.UNPROTECTED)
+                                    && !keys.fingerprints().has(key)))
+                    .map(told -> "a running put or a pending fast write of "
+                            + node.rpc().nameOf(told.getKey()))
+                    .findFirst();
+            return unfinished.isPresent()
+                    ? completedFuture(unfinished)
+                    : walk().until(
+                                    search,
+                                    () -> Objects.requireNonNull(found.get()).isPresent())
+                            .thenApply(ended -> Objects.requireNonNull(found.get()))
+                            .thenCompose(
+                                    file -> file.isPresent() ? completedFuture(file) : noneIfAllHaveTold(responses));
+        });
     }
 
-    /** A page is empty if it has only the cluster's own bucket. */
-    private CompletableFuture<Step> afterBucket(String keys, ListOptions from, Counts counts) {
-        return cluster.bucketPageAsync(from.withPageSize(1))
-                .thenCompose(page -> page.buckets().isEmpty() && page.next().isPresent()
-                        ? afterBucket(keys, from.withAfter(page.next().get()), counts)
-                        : completedFuture(new Step(
-                                counts,
-                                page.buckets().stream()
-                                        .findFirst()
-                                        .map(next -> RewrapCursor.startOf(keys, next.name(), Stage.UPLOADS)
-                                                .toString()))));
+    private CompletableFuture<Optional<String>> noneIfAllHaveTold(Map<NodeId, Optional<Response>> responses) {
+        Optional<NodeId> silent = responses.entrySet().stream()
+                .filter(told -> told.getValue().isEmpty())
+                .map(Map.Entry::getKey)
+                .findFirst();
+        return silent.isEmpty()
+                ? completedFuture(Optional.empty())
+                : failedFuture(new UnavailableException(
+                        node.rpc().nameOf(silent.get()) + " is unreachable, and may have pending fast writes"));
     }
 }

@@ -40,9 +40,12 @@ record EmbeddedPartUploads(String bucket, FileServices services, AsyncCalls asyn
                             .thenCompose(fits -> services.uploads.nextId())
                             .thenCompose(id -> services.buckets
                                     .requireSpace(register.bucket(), options.timeout())
-                                    .thenCompose(record -> services.encryption.forUpload(bucket, record, options))
-                                    .thenCompose(noted ->
-                                            services.partUploads.create(register.bucket(), key, id, layout, noted))))
+                                    .thenCompose(record -> services.encryption.forUpload(
+                                            bucket,
+                                            record,
+                                            options,
+                                            noted -> services.partUploads.create(
+                                                    register.bucket(), key, id, layout, noted)))))
                     .thenApply(name -> get(key, name.id()));
         });
     }

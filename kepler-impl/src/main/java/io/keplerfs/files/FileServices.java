@@ -72,6 +72,8 @@ public final class FileServices {
     final PartLists partLists;
     final FileEncryption encryption;
     final KeyComparison keyComparison;
+    final KeyNameCheck keyNames;
+    final DroppedKeys droppedKeys;
     public final CurrentVersionReader versions;
     public final BucketCatalog buckets;
     final ManifestCommitter committer;
@@ -106,10 +108,12 @@ public final class FileServices {
         registerReader = node.registerReader();
         chunks = node.chunkReader();
         partLists = new PartLists(chunks);
-        encryption = new FileEncryption(node.wrappingKeys(), views::level);
         Supplier<Set<NodeId>> otherNodes = () -> otherNodes(node, peers.get());
         keyComparison = new KeyComparison(node, otherNodes);
         keyComparison.serve();
+        encryption = new FileEncryption(node.wrappingKeys(), keyComparison, views::level);
+        keyNames = new KeyNameCheck(node, keyComparison);
+        droppedKeys = new DroppedKeys(loop, node.wrappingKeys());
 
         ManifestCatchUp catchUp =
                 new ManifestCatchUp(views, registerReader, node.queue(), node.chunkHandoff(), node.loop());

@@ -58,7 +58,8 @@ public final class ClusterJson {
             json.field("ready", NodeHealth::ready, BOOLEAN),
             json.field("writableShare", NodeHealth::writableShare, DOUBLE),
             false,
-            json.field("reason", NodeHealth::reason, TEXT)));
+            json.field("reason", NodeHealth::reason, TEXT),
+            json.fieldUnless("", "keyProblem", NodeHealth::keyProblem, TEXT)));
 
     private static final Codec<NodeAddress> ADDRESS = object(json -> new NodeAddress(
             json.field("host", NodeAddress::host, TEXT),

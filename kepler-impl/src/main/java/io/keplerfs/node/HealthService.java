@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** Reports the health of this node. Thread-safe. */
@@ -36,7 +37,8 @@ record HealthService(
         ClusterContact contact,
         IdentityGuard guard,
         ApplicationCalls calls,
-        Provisioning provisioning)
+        Provisioning provisioning,
+        Supplier<String> keyProblem)
         implements HealthCheck {
     /** A loop that stands still for so long is unlikely to go on. */
     private static final Duration LONGEST_STALL = Duration.ofMinutes(1);
@@ -100,10 +102,24 @@ record HealthService(
     /** Asks the members that answer whether their disks are full. While one falls silent, this takes up to half a second. */
     @Override
     public CompletableFuture<NodeHealth> health(boolean withRedundant) {
-        return calls.probe(() -> check(withRedundant), () -> {
+        return calls.probe(() -> check(withRedundant).thenApply(this::withKeys), () -> {
             NodeHealth liveness = liveness().join();
             return liveness.live() ? Condition.UNREADY.because(calls.whyCutOff()) : liveness;
         });
+    }
+
+    /** The node stays ready. It serves all other files, and a rollout that brings new keys must be able to continue. */
+    private NodeHealth withKeys(NodeHealth own) {
+        String problem = keyProblem.get();
+        return problem.isEmpty()
+                ? own
+                : new NodeHealth(
+                        own.live(),
+                        own.ready(),
+                        own.writableShare(),
+                        own.redundant(),
+                        own.reason() + "; " + problem,
+                        problem);
     }
 
     private CompletableFuture<NodeHealth> check(boolean withRedundant) {

@@ -17,6 +17,7 @@ import io.keplerfs.values.NodeId;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,10 +33,17 @@ final class Members {
     /** Nodes of other clusters, which are asked for their view. */
     private final Map<NodeId, MemberInfo> strangers = new ConcurrentHashMap<>();
 
+    private volatile Consumer<NodeId> afterChange = member -> {};
+
     Members(Store store, Views views, Listeners listeners) {
         this.store = store;
         this.views = views;
         this.listeners = listeners;
+    }
+
+    /** Names the one who is told of each change of a member. It must not block. */
+    void onChange(Consumer<NodeId> listener) {
+        afterChange = listener;
     }
 
     /** Finds a member in the membership, or else in the view, where its address may be older. */
@@ -137,6 +145,7 @@ final class Members {
                 guard.wasAway(now.id());
             }
             members.memberChanged(now);
+            members.afterChange.accept(now.id());
         }
 
         @Override

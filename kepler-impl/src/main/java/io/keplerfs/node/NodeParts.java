@@ -230,6 +230,7 @@ public final class NodeParts {
         environment.calls().refuseWhile(health::refusal);
         nodeContext = buildContext(replication);
         cluster = buildFiles(buildAdmin(replication, antiEntropy, redundancy));
+        members.onChange(cluster::memberChanged);
         repair = buildRepair(replication, antiEntropy);
         tellViewChanges();
     }
@@ -303,7 +304,8 @@ public final class NodeParts {
                 contact,
                 guard,
                 environment.calls(),
-                new Provisioning());
+                new Provisioning(),
+                () -> cluster().keyProblem());
     }
 
     private EmbeddedCluster.Admin buildAdmin(

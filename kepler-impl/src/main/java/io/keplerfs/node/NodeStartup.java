@@ -10,6 +10,7 @@ import io.keplerfs.base.async.ClusterTime;
 import io.keplerfs.base.async.Listeners;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Scheduler;
+import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.base.net.CertificateFiles;
 import io.keplerfs.base.net.TlsIdentity;
 import io.keplerfs.cluster.monitor.ClusterMonitor;
@@ -264,7 +265,7 @@ final class NodeStartup {
 
     /** Parts close in the opposite order. See {@link ApplicationCalls} for the reasons of this order. */
     private Opened open() throws IOException {
-        KeyReload keys = KeyReload.load(options, random);
+        WrappingKeys keys = new KeyStartup(threads.of("worker")).load(options, random);
         NodeContext.Workers workers = resources.workers();
         CallbackExecutor callbacks = closeStack.add(new CallbackExecutor(
                 threads.forApplication("callback"), options.callbackExecutor(), NodeResources.WORKERS_TIMEOUT));
@@ -301,8 +302,7 @@ final class NodeStartup {
                 calls,
                 access,
                 callbacks,
-                keys.wrappingKeys());
-        keys.start(loop, workers.blocking());
+                keys);
         return new Opened(environment, secrets, access, storage.backups());
     }
 

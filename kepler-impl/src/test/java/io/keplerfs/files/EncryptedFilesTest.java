@@ -2,6 +2,7 @@ package io.keplerfs.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
@@ -257,7 +258,10 @@ class EncryptedFilesTest {
         assertThat(first.oldKeysCanGo()).isFalse();
         assertThat(first.last().examples()).containsExactly("the open upload of secret/open has an old key");
         open.complete(PUT);
-        assertThat(rewrap().oldKeysCanGo()).isTrue();
+        DataKeys.Report second = rewrap();
+        assertThat(second.oldKeysCanGo()).isTrue();
+        assertThat(second.keys()).extracting(DataKeys.Key::dataKeys).containsExactly(0L, 1003L, 0L);
+        assertThat(second.keysThatCanGo()).containsExactly(second.keys().get(2));
 
         keys = List.of(NEW);
         assertThat(rewrap().last()).isEqualTo(new DataKeys.Counts(1003, 0, 0, 0, List.of()));
@@ -304,6 +308,31 @@ class EncryptedFilesTest {
                 var step = joining.cluster().admin().dataKeys().rewrapStepAsync(Optional.empty());
 
                 assertThat(step.get().counts().left()).isOne();
+            }
+        }
+    }
+
+    @Test
+    void aMemberWithoutDataAndWithAnotherKeyRefusesAndIsShown() throws Exception {
+        InMemoryNetwork network = InMemoryNetwork.create();
+        try (KeplerNode owner = KeplerNode.start(withKeys("owner", network, OLD).build())) {
+            assertThat(owner.awaitReady(Duration.ofMinutes(1))).isTrue();
+            owner.cluster().createBucket("secret", BucketSettings.DEFAULTS.withEncryption());
+            owner.cluster().bucket("secret").put("a", random(9));
+            try (KeplerNode app = KeplerNode.start(
+                    withKeys("app", network, NEW).ownsData(false).build())) {
+                assertThat(app.awaitReady(Duration.ofMinutes(1))).isTrue();
+
+                assertThatThrownBy(() -> app.cluster().bucket("secret").put("b", random(9)))
+                        .isInstanceOf(ForbiddenException.class)
+                        .hasMessageContaining("missing on owner");
+                owner.cluster().bucket("secret").put("b", random(9));
+                await().atMost(Duration.ofMinutes(1))
+                        .until(() ->
+                                owner.cluster().status().health().keyProblem().contains("missing on app"));
+                assertThat(app.measures())
+                        .anyMatch(measure ->
+                                measure.name().equals("kepler_encryption_key_problem") && measure.value() == 1);
             }
         }
     }

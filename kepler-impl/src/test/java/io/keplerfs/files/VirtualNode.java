@@ -25,6 +25,7 @@ import io.keplerfs.node.NodeParts;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimNetwork;
 import io.keplerfs.sim.SimProcess;
+import io.keplerfs.spi.EncryptionKeyProvider;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Store;
@@ -78,6 +79,9 @@ public final class VirtualNode {
     private int runs;
     /** Duration of every read of a caller's stream. */
     Duration readDelay = Duration.ZERO;
+
+    /** Counts from the next start. */
+    Optional<EncryptionKeyProvider> keys = Optional.empty();
 
     SimProcess process;
     Views views;
@@ -172,7 +176,13 @@ public final class VirtualNode {
                 TestCalls.of(info.label()),
                 SignedLink.Signer.NONE,
                 Runnable::run,
-                new WrappingKeys(Optional.empty(), new SplittableRandom(1)));
+                loadKeys());
+    }
+
+    private WrappingKeys loadKeys() {
+        WrappingKeys loaded = new WrappingKeys(keys, new SplittableRandom(1));
+        loaded.loadOn(Runnable::run).join();
+        return loaded;
     }
 
     private NodeContext.Limits limits() {

@@ -150,6 +150,7 @@ public final class StatusCommand extends ClientCommand {
                 "ADDRESS");
         status.members().forEach(member -> row(table, member, status, releases.getOrDefault(member.id(), "-")));
         return serves(status.health())
+                + keys(status.health())
                 + (joined(status) ? cluster(status) : "")
                 + upgrade.filter(known -> joined(status) && known.level() > 0)
                         .map(known -> UpgradeCommand.level(known) + "\n")
@@ -188,6 +189,13 @@ public final class StatusCommand extends ClientCommand {
                         "only %.0f %% of the files can be written: %s\n",
                         Math.floor(health.writableShare() * 100),
                         health.reason());
+    }
+
+    /** Any line of {@link #serves} has the problem already. */
+    private static String keys(NodeHealth health) {
+        return health.keyProblem().isEmpty() || !serves(health).isEmpty()
+                ? ""
+                : "warning: " + health.keyProblem() + "\n";
     }
 
     private static String localHealth(int score) {

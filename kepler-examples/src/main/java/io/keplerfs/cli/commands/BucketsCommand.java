@@ -4,6 +4,7 @@ import com.google.gson.JsonObject;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketPage;
 import io.keplerfs.BucketSettings;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
 import io.keplerfs.UnavailableException;
@@ -16,6 +17,7 @@ import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.UsageShapes;
 import io.keplerfs.cli.console.Visible;
+import io.keplerfs.text.KeyNames;
 import io.keplerfs.text.Words;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -165,6 +167,18 @@ public final class BucketsCommand extends ClientCommand {
         }
     }
 
+    /** Only some nodes may have the key. */
+    private static void warnOfKeys(KeplerCluster cluster, Output output) throws IOException {
+        try {
+            String problem = cluster.status().health().keyProblem();
+            if (!problem.isEmpty()) {
+                output.note("warning: puts may fail, because " + problem);
+            }
+        } catch (ForbiddenException | UnavailableException unknown) {
+            // The change is made, and the nodes log each difference.
+        }
+    }
+
     private Quota quota() {
         Quota size = maxSize == null ? Quota.NONE : Quota.NONE.withBytes(Conversions.size("--max-size", maxSize));
         Long files = maxFiles;
@@ -179,6 +193,9 @@ public final class BucketsCommand extends ClientCommand {
         setVersioning(cluster, toKeep, BucketSettings.Versioning.ON, output);
         setVersioning(cluster, toSuspend, BucketSettings.Versioning.SUSPENDED, output);
         setEncryption(cluster, toEncrypt, this::encrypted, output);
+        if (!toEncrypt.isEmpty()) {
+            warnOfKeys(cluster, output);
+        }
         setEncryption(cluster, toLeavePlain, BucketSettings::withoutEncryption, output);
         expiry.run(cluster, output);
         for (String name : toLimit) {
@@ -264,7 +281,7 @@ public final class BucketsCommand extends ClientCommand {
                 versioning == BucketSettings.Versioning.OFF ? "" : "  versioning " + JsonShapes.word(versioning);
         remark += bucket.settings()
                 .encryptionKey()
-                .map(key -> "  encrypted with key " + Visible.name(key))
+                .map(key -> "  encrypted with key " + Visible.name(KeyNames.shown(key)))
                 .orElse("");
         return detailed ? String.format("%-24s  %s%s", bucket.createdAt(), bucket.name(), remark) : bucket.name();
     }

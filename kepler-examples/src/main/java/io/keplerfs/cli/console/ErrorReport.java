@@ -9,6 +9,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.folder.FolderException;
 import io.keplerfs.text.BucketAndKey;
+import io.keplerfs.text.KeyNames;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.PrintWriter;
@@ -68,8 +69,8 @@ public final class ErrorReport
     @Override
     public int handleParseException(ParameterException failure, String[] arguments) {
         CommandLine command = failure.getCommandLine();
-        err.println(
-                command.getCommandSpec().qualifiedName() + ": " + Visible.name(String.valueOf(failure.getMessage())));
+        err.println(command.getCommandSpec().qualifiedName() + ": "
+                + Visible.name(KeyNames.withoutKeys(String.valueOf(failure.getMessage()))));
         List<String> suggestions =
                 failure instanceof UnmatchedArgumentException unmatched ? unmatched.getSuggestions() : List.of();
         err.println((suggestions.isEmpty() ? "" : "Did you mean " + String.join(" or ", suggestions) + "? ") + "See '"

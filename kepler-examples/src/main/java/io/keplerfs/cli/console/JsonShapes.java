@@ -18,6 +18,7 @@ import io.keplerfs.admin.RepairReport;
 import io.keplerfs.admin.RepairStatus;
 import io.keplerfs.admin.UpgradeStatus;
 import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.text.KeyNames;
 import io.keplerfs.values.Backlog;
 import io.keplerfs.values.Contact;
 import io.keplerfs.values.JobProgress;
@@ -107,7 +108,7 @@ public final class JsonShapes {
         if (!rules.isEmpty()) {
             object.add("expiry", rules);
         }
-        bucket.settings().encryptionKey().ifPresent(key -> object.addProperty("encryptionKey", key));
+        bucket.settings().encryptionKey().ifPresent(key -> object.addProperty("encryptionKey", KeyNames.shown(key)));
         return object;
     }
 
@@ -141,6 +142,9 @@ public final class JsonShapes {
         object.addProperty("ready", health.ready());
         object.addProperty("writableShare", health.writableShare());
         object.addProperty("reason", health.reason());
+        if (!health.keyProblem().isEmpty()) {
+            object.addProperty("keyProblem", health.keyProblem());
+        }
         return object;
     }
 

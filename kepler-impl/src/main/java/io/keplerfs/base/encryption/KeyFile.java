@@ -6,6 +6,7 @@ import com.google.common.collect.ImmutableListMultimap;
 import com.google.common.collect.Multimaps;
 import io.keplerfs.spi.EncryptionKeyProvider;
 import io.keplerfs.text.EncryptionRule;
+import io.keplerfs.text.KeyNames;
 import io.keplerfs.text.TextFile;
 import io.keplerfs.text.Words;
 import java.io.IOException;
@@ -39,6 +40,9 @@ public record KeyFile(Path file) implements EncryptionKeyProvider {
         try {
             return parse(TextFile.readAscii(file).lines().toList(), "S3_KEY_FILE " + file);
         } catch (IOException unreadable) {
+            checkArgument(
+                    KeyNames.withoutKeys(file.toString()).equals(file.toString()),
+                    "S3_KEY_FILE needs the path of a file with the keys, and has what looks like a key");
             throw new IllegalArgumentException("S3_KEY_FILE " + file + " cannot be read: " + unreadable, unreadable);
         }
     }

@@ -54,6 +54,10 @@ public final class NodeMeasures {
         gauge("kepler_ready", "1 if the node can serve calls", health.ready() ? 1 : 0);
         gauge("kepler_writable_share", "share of files that can be written", health.writableShare());
         gauge("kepler_redundant", "1 if any one node may be stopped", health.redundant() ? 1 : 0);
+        gauge(
+                "kepler_encryption_key_problem",
+                "1 if encryption keys differ between nodes, cannot be loaded, or were dropped too early",
+                health.keyProblem().isEmpty() ? 0 : 1);
     }
 
     private void cluster(ClusterStatus now) {

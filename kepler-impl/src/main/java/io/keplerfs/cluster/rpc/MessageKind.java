@@ -68,7 +68,7 @@ public enum MessageKind {
     STILL_WAITING(71),
     /** The new record of a bucket, for the cache of another node. */
     BUCKET_CHANGED(37),
-    /** Return the fingerprints of the keys with which you wrap new data keys. */
+    /** Here are the fingerprints of my encryption keys, return yours. */
     FIRST_KEYS(82);
 
     private final int code;

@@ -3,9 +3,11 @@ package io.keplerfs.files.content;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.ForbiddenException;
+import io.keplerfs.KeplerException;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.encryption.DataKey;
@@ -18,10 +20,12 @@ import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.text.EncryptionRule;
+import io.keplerfs.text.KeyNames;
 import io.keplerfs.text.S3Notes;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
@@ -32,11 +36,15 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Encryption lies above the store, which checks chunks against their hash and so sees only cipher text. A call for stored bytes
  * passes by. Mirrors and restores make such calls, and so does the S3 endpoint, whose requests can name or bring a key.
+ *
+ * <p>Every write that stores a data key passes {@link #storing}, whoever has wrapped that key. So no way in stores one that the other
+ * nodes cannot unwrap.
  */
 public final class FileEncryption {
     private static final Logger log = LoggerFactory.getLogger(FileEncryption.class);
 
     private final WrappingKeys keys;
+    private final MemberKeys members;
     private final Supplier<FormatLevel> level;
     private final AtomicBoolean warnedOfLevel = new AtomicBoolean();
 
@@ -57,39 +65,107 @@ public final class FileEncryption {
         }
     }
 
-    public FileEncryption(WrappingKeys keys, Supplier<FormatLevel> level) {
+    public FileEncryption(WrappingKeys keys, MemberKeys members, Supplier<FormatLevel> level) {
         this.keys = keys;
+        this.members = members;
         this.level = level;
     }
 
-    /** Makes a data key if the bucket encrypts. Fails if this node lacks the key of the bucket. */
-    public CompletableFuture<Write> forNew(String name, BucketRecord bucket, PutOptions options) {
+    /** Runs the write of a new file, with a data key if the bucket encrypts. Fails if this node lacks the key, or must not use it. */
+    public <T> CompletableFuture<T> forNew(
+            String name, BucketRecord bucket, PutOptions options, Function<Write, CompletableFuture<T>> write) {
         if (options.storedBytes()) {
-            return completedFuture(new Write(options, Optional.empty()));
+            return storing(name, options, () -> write.apply(new Write(options, Optional.empty())));
         }
         Optional<EncryptionRule> rule = ruleOf(bucket);
         if (rule.isEmpty()) {
-            return completedFuture(new Write(changeNotes(options, FileEncryption::withoutKey), Optional.empty()));
+            return write.apply(new Write(changeNotes(options, FileEncryption::withoutKey), Optional.empty()));
         }
-        Optional<WrappingKey> wrapping = keys.current(rule.get());
-        if (wrapping.isEmpty()) {
-            return failedFuture(
-                    new ForbiddenException(
-                            "bucket '" + name + "' encrypts with the key '"
-                                    + rule.get().keyName()
-                                    + "', which this node lacks. Correct the name, or give every node that key (S3_KEY_FILE, encryptionKeyFile, encryptionKeys)"));
-        }
-        FileKey key = new FileKey(wrapping.get(), keys.newDataKey());
-        PutOptions noted = changeNotes(options, notes -> key.addTo(ofContent(notes)));
-        return completedFuture(new Write(noted.withStoredBytes(), Optional.of(key.key())));
+        return members.known(needsOthers(options))
+                .thenCompose(known -> choose(name, rule.get()))
+                .thenCompose(wrapping -> {
+                    FileKey key = new FileKey(wrapping, keys.newDataKey());
+                    PutOptions noted = changeNotes(options, notes -> key.addTo(ofContent(notes)));
+                    return keys.during(
+                            wrapping, () -> write.apply(new Write(noted.withStoredBytes(), Optional.of(key.key()))));
+                });
     }
 
-    /** Returns the options with which an upload in parts begins. */
-    public CompletableFuture<PutOptions> forUpload(String name, BucketRecord bucket, PutOptions options) {
-        return forNew(name, bucket, options)
-                .thenApply(write -> write.key.isEmpty()
-                        ? write.options
-                        : changeNotes(write.options, notes -> notes.with(S3Notes.MULTIPART, "")));
+    private static boolean needsOthers(PutOptions options) {
+        return options.durability() != Durability.FAST;
+    }
+
+    private CompletableFuture<WrappingKey> choose(String bucket, EncryptionRule rule) {
+        return allowed(bucket, () -> keys.current(rule))
+                .thenCompose(
+                        found -> found.map(CompletableFuture::completedFuture)
+                                .orElseGet(
+                                        () -> failedFuture(
+                                                new ForbiddenException(
+                                                        "bucket '" + bucket + "' encrypts with the key '"
+                                                                + KeyNames.shown(rule.keyName())
+                                                                + "', which this node lacks. Correct the name, or give every node that key (S3_KEY_FILE, encryptionKeyFile, encryptionKeys)"))));
+    }
+
+    /** Completes with the choice, if this node may wrap with it. Before a refusal, it asks the members and chooses again. */
+    private CompletableFuture<Optional<WrappingKey>> allowed(String bucket, Supplier<Optional<WrappingKey>> choice) {
+        String what = "a write to bucket '" + bucket + "' is refused";
+        Optional<WrappingKey> first = choice.get();
+        if (first.flatMap(key -> keys.refusal(what, key)).isEmpty()) {
+            return completedFuture(first);
+        }
+        return members.askAgain().thenCompose(asked -> {
+            Optional<WrappingKey> second = choice.get();
+            Optional<KeplerException> refusal = second.flatMap(key -> keys.refusal(what, key));
+            return refusal.isPresent() ? failedFuture(refusal.get()) : completedFuture(second);
+        });
+    }
+
+    /** Runs a write whose options may bring a wrapped data key. */
+    private <T> CompletableFuture<T> storing(String bucket, PutOptions options, Supplier<CompletableFuture<T>> write) {
+        return requireShared(bucket, options.notes(), options)
+                .thenCompose(own -> own.isEmpty() ? write.get() : keys.during(own.get(), write));
+    }
+
+    /**
+     * Fails if a key of this node wraps the data key in these notes, and other nodes lack it. A data key that this node cannot unwrap
+     * passes, because the target of a mirror stores files without their keys.
+     */
+    public CompletableFuture<Optional<WrappingKey>> requireShared(String bucket, Notes notes, PutOptions options) {
+        Optional<WrappingKey> own = ownKeyIn(notes);
+        return own.isEmpty()
+                ? completedFuture(own)
+                : members.known(needsOthers(options)).thenCompose(known -> allowed(bucket, () -> own));
+    }
+
+    private Optional<WrappingKey> ownKeyIn(Notes notes) {
+        try {
+            return WrappedKey.in(notes).flatMap(keys::find).map(FileKey::wrapping);
+        } catch (IllegalArgumentException | IndexOutOfBoundsException noWrappedKey) {
+            return Optional.empty();
+        }
+    }
+
+    /** Returns the check of a file's last notes before its commit. The keys may have changed while its content was stored. */
+    public Function<Notes, CompletableFuture<?>> beforeCommit(String bucket, PutOptions options) {
+        boolean hadKey = ownKeyIn(options.notes()).isPresent();
+        return notes -> hadKey && ownKeyIn(notes).isEmpty()
+                ? failedFuture(new ForbiddenException("a write to bucket '" + bucket
+                        + "' is refused: a reload has dropped its encryption key since it began. Repeat it"))
+                : requireShared(bucket, notes, options);
+    }
+
+    /** Begins an upload in parts, with the options that it is given. */
+    public <T> CompletableFuture<T> forUpload(
+            String name, BucketRecord bucket, PutOptions options, Function<PutOptions, CompletableFuture<T>> begin) {
+        return forNew(
+                name,
+                bucket,
+                options,
+                write -> begin.apply(
+                        write.key.isEmpty()
+                                ? write.options
+                                : changeNotes(write.options, notes -> notes.with(S3Notes.MULTIPART, ""))));
     }
 
     /** A node of ded580ac would give its readers the cipher text of a file that they have put in the clear. */
@@ -105,10 +181,22 @@ public final class FileEncryption {
     }
 
     /**
-     * Returns the options for a file that shares the stored bytes of an encrypted one. Its data key gets the key of its own bucket, or else
+     * Runs the write of a file that shares the stored bytes of an encrypted one. Its data key gets the key of its own bucket, or else
      * the newest one of the original's name. It stays as it is if this node cannot unwrap it.
      */
-    public PutOptions forCopy(Notes original, BucketRecord target, PutOptions options) {
+    public <T> CompletableFuture<T> forCopy(
+            String name,
+            Notes original,
+            BucketRecord target,
+            PutOptions options,
+            Function<PutOptions, CompletableFuture<T>> write) {
+        return members.known(needsOthers(options)).thenCompose(known -> {
+            PutOptions shared = sharing(original, target, options);
+            return storing(name, shared, () -> write.apply(shared));
+        });
+    }
+
+    private PutOptions sharing(Notes original, BucketRecord target, PutOptions options) {
         Notes stored = WrappedKey.in(original)
                 .flatMap(keys::unwrap)
                 .map(key -> EncryptionRule.in(target.settings().notes())

@@ -121,23 +121,29 @@ public final class FileJoiner {
         Sources sources = new Sources(pieces, options);
         // The record of the bucket tells how much fits.
         return buckets.require(bucket, options.timeout())
-                .thenCompose(known -> writer.encryption().forNew(bucket, known, options))
-                .thenCompose(target -> sources.gather(bucket)
-                        .thenCompose(tooLarge -> tooLarge.isEmpty()
-                                ? putInline(
-                                        bucket,
-                                        key,
-                                        new Manifest.Inline(target.encrypt(sources.gathered.toByteArray())),
-                                        target.options(),
-                                        patience)
-                                : write(
-                                        bucket,
-                                        key,
-                                        target.options(),
-                                        join -> sources.addAll(
-                                                recoding(join, target.keystream(), options), tooLarge.get()),
-                                        CommitGate.OPEN,
-                                        patience)));
+                .thenCompose(known -> writer.encryption()
+                        .forNew(
+                                bucket,
+                                known,
+                                options,
+                                target -> sources.gather(bucket)
+                                        .thenCompose(tooLarge -> tooLarge.isEmpty()
+                                                ? putInline(
+                                                        bucket,
+                                                        key,
+                                                        new Manifest.Inline(
+                                                                target.encrypt(sources.gathered.toByteArray())),
+                                                        target.options(),
+                                                        patience)
+                                                : write(
+                                                        bucket,
+                                                        key,
+                                                        target.options(),
+                                                        join -> sources.addAll(
+                                                                recoding(join, target.keystream(), options),
+                                                                tooLarge.get()),
+                                                        writer.checkingKey(bucket, target.options(), CommitGate.OPEN),
+                                                        patience))));
     }
 
     Recoding recoding(Join join, Optional<Keystream> target, PutOptions given) {
@@ -215,13 +221,22 @@ public final class FileJoiner {
         }
         return buckets.require(bucket, options.timeout()).thenCompose(target -> {
             if (source.isWhole() && PieceReader.needsDecryption(source, options)) {
-                PutOptions shared =
-                        writer.encryption().forCopy(source.manifest().notes(), target, options);
-                return copy(bucket, key, source, shared, new FileEncryption.Write(shared, Optional.empty()), patience);
+                return writer.encryption()
+                        .forCopy(
+                                bucket,
+                                source.manifest().notes(),
+                                target,
+                                options,
+                                shared -> copy(
+                                        bucket,
+                                        key,
+                                        source,
+                                        shared,
+                                        new FileEncryption.Write(shared, Optional.empty()),
+                                        patience));
             }
             return writer.encryption()
-                    .forNew(bucket, target, options)
-                    .thenCompose(anew -> copy(bucket, key, source, options, anew, patience));
+                    .forNew(bucket, target, options, anew -> copy(bucket, key, source, options, anew, patience));
         });
     }
 
@@ -247,7 +262,7 @@ public final class FileJoiner {
                         key,
                         options,
                         join -> recoding(join, target.keystream(), given).copy(source),
-                        CommitGate.OPEN,
+                        writer.checkingKey(bucket, options, CommitGate.OPEN),
                         patience);
     }
 

@@ -3,6 +3,7 @@ package io.keplerfs.files.write;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
+import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Patience;
@@ -59,17 +60,22 @@ public record FileWriter(
             String bucket, String key, UploadSource source, PutOptions options, CommitGate gate, Patience patience) {
         return committer
                 .findBucket(bucket, options.durability(), options.timeout())
-                .thenCompose(record -> encryption
-                        .forNew(bucket, record, options)
-                        .thenCompose(write -> {
-                            write.keystream().ifPresent(source::encryptWith);
-                            return chunkedPut.run(
-                                    record.registerOf(bucket, key),
-                                    write.options(),
-                                    (register, upload) -> chunkedPut.store(register, upload, source, patience),
-                                    gate,
-                                    patience);
-                        }));
+                .thenCompose(record -> encryption.forNew(bucket, record, options, write -> {
+                    write.keystream().ifPresent(source::encryptWith);
+                    return chunkedPut.run(
+                            record.registerOf(bucket, key),
+                            write.options(),
+                            (register, upload) -> chunkedPut.store(register, upload, source, patience),
+                            checkingKey(bucket, write.options(), gate),
+                            patience);
+                }));
+    }
+
+    /** Checks the key of the file once more, and then asks the gate. */
+    CommitGate checkingKey(String bucket, PutOptions options, CommitGate gate) {
+        Function<Notes, CompletableFuture<?>> check = encryption.beforeCommit(bucket, options);
+        return (version, manifest) ->
+                check.apply(manifest.notes()).thenCompose(allowed -> gate.pass(version, manifest));
     }
 
     /** Puts content that fits into its manifest. It is copied only in its turn, but before an interrupted caller could change what is written. */
@@ -111,9 +117,11 @@ public record FileWriter(
             PutOptions options,
             VersionId version,
             Patience patience) {
-        return encryption
-                .forNew(bucket, record, options)
-                .thenCompose(write -> putStored(
+        return encryption.forNew(
+                bucket,
+                record,
+                options,
+                write -> putStored(
                         record.registerOf(bucket, key),
                         new Manifest.Inline(write.encrypt(content)),
                         write.options(),

@@ -101,7 +101,10 @@ public final class PartCompletion {
     public CompletableFuture<FileInfo> run(Optional<SortedMap<Integer, String>> choice) {
         return unlessDone(
                 choice,
-                open -> parts.list(name, timeout)
+                open -> parts.writer()
+                        .encryption()
+                        .requireShared(name.bucket(), open.notes(), given)
+                        .thenCompose(allowed -> parts.list(name, timeout))
                         .thenCompose(stored -> check(open, choice, stored))
                         .thenCompose(tags -> write(open, tags))
                         // The reason may be a completion through another node, which has written the file and deleted

@@ -95,15 +95,17 @@ public record Parts(
 
     private CompletableFuture<PartCipher> cipherOf(PartUploadName name, PartUploadRecord record, PutOptions given) {
         FileEncryption encryption = writer.encryption();
-        return given.storedBytes()
-                ? completedFuture(PartCipher.NONE)
-                : encryption
-                        .keyOf(name.toString(), record.notes())
-                        .thenApply(key -> key.map(present -> {
-                                    String salt = encryption.newSalt();
-                                    return new PartCipher(Optional.of(Keystream.of(present, salt)), salt);
-                                })
-                                .orElse(PartCipher.NONE));
+        return encryption
+                .requireShared(name.bucket(), record.notes(), given)
+                .thenCompose(allowed -> given.storedBytes()
+                        ? completedFuture(PartCipher.NONE)
+                        : encryption
+                                .keyOf(name.toString(), record.notes())
+                                .thenApply(key -> key.map(present -> {
+                                            String salt = encryption.newSalt();
+                                            return new PartCipher(Optional.of(Keystream.of(present, salt)), salt);
+                                        })
+                                        .orElse(PartCipher.NONE)));
     }
 
     public CompletableFuture<PartInfo> join(

@@ -10,6 +10,7 @@ import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.gateway.s3.protocol.S3Request;
 import io.keplerfs.text.EncryptionRule;
+import io.keplerfs.text.KeyNames;
 import java.util.Optional;
 
 /** Chooses the {@link Encryption} of new objects, and opens that of stored ones. Thread-safe. */
@@ -52,8 +53,8 @@ public final class EncryptionKeys {
         } else if (algorithm.equals(EncryptionHeaders.AWS_KMS)) {
             String name = keyId.orElse(EncryptionRule.DEFAULT_KEY);
             return keys.current(new EncryptionRule(name, true))
-                    .orElseThrow(() -> S3Error.KMS_NOT_FOUND.because(
-                            "this node has no key '" + name + "'. Its operator names the keys in S3_KEY_FILE"));
+                    .orElseThrow(() -> S3Error.KMS_NOT_FOUND.because("this node has no key '" + KeyNames.shown(name)
+                            + "'. Its operator names the keys in S3_KEY_FILE"));
         }
         throw S3Exception.invalidArgument(
                 EncryptionHeaders.ALGORITHM_HEADER,

@@ -80,6 +80,10 @@ class EncryptionKeysTest {
         assertThatThrownBy(() -> keys("not-" + OLD)).hasMessageContaining("needs a key with the name 'default'");
         assertThatThrownBy(() -> new KeyFile(directory.resolve("missing")).keys())
                 .hasMessageContaining("cannot be read");
+        assertThatThrownBy(() -> new KeyFile(Path.of(OLD)).keys())
+                .hasMessageContaining("looks like a key")
+                .hasMessageNotContaining("AAAA")
+                .hasNoCause();
     }
 
     @Test

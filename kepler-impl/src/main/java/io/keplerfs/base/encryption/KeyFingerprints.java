@@ -1,0 +1,36 @@
+package io.keplerfs.base.encryption;
+
+import com.google.common.collect.ImmutableSortedMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The keys of one node, without their secrets.
+ *
+ * @param byName the fingerprints of each name, in the order of its keys. No list is empty
+ * @param hasOnlyFirst true for a node of release 9536aa84, which tells only the first key of each name
+ */
+public record KeyFingerprints(Map<String, List<String>> byName, boolean hasOnlyFirst) {
+    public static final KeyFingerprints NONE = new KeyFingerprints(Map.of(), false);
+
+    public KeyFingerprints {
+        byName = ImmutableSortedMap.copyOf(byName);
+    }
+
+    public List<String> of(String name) {
+        return byName.getOrDefault(name, List.of());
+    }
+
+    public Optional<String> first(String name) {
+        return of(name).stream().findFirst();
+    }
+
+    public boolean isEmpty() {
+        return byName.isEmpty();
+    }
+
+    public boolean has(String fingerprint) {
+        return byName.values().stream().anyMatch(keys -> keys.contains(fingerprint));
+    }
+}

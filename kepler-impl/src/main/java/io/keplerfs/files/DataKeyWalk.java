@@ -1,0 +1,159 @@
+package io.keplerfs.files;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.common.collect.Lists;
+import io.keplerfs.Bucket;
+import io.keplerfs.Conflict;
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileVersion;
+import io.keplerfs.ListOptions;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.encryption.FileKey;
+import io.keplerfs.base.encryption.WrappedKey;
+import io.keplerfs.files.RewrapCursor.Stage;
+import io.keplerfs.values.VersionId;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+
+/**
+ * Visits the data keys of all open uploads, conflicts and versions, one page in each step. It leaves out those of SSE-C. Thread-safe.
+ *
+ * @param cluster whose futures complete at once
+ */
+record DataKeyWalk(Loop loop, EmbeddedCluster cluster) {
+    /** The versions that are visited at the same time. */
+    private static final int AT_ONCE = 16;
+
+    private static final Replacement IMPOSSIBLE = key -> completedFuture(false);
+
+    @FunctionalInterface
+    interface Visitor {
+        /** @param what names the holder of the data key, for people */
+        CompletableFuture<?> visit(WrappedKey wrapped, String what, Replacement replacement);
+    }
+
+    /** Stores the same data key under another key. */
+    @FunctionalInterface
+    interface Replacement {
+        /** Completes with false for an upload, a conflict, and a version that has changed meanwhile. */
+        CompletableFuture<Boolean> store(FileKey key);
+    }
+
+    /** Completes with the cursor of the first step, empty without buckets. */
+    CompletableFuture<Optional<RewrapCursor>> first(String keys) {
+        return nextBucket(keys, ListOptions.prefix(""));
+    }
+
+    /** Takes all steps, until the condition holds after one. */
+    CompletableFuture<Void> until(Visitor visitor, BooleanSupplier isDone) {
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        follow(first(""), visitor, isDone, ended);
+        return ended;
+    }
+
+    private void follow(
+            CompletableFuture<Optional<RewrapCursor>> step,
+            Visitor visitor,
+            BooleanSupplier isDone,
+            CompletableFuture<Void> ended) {
+        loop.when(step, (next, failure) -> {
+            if (failure != null) {
+                ended.completeExceptionally(failure);
+            } else if (next == null || next.isEmpty() || isDone.getAsBoolean()) {
+                ended.complete(null);
+            } else {
+                follow(step(next.get(), visitor), visitor, isDone, ended);
+            }
+        });
+    }
+
+    /** Completes with the cursor of the next step, empty after the last. */
+    CompletableFuture<Optional<RewrapCursor>> step(RewrapCursor at, Visitor visitor) {
+        return page(at, visitor)
+                .exceptionallyCompose(Futures.recover(NotFoundException.class, deleted -> afterBucket(at)));
+    }
+
+    private CompletableFuture<Optional<RewrapCursor>> page(RewrapCursor at, Visitor visitor) {
+        Bucket bucket = cluster.bucket(at.bucket());
+        return switch (at.stage()) {
+            case UPLOADS ->
+                bucket.partUploads()
+                        .listPageAsync(at.page())
+                        .thenCompose(page -> Futures.all(
+                                        page.uploads(),
+                                        upload -> visit(
+                                                visitor,
+                                                upload.notes(),
+                                                "the open upload of " + at.bucket() + "/" + upload.key(),
+                                                IMPOSSIBLE))
+                                .thenApply(visited -> Optional.of(at.then(page.next(), Stage.CONFLICTS))));
+            case CONFLICTS ->
+                bucket.conflicts()
+                        .listPageAsync(at.page())
+                        .thenCompose(page -> Futures.all(
+                                        Lists.transform(page.conflicts(), Conflict::loser),
+                                        loser -> visit(
+                                                visitor, loser.notes(), "the conflict of " + name(loser), IMPOSSIBLE))
+                                .thenApply(visited -> Optional.of(at.then(page.next(), Stage.VERSIONS))));
+            case VERSIONS -> versions(at, (EmbeddedVersions) bucket.versions(), visitor);
+        };
+    }
+
+    private CompletableFuture<Optional<RewrapCursor>> versions(
+            RewrapCursor at, EmbeddedVersions versions, Visitor visitor) {
+        Function<FileInfo, CompletableFuture<?>> visit = file -> visit(
+                visitor,
+                file.notes(),
+                "version " + file.version() + " of " + name(file),
+                key -> versions.rewrap(file, key)
+                        .thenApply(done -> true)
+                        .exceptionallyCompose(Futures.fallback(PreconditionFailedException.class, false)));
+        return versions.listPageAsync(at.page(), Optional.of(at.version()).filter(id -> !id.equals(VersionId.NONE)))
+                .thenCompose(page -> {
+                    List<FileInfo> encrypted = page.versions().stream()
+                            .map(FileVersion::file)
+                            .filter(FileInfo::isEncrypted)
+                            .toList();
+                    Optional<RewrapCursor> next = page.next()
+                            .map(key -> new RewrapCursor(
+                                    at.keys(),
+                                    at.bucket(),
+                                    at.stage(),
+                                    page.nextVersion().orElse(VersionId.NONE),
+                                    key));
+                    return loop.forEach(Lists.partition(encrypted, AT_ONCE), some -> Futures.all(some, visit))
+                            .thenCompose(visited -> next.isPresent() ? completedFuture(next) : afterBucket(at));
+                });
+    }
+
+    private static CompletableFuture<?> visit(Visitor visitor, Notes notes, String what, Replacement replacement) {
+        Optional<WrappedKey> wrapped = WrappedKey.in(notes).filter(key -> !key.isOfCustomer());
+        return wrapped.isEmpty() ? completedFuture(null) : visitor.visit(wrapped.get(), what, replacement);
+    }
+
+    private static String name(FileInfo file) {
+        return file.bucket() + "/" + file.key();
+    }
+
+    private CompletableFuture<Optional<RewrapCursor>> afterBucket(RewrapCursor at) {
+        return nextBucket(at.keys(), ListOptions.prefix("").withAfter(at.bucket()));
+    }
+
+    /** A page is empty if it has only the cluster's own bucket. */
+    private CompletableFuture<Optional<RewrapCursor>> nextBucket(String keys, ListOptions from) {
+        return cluster.bucketPageAsync(from.withPageSize(1))
+                .thenCompose(page -> page.buckets().isEmpty() && page.next().isPresent()
+                        ? nextBucket(keys, from.withAfter(page.next().get()))
+                        : completedFuture(page.buckets().stream()
+                                .findFirst()
+                                .map(next -> RewrapCursor.startOf(keys, next.name(), Stage.UPLOADS))));
+    }
+}
