@@ -8,6 +8,7 @@ import io.keplerfs.values.NodeId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 
 /**
  * Shows and changes which nodes own data. The members agree on this in a numbered view. Thread-safe.
@@ -52,12 +53,27 @@ public interface ClusterViews {
      */
     default void shrinkTo(List<NodeId> nodes) throws KeplerException, InterruptedException {
         drainAllBut(nodes);
+        awaitShrinkTo(nodes, left -> {});
+    }
+
+    /**
+     * Waits for the drains that {@link #drainAllBut} has started with these nodes, and returns when the others can be stopped.
+     *
+     * @param progress gets the number of chunks and manifests that are still to be handed over and verified, about twice a second on the
+     *     calling thread. A member that does not answer adds nothing to it
+     * @throws UnavailableException if one of the others owns data again
+     */
+    default void awaitShrinkTo(List<NodeId> nodes, LongConsumer progress) throws KeplerException, InterruptedException {
         ViewStatus view = status();
         List<NodeId> leaving = view.members().stream()
                 .map(ViewStatus.Member::id)
                 .filter(id -> !nodes.contains(id))
                 .toList();
         while (!view.settled() || view.members().stream().anyMatch(member -> leaving.contains(member.id()))) {
+            progress.accept(view.members().stream()
+                    .filter(member -> leaving.contains(member.id()))
+                    .mapToLong(member -> Math.max(0, member.leftToHandOver()))
+                    .sum());
             TimeUnit.MILLISECONDS.sleep(500);
             view = status();
             for (ViewStatus.Member member : view.members()) {

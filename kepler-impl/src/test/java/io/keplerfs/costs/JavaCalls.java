@@ -422,6 +422,9 @@ final class JavaCalls {
                 refused("ClusterViews.drain", node -> node.admin.views().drain(self(node))),
                 call("ClusterViews.cancelDrain", node -> node.admin.views().cancelDrain(self(node))),
                 call("ClusterViews.shrinkTo", node -> node.admin.views().shrinkTo(List.of(self(node)))),
+                call(
+                        "ClusterViews.awaitShrinkTo",
+                        node -> node.admin.views().awaitShrinkTo(List.of(self(node)), left -> {})),
                 call("ClusterViews.drainAllBut", node -> node.admin.views().drainAllBut(List.of(self(node)))),
                 refused("ClusterViews.evict", node -> node.admin.views().evict(self(node))),
                 refused("ClusterViews.force", node -> node.admin.views().force(List.of(self(node)))),

@@ -1,6 +1,5 @@
 package io.keplerfs.cli.admin;
 
-import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.ViewStatus;
 import io.keplerfs.values.NodeId;
@@ -27,6 +26,8 @@ public final class ShrinkCommand extends ViewCommand {
             description = "Labels or ids of the nodes that stay.")
     private List<String> keep = new ArrayList<>();
 
+    private long lastLeft;
+
     @Override
     void change(ClusterViews views) throws IOException {
         ViewStatus view = views.status();
@@ -39,38 +40,17 @@ public final class ShrinkCommand extends ViewCommand {
         if (view.members().stream().anyMatch(member -> !kept.contains(member.id()))) {
             output().note("the other nodes hand over their data, and have it verified");
         }
-        awaitRemoval(
-                views,
-                views.status().members().stream()
-                        .map(ViewStatus.Member::id)
-                        .filter(id -> !kept.contains(id))
-                        .toList());
+        try {
+            views.awaitShrinkTo(kept, this::showProgress);
+        } catch (InterruptedException interrupted) {
+            throw interruption();
+        }
     }
 
-    private void awaitRemoval(ClusterViews views, List<NodeId> leaving) throws IOException {
-        long lastLeft = 0;
-        while (true) {
-            ViewStatus now = views.status();
-            long left = 0;
-            boolean isOver = now.settled();
-            for (ViewStatus.Member member : now.members()) {
-                if (leaving.contains(member.id())) {
-                    if (member.state() == ViewStatus.State.ACTIVE) {
-                        throw new UnavailableException(
-                                "the cluster has not shrunk, because node " + member.label()
-                                        + " owns data again. Its drain was cancelled, it was restarted, or a node that stays could not take its data");
-                    }
-                    isOver = false;
-                    left += Math.max(0, member.leftToHandOver());
-                }
-            }
-            if (isOver) {
-                return;
-            } else if (left > 0 && left != lastLeft) {
-                output().note(left + " chunks and manifests to hand over and verify");
-                lastLeft = left;
-            }
-            pause();
+    private void showProgress(long left) {
+        if (left > 0 && left != lastLeft) {
+            output().note(left + " chunks and manifests to hand over and verify");
+            lastLeft = left;
         }
     }
 }

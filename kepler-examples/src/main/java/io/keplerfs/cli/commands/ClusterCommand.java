@@ -129,8 +129,13 @@ public abstract class ClusterCommand extends Subcommand {
         try {
             TimeUnit.SECONDS.sleep(1);
         } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted. The cluster continues without this command");
+            throw interruption();
         }
+    }
+
+    /** The failure of a command whose wait was interrupted. The thread stays interrupted. */
+    protected static InterruptedIOException interruption() {
+        Thread.currentThread().interrupt();
+        return new InterruptedIOException("interrupted. The cluster continues without this command");
     }
 }
