@@ -38,35 +38,36 @@ record StartReserve(Path root, Disk disk) {
     void takeHalf() {
         List<SpareFile> files = SpareFile.forStart(root, disk);
         long wholeBytes = files.stream().mapToLong(SpareFile::bytes).sum();
-        try {
-            new SpareFile(root, disk, files.get(0).name(), Math.min(wholeBytes, disk.freeBytes(root) / 2)).ensure();
-        } catch (IOException noRoom) {
-            log.debug("no reserve for the next start in {}: {}", root, noRoom.toString());
-        }
+        tryToTake(files.get(0), Math.min(wholeBytes, disk.freeBytes(root) / 2));
     }
 
     /** As {@link #take}, and also takes a rest that is smaller than one file. A stop frees no more than that. */
     void takeAll() {
         take();
-        try {
-            for (SpareFile file : SpareFile.forStart(root, disk)) {
-                if (file.heldBytes() == 0) {
-                    new SpareFile(root, disk, file.name(), Math.min(file.bytes(), disk.freeBytes(root) - 1)).ensure();
-                }
+        for (SpareFile file : SpareFile.forStart(root, disk)) {
+            if (file.heldBytes() == 0 && !tryToTake(file, Math.min(file.bytes(), disk.freeBytes(root) - 1))) {
+                return;
             }
-        } catch (IOException noRoom) {
-            log.debug("no reserve for the next start in {}: {}", root, noRoom.toString());
         }
     }
 
     /** Takes as many whole files as there is room for. */
     void take() {
-        try {
-            for (SpareFile file : SpareFile.forStart(root, disk)) {
-                file.ensure();
+        for (SpareFile file : SpareFile.forStart(root, disk)) {
+            if (!tryToTake(file, file.bytes())) {
+                return;
             }
+        }
+    }
+
+    /** Returns false if the disk has refused the file. */
+    private boolean tryToTake(SpareFile file, long bytes) {
+        try {
+            new SpareFile(root, disk, file.name(), bytes).ensure();
+            return true;
         } catch (IOException noRoom) {
             log.debug("no reserve for the next start in {}: {}", root, noRoom.toString());
+            return false;
         }
     }
 }
