@@ -26,7 +26,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 
 /**
@@ -53,38 +52,69 @@ record CapacityCheck(Rpc rpc, Store store, ClusterRepair repair) {
         }
     }
 
+    /** @param isDrain whether a full node also counts if it lacks a part of the share that it has already */
+    private record Move(View before, View after, boolean isDrain) {
+        static Move ofDrain(View before, View after) {
+            return new Move(before, after, true);
+        }
+
+        static Move of(View before, View after) {
+            return new Move(before, after, false);
+        }
+
+        /** The figures of each node whose share does not fit on its disk. */
+        Map<NodeId, String> shortages(Map<NodeId, Disk> disks) {
+            double allBytes = sizeOfOneReplica(before, disks);
+            Map<NodeId, String> lacking = new TreeMap<>();
+            disks.forEach((node, disk) -> {
+                double needed = allBytes * share(after, node) - disk.usedBytes();
+                double room = Math.max(0, disk.roomBytes());
+                boolean grows = share(after, node) > share(before, node);
+                if ((grows || (isDrain && disk.isFull())) && needed > room) {
+                    lacking.put(
+                            node,
+                            "node " + after.member(node).orElseThrow().label() + " would need about "
+                                    + megabytes(needed) + " more, and has room for " + megabytes(room));
+                }
+            });
+            return lacking;
+        }
+    }
+
     /** Fails unless every node that stays has room for its share, because a drain ends only when all of them have it. */
     CompletableFuture<Void> requireRoomForDrain(Ownership now, Predicate<ViewMember> stays) {
-        return require(now, stays, true, (after, lacking) -> true);
+        return withFewerOwners(now.newest(), stays)
+                .map(after -> shortages(Move.ofDrain(now.current(), after)).thenCompose(CapacityCheck::requireNone))
+                .orElseGet(() -> completedFuture(null));
     }
 
     /** Fails if the full disks would be a majority of some owners. Beside fewer of them, puts go on. */
     CompletableFuture<Void> requireRoomForEviction(Ownership now, NodeId evicted) {
-        return require(
-                now, member -> !member.draining() && !member.id().equals(evicted), false, CapacityCheck::stopsPuts);
+        return withFewerOwners(
+                        now.newest(),
+                        member -> !member.draining() && !member.id().equals(evicted))
+                .map(after -> shortages(Move.of(now.current(), after))
+                        .thenCompose(lacking -> requireNone(stopsPuts(after, lacking.keySet()) ? lacking : Map.of())))
+                .orElseGet(() -> completedFuture(null));
     }
 
-    private CompletableFuture<Void> require(
-            Ownership now,
-            Predicate<ViewMember> stays,
-            boolean evenIfNoLarger,
-            BiPredicate<View, Set<NodeId>> matters) {
-        View newest = now.newest();
+    /** Empty if no owner stays, or if none goes, as in a repetition or a cancel. */
+    private static Optional<View> withFewerOwners(View newest, Predicate<ViewMember> stays) {
         List<ViewMember> owners = newest.members().stream()
                 .filter(stays)
                 .map(member -> member.withDraining(false))
                 .toList();
-        // An order that takes no owner away is a repetition or a cancel.
-        if (owners.isEmpty() || newest.members().stream().allMatch(member -> member.draining() || stays.test(member))) {
-            return completedFuture(null);
-        }
-        View after = newest.successor(owners);
-        return shortages(now.current(), after, evenIfNoLarger)
-                .thenCompose(lacking -> lacking.isEmpty() || !matters.test(after, lacking.keySet())
-                        ? completedFuture(null)
-                        : CompletableFuture.failedFuture(new PreconditionFailedException("the data does not fit: "
-                                + String.join("; ", lacking.values())
-                                + ". Delete files, enlarge the disks, or add a node first")));
+        return owners.isEmpty() || newest.members().stream().allMatch(member -> member.draining() || stays.test(member))
+                ? Optional.empty()
+                : Optional.of(newest.successor(owners));
+    }
+
+    private static CompletableFuture<Void> requireNone(Map<NodeId, String> shortages) {
+        return shortages.isEmpty()
+                ? completedFuture(null)
+                : CompletableFuture.failedFuture(new PreconditionFailedException("the data does not fit: "
+                        + String.join("; ", shortages.values())
+                        + ". Delete files, enlarge the disks, or add a node first"));
     }
 
     /** As {@link #reasonsToStayOut}, on a member. It asks nobody in the usual cases. */
@@ -100,7 +130,7 @@ record CapacityCheck(Rpc rpc, Store store, ClusterRepair repair) {
         if (joining.isEmpty() || !stopsPuts(proposal, joining)) {
             return completedFuture(Map.of());
         }
-        return shortages(current, proposal, false).thenApply(lacking -> {
+        return shortages(Move.of(current, proposal)).thenApply(lacking -> {
             Map<NodeId, String> small = Maps.filterKeys(lacking, joining::contains);
             return stopsPuts(proposal, small.keySet())
                     ? Maps.transformValues(
@@ -117,27 +147,24 @@ record CapacityCheck(Rpc rpc, Store store, ClusterRepair repair) {
         return new Ownership(view, Optional.empty(), Set.of()).writableShare(others) < 1;
     }
 
-    /**
-     * The figures of each node whose share grows beyond its disk.
-     *
-     * @param evenIfNoLarger whether a full node also counts if it lacks a part of the share that it has already
-     */
-    private CompletableFuture<Map<NodeId, String>> shortages(View before, View after, boolean evenIfNoLarger) {
+    /** Asks the nodes for their disks, and for their garbage only if the move does not fit with it. */
+    private CompletableFuture<Map<NodeId, String>> shortages(Move move) {
         Map<NodeId, Disk> disks = new ConcurrentSkipListMap<>();
-        List<NodeId> asked = Sets.union(Set.copyOf(before.ids()), Set.copyOf(after.ids())).stream()
+        List<NodeId> asked = Sets.union(
+                        Set.copyOf(move.before().ids()), Set.copyOf(move.after().ids()))
+                .stream()
                 .filter(rpc::reachable)
                 .sorted()
                 .toList();
         return Futures.all(asked, node -> ask(node).thenAccept(disk -> disk.ifPresent(known -> disks.put(node, known))))
-                .thenCompose(all ->
-                        shortages(before, after, disks, evenIfNoLarger).isEmpty()
-                                ? completedFuture(Map.of())
-                                : repair.statusAsync().thenApply(report -> {
-                                    report.nodes()
-                                            .forEach(status -> disks.computeIfPresent(
-                                                    status.node(), (node, disk) -> disk.withoutGarbage(status)));
-                                    return shortages(before, after, disks, evenIfNoLarger);
-                                }));
+                .thenCompose(all -> move.shortages(disks).isEmpty()
+                        ? completedFuture(Map.of())
+                        : repair.statusAsync().thenApply(report -> {
+                            report.nodes()
+                                    .forEach(status -> disks.computeIfPresent(
+                                            status.node(), (node, disk) -> disk.withoutGarbage(status)));
+                            return move.shortages(disks);
+                        }));
     }
 
     private CompletableFuture<Optional<Disk>> ask(NodeId node) {
@@ -148,24 +175,6 @@ record CapacityCheck(Rpc rpc, Store store, ClusterRepair repair) {
                             .filter(disk -> usage.bytes() >= 0);
                 })
                 .exceptionally(silent -> Optional.empty());
-    }
-
-    private static Map<NodeId, String> shortages(
-            View before, View after, Map<NodeId, Disk> disks, boolean evenIfNoLarger) {
-        double allBytes = sizeOfOneReplica(before, disks);
-        Map<NodeId, String> lacking = new TreeMap<>();
-        disks.forEach((node, disk) -> {
-            double needed = allBytes * share(after, node) - disk.usedBytes();
-            double room = Math.max(0, disk.roomBytes());
-            boolean grows = share(after, node) > share(before, node);
-            if ((grows || (evenIfNoLarger && disk.isFull())) && needed > room) {
-                lacking.put(
-                        node,
-                        "node " + after.member(node).orElseThrow().label() + " would need about " + megabytes(needed)
-                                + " more, and has room for " + megabytes(room));
-            }
-        });
-        return lacking;
     }
 
     /** The owner that holds the least for its share has the fewest surplus replicas. A full one holds too little to tell. */
