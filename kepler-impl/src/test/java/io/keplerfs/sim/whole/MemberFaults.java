@@ -71,7 +71,7 @@ final class MemberFaults {
         pause(node, world.upTo(10_000).plusSeconds(3));
     }
 
-    private void pause(WholeNode node, Duration time) {
+    void pause(WholeNode node, Duration time) {
         if (!node.isPaused()) {
             world.note("pause", node.name() + " for " + time.toMillis() + " ms");
             node.life().pause(time);

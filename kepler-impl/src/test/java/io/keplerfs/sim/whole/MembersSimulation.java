@@ -53,6 +53,7 @@ final class MembersSimulation {
     final SimThreads threads = new SimThreads();
     final FileLedger ledger = new FileLedger();
     final MemberFaults faults;
+    final MemberOutages outages;
     final RandomBuckets buckets;
     final LedgerClient client;
     /** How often each order, fault and outcome has occurred. */
@@ -77,6 +78,7 @@ final class MembersSimulation {
         random = loop.fork();
         outside = new SimProcess(loop, 0);
         faults = new MemberFaults(this);
+        outages = new MemberOutages(this);
         buckets = new RandomBuckets(this);
         client = new LedgerClient(this);
     }

@@ -31,7 +31,10 @@ class PlantedMemberBugsTest {
         "ORDER_TRUSTS_AN_OLD_VIEW, CANCEL, 1, an order cannot be cancelled",
         "CANCEL_DROPS_THE_GOOD_REPLICA, CANCEL, 4, an order cannot be cancelled",
         "SKIPPED_OWNER_IS_NOT_ASKED, STOP, 4, a put fails although",
-        "EXPIRY_TRUSTS_THE_ID, JOIN, 6, a file is lost"
+        "EXPIRY_TRUSTS_THE_ID, JOIN, 6, a file is lost",
+        "NON_OWNER_TRUSTS_CACHED_BUCKET, CHANGE_BUCKETS, 6, a file is lost",
+        "NON_OWNER_TRUSTS_CACHED_BUCKET, CHANGE_BUCKETS, 5, an encrypted bucket has plain text",
+        "ADVISES_NEWEST_DIRECTORIES_ALONE, ROLL_BACK, 4, nodes stay locked out"
     })
     void aRecordedSeedFindsTheBug(String bug, Order order, long recorded, String violation) {
         PatchedCode planted = Patch.named(bug).plant();

@@ -35,7 +35,7 @@ final class RandomBuckets {
 
     /** No file gets so old, although each restart with a wrong clock moves the time of the cluster by six hours. */
     private static final Duration EXPIRES_AFTER = Duration.ofDays(30);
-    /** A node that was paused or cut off may follow the old settings for so long. */
+    /** An owner that was paused or cut off may follow the old settings for so long. A member without data may not. */
     private static final Duration OLD_SETTINGS_HOLD = Duration.ofSeconds(10);
 
     private static final long UNKNOWN = Long.MAX_VALUE;
@@ -62,13 +62,17 @@ final class RandomBuckets {
 
     void start() {
         work = world.threads.start(world.outside, () -> {
-            for (world.threads.sleep(world.upTo(3_000)); !world.isOver(); world.threads.sleep(world.upTo(8_000))) {
+            for (world.threads.sleep(world.upTo(3_000)); !world.isOver(); world.threads.sleep(untilNextChange())) {
                 if (world.isBusy()) {
                     changeSomething();
                 }
             }
             return null;
         });
+    }
+
+    private Duration untilNextChange() {
+        return world.upTo(world.outages.areFrequent() ? 1_000 : 8_000);
     }
 
     private void changeSomething() {
@@ -131,7 +135,13 @@ final class RandomBuckets {
         world.threads.sleep(Duration.ofMillis(50));
         WholeNode chosen = world.someNode();
         if (!world.faults.areSuspended && chosen.ownsData && !world.oneIn(4)) {
-            world.running(node -> !node.ownsData).forEach(node -> world.faults.cut(chosen, node, world.upTo(3_000)));
+            for (WholeNode member : world.running(node -> !node.ownsData)) {
+                if (world.outages.areFrequent()) {
+                    world.outages.takeOut(member, chosen);
+                } else {
+                    world.faults.cut(chosen, member, world.upTo(3_000));
+                }
+            }
         }
         return chosen;
     }
@@ -141,7 +151,8 @@ final class RandomBuckets {
         boolean inForce = write.name.bucket().equals(LASTING) && changedNanos <= write.beganNanos;
         write.isKept = receipt.versioned() || (inForce && settings.versioning() == Versioning.ON);
         boolean isKnown = inForce
-                && (world.faults.isCalmSince(changeBeganNanos)
+                && (!write.through.ownsData
+                        || world.faults.isCalmSince(changeBeganNanos)
                         || write.beganNanos - changedNanos > OLD_SETTINGS_HOLD.toNanos());
         if (isKnown && settings.encryptionKey().isPresent() && write.how.endsWith("put")) {
             world.count("put under encryption");

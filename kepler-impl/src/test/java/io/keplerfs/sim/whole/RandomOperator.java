@@ -38,7 +38,11 @@ final class RandomOperator {
         /** Loses a node, and evicts it or starts another one with its label. */
         EVICT,
         /** Stops one node for a while, as for an update. */
-        STOP
+        STOP,
+        /** Starts some owners with older snapshots of their directories, and follows the advice of the nodes. */
+        ROLL_BACK,
+        /** Changes buckets often for a while, during which members without data have long outages. */
+        CHANGE_BUCKETS
     }
 
     private static final int MOST_OWNERS = 6;
@@ -73,6 +77,8 @@ final class RandomOperator {
             case OVERFILL -> overfill();
             case EVICT -> evict();
             case STOP -> stop();
+            case ROLL_BACK -> rollBack();
+            case CHANGE_BUCKETS -> world.outages.begin();
         }
         world.faults.areSuspended = false;
     }
@@ -81,8 +87,8 @@ final class RandomOperator {
         return switch (order) {
             case JOIN -> owners < MOST_OWNERS;
             case DRAIN -> owners == 2 || owners > WholeSimulation.REPLICATION;
-            case SHRINK, CANCEL -> owners > 1;
-            case REPLACE_ALL, OVERFILL -> true;
+            case SHRINK, CANCEL, ROLL_BACK -> owners > 1;
+            case REPLACE_ALL, OVERFILL, CHANGE_BUCKETS -> true;
             case EVICT, STOP -> owners >= WholeSimulation.REPLICATION;
         };
     }
@@ -269,6 +275,14 @@ final class RandomOperator {
             stopped.start();
             awaitRest();
         });
+    }
+
+    private void rollBack() {
+        awaitCalmRest();
+        if (!world.faults.hasDamage()) {
+            new MemberRollback(world, someOf(world.owners())).run();
+            awaitRest();
+        }
     }
 
     /** Empty if the cluster does not soon say that any node may be stopped. */
