@@ -53,7 +53,9 @@ public final class BucketImport {
         /** As {@link #EXTRA}, but the file was deleted. */
         DELETED,
         /** The object is damaged, or a call for it has failed. */
-        FAILED
+        FAILED,
+        /** The source has listed the object, and deleted it before the import could read it. */
+        SKIPPED
     }
 
     /**
@@ -71,10 +73,23 @@ public final class BucketImport {
      *
      * @param counts the number of keys with each outcome that has occurred
      * @param copiedBytes the size of the objects that were copied
+     * @param listed the number of objects that the source has listed. Each has one outcome. A file that the source no longer lists adds
+     *     to the counts too, as extra or deleted, or as kept or failed if it could not be deleted
      */
-    public record Report(Map<Outcome, Long> counts, long copiedBytes) {
+    public record Report(Map<Outcome, Long> counts, long copiedBytes, long listed) {
         public Report {
             counts = Map.copyOf(counts);
+        }
+
+        /** Takes every key that is neither extra nor deleted for a listed one. */
+        public Report(Map<Outcome, Long> counts, long copiedBytes) {
+            this(
+                    counts,
+                    copiedBytes,
+                    counts.entrySet().stream()
+                            .filter(count -> count.getKey() != Outcome.EXTRA && count.getKey() != Outcome.DELETED)
+                            .mapToLong(Map.Entry::getValue)
+                            .sum());
         }
 
         /** The number of keys with this outcome. */
@@ -82,7 +97,7 @@ public final class BucketImport {
             return counts.getOrDefault(outcome, 0L);
         }
 
-        /** Whether the bucket has every object that the source has listed: no key has failed, and no file was kept. */
+        /** Whether the bucket has every object that the source has listed and not deleted since: no key has failed, and no file was kept. */
         public boolean isComplete() {
             return count(Outcome.FAILED) == 0 && count(Outcome.KEPT) == 0;
         }
@@ -120,14 +135,17 @@ public final class BucketImport {
     }
 
     /**
-     * Runs the import in this process, with memory that does not grow with the number of objects. It continues past an object that fails,
-     * so check {@link Report#isComplete()}. An interrupt ends it.
+     * Runs the import in this process, with memory that does not grow with the number of objects. It continues past objects that fail
+     * while source and cluster respond, so check {@link Report#isComplete()}. An interrupt ends it. Each new version gets the default
+     * retention of the bucket.
      *
      * @param cluster embedded or remote
      * @param bucket created if it is missing
      * @throws io.keplerfs.NotFoundException if the source has no such bucket
-     * @throws io.keplerfs.InvalidRequestException if the source is the backup of a mirror, which {@link MirrorCopy#restore} reads
-     * @throws IOException if the source or the cluster refuses the access key, or stays unavailable. It is safe to repeat the call
+     * @throws io.keplerfs.InvalidRequestException if the source is the backup of a mirror, which {@link MirrorCopy#restore} reads,
+     *     or if the prefix is written as a path, such as {@code /dir/}, and matches no key
+     * @throws IOException if the source or the cluster refuses the access key, or stays unavailable, or if the listing jumps or
+     *     goes back. It is safe to repeat the call
      */
     public Report into(KeplerCluster cluster, String bucket) throws IOException {
         return SalvageProvider.find().runImport(this, cluster, bucket);

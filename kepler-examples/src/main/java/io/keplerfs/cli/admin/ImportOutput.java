@@ -40,7 +40,7 @@ final class ImportOutput {
                     .withResults(result -> print(result, progress))
                     .into(cluster, bucket);
         }
-        output.result(() -> bucket + "  " + asText(report), () -> asJson(report));
+        output.result(() -> bucket + "  " + asText(report, options.prefix()), () -> asJson(report));
         if (report.count(Outcome.UNVERIFIED) > 0) {
             output.note("Unverified objects were copied, but only their length was checked against the source");
         }
@@ -81,7 +81,7 @@ final class ImportOutput {
         return json;
     }
 
-    private String asText(BucketImport.Report report) {
+    private String asText(BucketImport.Report report, String prefix) {
         String counts = Stream.of(Outcome.values())
                 .filter(outcome -> report.count(outcome) > 0)
                 .map(outcome -> report.count(outcome) + " " + JsonShapes.word(outcome))
@@ -89,13 +89,16 @@ final class ImportOutput {
         return (dryRun ? "dry run: " : "")
                 + (counts.isEmpty()
                         ? "the source has no objects"
-                        : counts + " (" + Amounts.bytes(report.copiedBytes()) + " copied)");
+                                + (prefix.isEmpty() ? "" : " whose keys begin with " + Visible.name(prefix))
+                        : counts + " (" + Amounts.bytes(report.copiedBytes()) + " copied); " + report.listed()
+                                + " listed");
     }
 
     private JsonObject asJson(BucketImport.Report report) {
         JsonObject json = new JsonObject();
         json.addProperty("bucket", bucket);
         json.addProperty("dryRun", dryRun);
+        json.addProperty("listed", report.listed());
         for (Outcome outcome : Outcome.values()) {
             json.addProperty(JsonShapes.word(outcome), report.count(outcome));
         }

@@ -166,7 +166,7 @@ class ImportCommandIT {
         putParts(bucket, "uneven parts", create -> create.tagging("k=v"), 5 << 20, (5 << 20) + 7, 1);
         putParts(bucket, "one part", create -> {}, 100);
 
-        assertThat(run(0, bucket).out()).contains(bucket + "  14 copied (");
+        assertThat(run(0, bucket).out()).contains(bucket + "  14 copied (", "); 14 listed");
         assertSame(bucket, true);
         assertThat(run(0, bucket).out()).contains(bucket + "  14 unchanged (");
     }
@@ -213,7 +213,7 @@ class ImportCommandIT {
         assertThat(live.get("ours")).containsExactly(1);
 
         assertThat(run(0, "live", "--delete", "--overwrite", "--json").out())
-                .contains("\"copied\":1", "\"deleted\":1", "\"unchanged\":5");
+                .contains("\"copied\":1", "\"deleted\":1", "\"unchanged\":5", "\"listed\":6", "\"skipped\":0");
         assertSame("live", true);
     }
 
@@ -230,6 +230,10 @@ class ImportCommandIT {
 
         assertThat(keys(kepler, "part")).containsExactly("2026/a");
         assertThat(terminal().run("import", url + "/2026", "part").err()).contains("--prefix");
+        assertThat(run(0, "named", "--prefix=2025/").out()).contains("no objects whose keys begin with 2025/");
+        Terminal.Result asPath = terminal().run("import", url, "part", "--prefix=/2027/");
+        assertThat(asPath.exitCode()).isNotZero();
+        assertThat(asPath.err()).contains("Try '2027/'");
         assertThat(terminal().run("import", "s3://named", "part").err()).contains("must name the server");
         assertThat(terminal().run("import", url, "part", "--parallel=0").err()).contains("--parallel", "1 to 64");
         assertThat(terminal()

@@ -1,5 +1,7 @@
 package io.keplerfs.cli.processes;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.KeplerCluster;
@@ -17,14 +19,18 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.awaitility.core.ThrowingRunnable;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.BucketVersioningStatus;
 
 /** Runs a real S3 server on loopback, with its reports to its makers turned off. */
 public final class OffsiteServer implements AutoCloseable {
-    public static final String KEY_ID = "mirror-key";
-    public static final String SECRET = "the-secret-of-the-mirror";
+    /** Garage accepts only this form of ids and secrets. */
+    public static final String KEY_ID = "GK" + "1".repeat(24);
+
+    public static final String SECRET = "2a".repeat(32);
 
     static final Rights ON_EVERY_BUCKET = Rights.NONE
             .with(Right.BUCKETS, Rights.EVERY_BUCKET)
@@ -32,18 +38,21 @@ public final class OffsiteServer implements AutoCloseable {
             .with(Right.WRITE, Rights.EVERY_BUCKET);
 
     private final int port = FreePorts.next();
-    private final S3Client client = new S3Endpoint(URI.create(url()), KEY_ID, SECRET)
-            .configure(S3Client.builder())
-            .httpClientBuilder(Apache5HttpClient.builder())
-            .build();
+    private final S3Client client;
     private final List<Runnable> stops = new ArrayList<>();
     private Optional<String> gateway = Optional.empty();
 
-    private OffsiteServer() throws IOException {}
+    private OffsiteServer(RequestChecksumCalculation checksums) throws IOException {
+        client = new S3Endpoint(URI.create(url()), KEY_ID, SECRET)
+                .configure(S3Client.builder())
+                .requestChecksumCalculation(checksums)
+                .httpClientBuilder(Apache5HttpClient.builder())
+                .build();
+    }
 
     /**
-     * The kinds in {@code -Dservers}: kepler, the same as kepler-http for a target of that kind, minio and seaweedfs.
-     * The last two need the programs minio and weed.
+     * The kinds in {@code -Dservers}: kepler, the same as kepler-http for a target of that kind, minio, seaweedfs and garage.
+     * The last three need the programs minio, weed and garage. Garage keeps no versions.
      */
     public static List<String> kinds(String byDefault) {
         return List.of(System.getProperty("servers", byDefault).split(","));
@@ -51,7 +60,10 @@ public final class OffsiteServer implements AutoCloseable {
 
     /** @param home an empty directory */
     public static OffsiteServer start(String kind, Path home) throws IOException {
-        OffsiteServer server = new OffsiteServer();
+        OffsiteServer server = new OffsiteServer(
+                kind.equals("garage")
+                        ? RequestChecksumCalculation.WHEN_REQUIRED
+                        : RequestChecksumCalculation.WHEN_SUPPORTED);
         try {
             switch (kind) {
                 case "kepler" -> server.startKepler(home);
@@ -60,8 +72,10 @@ public final class OffsiteServer implements AutoCloseable {
                 case "minio-kms" ->
                     server.startMinio(home, Map.of("MINIO_KMS_SECRET_KEY", "test:" + "A".repeat(43) + "="));
                 case "seaweedfs" -> server.startSeaweedFs(home);
+                case "garage" -> server.startGarage(home);
                 default ->
-                    throw new IllegalArgumentException("'" + kind + "' is not kepler, kepler-http, minio or seaweedfs");
+                    throw new IllegalArgumentException(
+                            "'" + kind + "' is not kepler, kepler-http, minio, seaweedfs or garage");
             }
             return server;
         } catch (IOException | RuntimeException | AssertionError failure) {
@@ -118,12 +132,61 @@ public final class OffsiteServer implements AutoCloseable {
         run(home, command, Map.of("HOME", home.toString()));
     }
 
+    private void startGarage(Path home) throws IOException {
+        Files.writeString(home.resolve("garage.toml"), """
+                metadata_dir = "meta"
+                data_dir = "data"
+                replication_factor = 1
+                rpc_bind_addr = "127.0.0.1:%1$d"
+                rpc_public_addr = "127.0.0.1:%1$d"
+                rpc_secret = "%2$s"
+                [s3_api]
+                s3_region = "us-east-1"
+                api_bind_addr = "127.0.0.1:%3$d"
+                """.formatted(FreePorts.next(), SECRET, port));
+        Process server = launch(home, garage("server"), Map.of("RUST_LOG", "warn"));
+        awaitWhileAlive(home, server, () -> askGarage(home, "status"));
+        String node = askGarage(home, "node id --quiet").split("@")[0];
+        askGarage(home, "layout assign --zone z --capacity 1G " + node);
+        askGarage(home, "layout apply --version 1");
+        askGarage(home, "key import --yes " + KEY_ID + " " + SECRET);
+        askGarage(home, "key allow --create-bucket " + KEY_ID);
+        awaitWhileAlive(home, server, client::listBuckets);
+    }
+
+    private static List<String> garage(String arguments) {
+        List<String> command = new ArrayList<>(List.of(ToolCheck.program("garage"), "--config", "garage.toml"));
+        command.addAll(List.of(arguments.split(" ")));
+        return command;
+    }
+
+    private static String askGarage(Path home, String arguments) throws IOException {
+        Process process = Daemon.builder(garage(arguments), Map.of("RUST_LOG", "error"), home.resolve("command.log"))
+                .directory(home.toFile())
+                .redirectOutput(ProcessBuilder.Redirect.PIPE)
+                .start();
+        String output = new String(process.getInputStream().readAllBytes(), UTF_8).strip();
+        assertThat(process.onExit().join().exitValue())
+                .as("garage %s: %s", arguments, output)
+                .isZero();
+        return output;
+    }
+
     private void run(Path home, List<String> command, Map<String, String> environment) throws IOException {
+        awaitWhileAlive(home, launch(home, command, environment), client::listBuckets);
+    }
+
+    private Process launch(Path home, List<String> command, Map<String, String> environment) throws IOException {
         Path log = home.resolve("server.log");
         Process process = Daemon.builder(command, environment, log)
                 .directory(home.toFile())
                 .start();
         stops.add(() -> process.destroyForcibly().onExit().join());
+        return process;
+    }
+
+    private static void awaitWhileAlive(Path home, Process process, ThrowingRunnable call) {
+        Path log = home.resolve("server.log");
         await("the S3 server answers")
                 .atMost(Daemons.PATIENCE)
                 .failFast(() -> {
@@ -132,7 +195,7 @@ public final class OffsiteServer implements AutoCloseable {
                     }
                 })
                 .ignoreExceptions()
-                .untilAsserted(client::listBuckets);
+                .untilAsserted(call);
     }
 
     public String url() {

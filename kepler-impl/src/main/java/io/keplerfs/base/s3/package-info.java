@@ -1,4 +1,4 @@
-/** What the S3 endpoint shares with mirrors and webhooks: signatures, and the names of files. */
+/** What the S3 endpoint shares with mirrors, imports and webhooks: signatures, the names of files, and the default retention. */
 @NullMarked
 package io.keplerfs.base.s3;
 

@@ -1,6 +1,7 @@
 package io.keplerfs.follow.imports;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.FileInfo;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
@@ -13,17 +14,18 @@ import io.keplerfs.follow.mirror.SiteKeys;
 import io.keplerfs.follow.s3.S3Source;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.spi.RegisterKey;
-import io.keplerfs.text.S3Notes;
+import io.keplerfs.text.Excerpt;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
 
 /**
- * Runs one import. It walks the listings of source and bucket side by side, so no key costs a lookup in the cluster. Only speed depends
- * on the order in which the source lists. All state belongs to the caller's thread.
+ * Runs one import. It walks the listings of source and bucket side by side, so no key costs a lookup in the cluster. A server may list
+ * in its own order. All state belongs to the caller's thread.
  */
 public final class ImportRun {
     private final BucketImport options;
@@ -38,8 +40,8 @@ public final class ImportRun {
     private Optional<ListOptions> nextFiles = Optional.empty();
     private boolean hasBucket;
 
-    /** Set before the first key is submitted. The workers read it. */
-    private volatile boolean encrypts;
+    /** Read again for each page, because an import may take days. The workers read it. */
+    private volatile BucketSettings settings = BucketSettings.DEFAULTS;
 
     /** The highest key that the source has listed. No key is empty. */
     private String highest = "";
@@ -61,7 +63,8 @@ public final class ImportRun {
                 options,
                 source,
                 bucket,
-                () -> encrypts,
+                () -> settings,
+                link.clock(),
                 () -> VersionId.notBefore(
                         link.clock().wall().toEpochMilli(), link.random().nextLong()),
                 tally);
@@ -81,11 +84,16 @@ public final class ImportRun {
     }
 
     private void submitAll(FileWalk walk) throws IOException {
-        S3Source.Page page = walk.insist(() -> source.list(options.prefix(), Optional.empty()));
+        S3Source.Page page = firstFilledPage(walk);
+        if (page.objects().isEmpty()) {
+            walk.insist(this::refuseMistakenPrefix);
+        }
         walk.insist(this::refuseBackup);
         hasBucket = walk.insist(this::findOrCreateBucket);
         nextFiles = Optional.of(ListOptions.prefix(options.prefix())).filter(any -> hasBucket);
+        walk.continueWhile(this::askBothSides);
         while (true) {
+            tally.listed(page.objects().size());
             for (S3Source.Listed object : page.objects()) {
                 submitObject(walk, object);
             }
@@ -94,10 +102,55 @@ public final class ImportRun {
                 break;
             }
             page = walk.insist(() -> source.list(options.prefix(), next));
+            if (hasBucket) {
+                settings = walk.insist(() -> cluster.bucketInfo(bucket.name())).settings();
+            }
         }
         while (peekFile(walk).isPresent()) {
             submitFileAlone(walk, files.remove(), !highest.isEmpty());
         }
+    }
+
+    /** A page may have only delete markers. */
+    private S3Source.Page firstFilledPage(FileWalk walk) throws IOException {
+        S3Source.Page page = walk.insist(() -> source.list(options.prefix(), Optional.empty()));
+        while (page.objects().isEmpty() && page.next().isPresent()) {
+            Optional<String> next = page.next();
+            page = walk.insist(() -> source.list(options.prefix(), next));
+        }
+        return page;
+    }
+
+    /** For a prefix without objects. That is no mistake by itself, but a prefix that is written as a path or a pattern is. */
+    private boolean refuseMistakenPrefix() throws IOException {
+        String prefix = options.prefix();
+        String ofBucket = Pattern.quote(link.target().bucket().orElse(bucket.name()));
+        String meant = prefix.replace('\\', '/').replaceAll("^(s3://|\\.?/+)?(" + ofBucket + "/)?|\\*+$", "");
+        if (meant.equals(prefix) || hasFiles() || (!prefix.startsWith("/") && !source.hasAny(meant))) {
+            return true;
+        }
+        throw new InvalidRequestException("no key of the source begins with '" + Excerpt.of(prefix)
+                + "'. A prefix is no path and no pattern. "
+                + (meant.isEmpty() ? "Leave it out to import every key" : "Try '" + Excerpt.of(meant) + "'"));
+    }
+
+    /** Whether the bucket has a file with the prefix. */
+    private boolean hasFiles() throws IOException {
+        try {
+            return !bucket.listPage(ListOptions.prefix(options.prefix()).withPageSize(1))
+                    .files()
+                    .isEmpty();
+        } catch (NotFoundException absent) {
+            return false;
+        }
+    }
+
+    /** Fails if the source or the cluster is down, refuses its access key, or has lost the bucket. */
+    private boolean askBothSides() throws IOException {
+        if (hasBucket) {
+            bucket.listPage(ListOptions.prefix(options.prefix()).withPageSize(1));
+        }
+        return source.hasAny(options.prefix());
     }
 
     /** The objects of a backup have escaped names, and may be cipher text. */
@@ -112,7 +165,7 @@ public final class ImportRun {
     /** Returns whether it exists then. An access key that may not create buckets can import into one that exists. */
     private boolean findOrCreateBucket() throws IOException {
         try {
-            encrypts = cluster.bucketInfo(bucket.name()).settings().notes().containsKey(S3Notes.ENCRYPTION);
+            settings = cluster.bucketInfo(bucket.name()).settings();
         } catch (NotFoundException absent) {
             if (options.isDryRun()) {
                 return false;
@@ -124,7 +177,7 @@ public final class ImportRun {
 
     private void submitObject(FileWalk walk, S3Source.Listed object) throws IOException {
         String key = object.key();
-        Step step = file -> objects.ofObject(object, file);
+        Step step = file -> Optional.of(objects.ofObject(object, file));
         if (RegisterKey.compareKeys(key, highest) <= 0) {
             submit(walk, key, Optional.empty(), !hasBucket, step);
             return;

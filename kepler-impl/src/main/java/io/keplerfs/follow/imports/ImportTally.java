@@ -18,8 +18,15 @@ final class ImportTally {
     @GuardedBy("this")
     private long fetchedBytes;
 
+    @GuardedBy("this")
+    private long listed;
+
     ImportTally(BucketImport options) {
         this.options = options;
+    }
+
+    synchronized void listed(int objects) {
+        listed += objects;
     }
 
     synchronized void add(BucketImport.Result result) {
@@ -34,6 +41,6 @@ final class ImportTally {
     }
 
     synchronized BucketImport.Report report() {
-        return new BucketImport.Report(counts, copiedBytes);
+        return new BucketImport.Report(counts, copiedBytes, listed);
     }
 }

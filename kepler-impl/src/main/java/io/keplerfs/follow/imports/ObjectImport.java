@@ -1,6 +1,9 @@
 package io.keplerfs.follow.imports;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
@@ -8,27 +11,32 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.admin.BucketImport;
 import io.keplerfs.admin.BucketImport.Outcome;
 import io.keplerfs.admin.BucketImport.Result;
+import io.keplerfs.base.s3.DefaultHold;
 import io.keplerfs.base.s3.S3Names;
+import io.keplerfs.base.wire.Xml;
 import io.keplerfs.follow.mirror.Site;
 import io.keplerfs.follow.s3.S3Source;
+import io.keplerfs.follow.targets.FollowClock;
+import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Imports one key. Each write has the file that it has seen as its condition. A result is empty if there is nothing to tell, as when
- * the source has deleted the object meanwhile. Thread-safe.
+ * Imports one key. Each write has the file that it has seen as its condition. Each listed object gets a result. Thread-safe.
+ *
+ * @param settings of the bucket
  */
 record ObjectImport(
         BucketImport options,
         S3Source source,
         Bucket bucket,
-        BooleanSupplier encrypts,
+        Supplier<BucketSettings> settings,
+        FollowClock clock,
         Supplier<VersionId> newIds,
         ImportTally tally) {
     /** A put of an array needs no thread for its stream, and a remote client can repeat it. */
@@ -36,17 +44,23 @@ record ObjectImport(
 
     private static final int COMPARED_BYTES = 64 << 10;
 
-    Optional<Result> ofObject(S3Source.Listed object, Optional<FileInfo> present) throws IOException {
+    Result ofObject(S3Source.Listed object, Optional<FileInfo> present) throws IOException {
         if (present.isEmpty()) {
             return copy(object, PutOptions.ifAbsent());
         }
         FileInfo file = present.get();
         Optional<ImportMark> mark = ImportMark.in(file, source.address());
         if (mark.isPresent() && mark.get().isOf(object)) {
-            return followTags(file, mark.get());
-        } else if (mark.isEmpty() && adoptIfSame(object, file)) {
-            return result(file, Outcome.UNCHANGED, "");
-        } else if (options.overwrites() || (mark.isPresent() && mark.get().isUntouched(file))) {
+            return followTags(object, file, mark.get());
+        } else if (mark.isEmpty() && object.sizeBytes() == file.sizeBytes()) {
+            Optional<S3Source.Download> opened = source.open(object);
+            if (opened.isEmpty()) {
+                return vanished(object);
+            } else if (adoptIfSame(object, opened.get(), file)) {
+                return result(file, Outcome.UNCHANGED, "");
+            }
+        }
+        if (options.overwrites() || (mark.isPresent() && mark.get().isUntouched(file))) {
             return copy(object, PutOptions.ifMatch(file.etag()));
         }
         return result(
@@ -57,16 +71,20 @@ record ObjectImport(
                         : "the file differs from the source, and no import from there has written it");
     }
 
-    /** For a file that the listing of the source has passed over. */
+    /** For a file that the listing of the source has passed over. Empty if there is nothing to tell. */
     Optional<Result> ofFileAlone(FileInfo file, boolean mayDelete) throws IOException {
         Optional<ImportMark> mark = ImportMark.in(file, source.address());
-        if (mark.isEmpty() || source.has(file.key())) {
-            return Optional.empty();
-        } else if (!options.deletes()) {
+        return mark.isEmpty() || source.has(file.key())
+                ? Optional.empty()
+                : Optional.of(followDelete(file, mark.get(), mayDelete));
+    }
+
+    private Result followDelete(FileInfo file, ImportMark mark, boolean mayDelete) throws IOException {
+        if (!options.deletes()) {
             return result(file, Outcome.EXTRA, "the source has deleted it");
         } else if (!mayDelete) {
             return result(file, Outcome.KEPT, "the source lists no object at all, so nothing is deleted");
-        } else if (!options.overwrites() && !mark.get().isUntouched(file)) {
+        } else if (!options.overwrites() && !mark.isUntouched(file)) {
             return result(file, Outcome.KEPT, "the source has deleted it, and its tags or notes were changed here");
         } else if (!options.isDryRun()) {
             bucket.delete(file.key(), DeleteOptions.ifMatch(file.etag()));
@@ -74,22 +92,18 @@ record ObjectImport(
         return result(file, Outcome.DELETED, "");
     }
 
-    private Optional<Result> copy(S3Source.Listed listed, PutOptions condition) throws IOException {
+    private Result copy(S3Source.Listed listed, PutOptions condition) throws IOException {
         if (options.isDryRun()) {
-            return Optional.of(new Result(listed.key(), Outcome.COPIED, listed.sizeBytes(), ""));
+            return new Result(listed.key(), Outcome.COPIED, listed.sizeBytes(), "");
         }
         Optional<S3Source.Download> opened = source.open(listed);
         if (opened.isEmpty()) {
-            return Optional.empty();
+            return vanished(listed);
         }
         try (S3Source.Download object = opened.get()) {
             Optional<ETagCheck> check = options.checksums() ? ETagCheck.of(source, object) : Optional.empty();
-            // An MD5 in the clear would let anybody test guesses about an encrypted content.
-            Notes notes = notesOf(object)
-                    .withTag(
-                            encrypts.getAsBoolean()
-                                    ? ""
-                                    : check.map(ETagCheck::etag).orElse(""));
+            Notes notes = asTheBucketWants(
+                    notesOf(listed, object).withTag(check.map(ETagCheck::etag).orElse("")));
             VersionId id = newIds.get();
             // The listing is older than the download. So if the two differ, the next import copies again.
             PutOptions put = condition
@@ -100,9 +114,17 @@ record ObjectImport(
                             ImportMark.of(id, source.address(), listed, notes).addTo(notes));
             write(object, new FetchedStream(object, check, tally), put);
             boolean isVerified = check.isPresent() || object.sizeBytes() == 0;
-            return Optional.of(
-                    new Result(listed.key(), isVerified ? Outcome.COPIED : Outcome.UNVERIFIED, object.sizeBytes(), ""));
+            return new Result(listed.key(), isVerified ? Outcome.COPIED : Outcome.UNVERIFIED, object.sizeBytes(), "");
         }
+    }
+
+    /** Applies the settings that bind a put through the S3 endpoint, and no native one. */
+    private Notes asTheBucketWants(Notes notes) {
+        Map<String, String> ofBucket = settings.get().notes();
+        // An MD5 in the clear would let anybody test guesses about an encrypted content.
+        Notes safe = ofBucket.containsKey(S3Notes.ENCRYPTION) ? notes.withTag("") : notes;
+        String lock = ofBucket.get(DefaultHold.NOTE);
+        return lock == null ? safe : DefaultHold.addTo(safe, Xml.parse(lock.getBytes(UTF_8)), clock.wall());
     }
 
     private void write(S3Source.Download object, InputStream bytes, PutOptions put) throws IOException {
@@ -113,19 +135,19 @@ record ObjectImport(
         }
     }
 
-    private Notes notesOf(S3Source.Download object) throws IOException {
+    private Notes notesOf(S3Source.Listed listed, S3Source.Download object) throws IOException {
         return S3Names.withTags(
                 object.description().notes(),
-                options.tags() == BucketImport.Tags.NONE ? Map.of() : source.tags(object));
+                options.tags() == BucketImport.Tags.NONE ? Map.of() : source.tags(listed, object));
     }
 
-    private Optional<Result> followTags(FileInfo file, ImportMark mark) throws IOException {
+    private Result followTags(S3Source.Listed listed, FileInfo file, ImportMark mark) throws IOException {
         if (options.tags() != BucketImport.Tags.ALL) {
             return result(file, Outcome.UNCHANGED, "");
         }
-        Optional<Map<String, String>> tags = source.tags(file.key());
+        Optional<Map<String, String>> tags = source.tags(listed, !mark.hasTagsOf(Notes.NONE));
         if (tags.isEmpty()) {
-            return Optional.empty();
+            return vanished(listed);
         }
         Notes wanted = S3Names.withTags(file.notes(), tags.get());
         if (mark.hasTagsOf(wanted) || wanted.equals(file.notes())) {
@@ -139,15 +161,10 @@ record ObjectImport(
     }
 
     /** For a file that came another way, as by rclone or a restore. With a mark, the next import need not compare it again. */
-    private boolean adoptIfSame(S3Source.Listed listed, FileInfo file) throws IOException {
-        Optional<S3Source.Download> opened =
-                listed.sizeBytes() == file.sizeBytes() ? source.open(listed) : Optional.empty();
-        if (opened.isEmpty()) {
-            return false;
-        }
-        try (S3Source.Download object = opened.get()) {
+    private boolean adoptIfSame(S3Source.Listed listed, S3Source.Download object, FileInfo file) throws IOException {
+        try (object) {
             Site.Description description = object.description();
-            Notes notes = notesOf(object);
+            Notes notes = notesOf(listed, object);
             boolean isSame = description.contentType().equals(file.contentType())
                     && file.metadata()
                             .entrySet()
@@ -176,7 +193,11 @@ record ObjectImport(
         }
     }
 
-    private static Optional<Result> result(FileInfo file, Outcome outcome, String detail) {
-        return Optional.of(new Result(file.key(), outcome, 0, detail));
+    private static Result vanished(S3Source.Listed object) {
+        return new Result(object.key(), Outcome.SKIPPED, 0, "the source has listed it, and has deleted it since");
+    }
+
+    private static Result result(FileInfo file, Outcome outcome, String detail) {
+        return new Result(file.key(), outcome, 0, detail);
     }
 }

@@ -12,14 +12,17 @@ import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.work.Backoff;
 import io.keplerfs.work.BulkRun;
+import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
@@ -30,6 +33,11 @@ public final class FileWalk extends BulkRun {
 
     private final FollowClock clock;
     private final Consumer<MirrorCopy.Finding> listener;
+
+    /** Counts only if there is a probe. */
+    private final AtomicLong failedInARow = new AtomicLong();
+
+    private volatile Optional<Retry.Call<?>> probe = Optional.empty();
 
     @GuardedBy("this")
     private final Map<MirrorCopy.Outcome, Long> counts = new EnumMap<>(MirrorCopy.Outcome.class);
@@ -98,19 +106,51 @@ public final class FileWalk extends BulkRun {
 
     private void perform(String key, Job job) throws IOException {
         try {
-            insist(job::run).ifPresent(this::record);
+            attempt(job).ifPresent(this::record);
             noteSuccess();
+            failedInARow.set(0);
         } catch (IOException failure) {
             record(new MirrorCopy.Finding(
                     key, MirrorCopy.Outcome.FAILED, 0, Objects.toString(failure.getMessage(), failure.toString())));
             job.failed();
             if (!isOfOneFile(failure)) {
-                noteRefusal(new IOException(
-                        "stopped after " + MOST_REFUSALS_IN_A_ROW
-                                + " files in a row have failed. It is safe to repeat the call. " + failure.getMessage(),
-                        failure));
+                noteFailure(failure);
             }
         }
+    }
+
+    /** The clients repeat each request themselves. To repeat that for a long row of bad files would take hours. */
+    private Optional<MirrorCopy.Finding> attempt(Job job) throws IOException {
+        try {
+            return failedInARow.get() < MOST_REFUSALS_IN_A_ROW ? insist(job::run) : job.run();
+        } catch (UncheckedIOException failure) {
+            throw Objects.requireNonNull(failure.getCause());
+        }
+    }
+
+    /** From now on, no number of failed files stops the walk as long as this call succeeds. */
+    public void continueWhile(Retry.Call<?> call) {
+        probe = Optional.of(call);
+    }
+
+    private void noteFailure(IOException failure) throws IOException {
+        Optional<Retry.Call<?>> call = probe;
+        if (call.isEmpty()) {
+            noteRefusal(reasonToStop(failure));
+        } else if (failedInARow.incrementAndGet() % MOST_REFUSALS_IN_A_ROW == 0) {
+            try {
+                insist(call.get());
+            } catch (IOException down) {
+                throw reasonToStop(down);
+            }
+        }
+    }
+
+    private static IOException reasonToStop(IOException failure) {
+        return new IOException(
+                "stopped after " + MOST_REFUSALS_IN_A_ROW
+                        + " files in a row have failed. It is safe to repeat the call. " + failure.getMessage(),
+                failure);
     }
 
     private static Optional<Duration> pauseAfter(IOException failure, int attempt) {

@@ -32,19 +32,20 @@ final class GoogleVersions {
 
     private GoogleVersions() {}
 
-    static SiteRequest after(SiteRequest request, String name, String generation) {
-        SiteRequest next = request.withParameter("marker", name);
+    private static SiteRequest after(SiteRequest request, String name, String generation) {
+        SiteRequest next =
+                ListingProgress.of(request).rewoundTo(name).addTo(request).withParameter("marker", name);
         return generation.isEmpty()
                 ? next.withoutParameter("generation-marker")
                 : next.withParameter("generation-marker", generation);
     }
 
     /** Returns a page with all generations of each of its names, the newest first. The last name is left to the next page. */
-    static ServerPage complete(S3Sender sender, ServerPage first) throws IOException {
+    static ServerPage complete(ServerPages pages, ServerPage first) throws IOException {
         List<Line> lines = new ArrayList<>(first.lines());
         Optional<SiteRequest> next = first.next();
         while (next.isPresent() && startOfLastName(lines) == 0) {
-            ServerPage page = ServerPage.read(sender, next.get());
+            ServerPage page = pages.read(next.get());
             lines.addAll(page.lines());
             next = page.next();
         }

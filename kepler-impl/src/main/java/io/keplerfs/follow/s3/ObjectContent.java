@@ -16,15 +16,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param get names the object and its version
  * @param head what every answer must agree with
+ * @param sizeBytes of the object, which the head may lack
  * @param site names the bucket and its target
  */
-record ObjectContent(S3Sender sender, SiteRequest get, ObjectHead head, Site.Description description, String site)
+record ObjectContent(
+        S3Sender sender, SiteRequest get, ObjectHead head, long sizeBytes, Site.Description description, String site)
         implements Site.Content {
-
-    @Override
-    public long sizeBytes() {
-        return head.sizeBytes();
-    }
 
     @Override
     public InputStream stream(long offset, long length) {

@@ -2,6 +2,7 @@ package io.keplerfs.follow.s3;
 
 import static io.keplerfs.follow.s3.EscapedNames.BYTE_ORDER;
 import static io.keplerfs.follow.s3.ServerPage.KEY_MARKER;
+import static io.keplerfs.follow.s3.ServerPage.fromStart;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.keplerfs.follow.s3.ServerPage.Line;
@@ -16,13 +17,13 @@ import java.util.Set;
  * begins the next one in the order of the names. So a page that ends in {@code photos/} loses {@code photos-2/}, and one that ends with
  * {@code a-1} loses {@code a}, whose directory is {@code a.versions}. At other servers this finds nothing new.
  */
-record PageGaps(S3Sender sender) {
+record PageGaps(ServerPages pages) {
     private static final int MAX_PREFIX_BYTES = 1024;
     private static final String OF_VERSIONS = ".versions";
 
     /** Returns a page that has every version up to its end, in any order. */
     ServerPage read(SiteRequest request) throws IOException {
-        ServerPage page = ServerPage.read(sender, request);
+        ServerPage page = pages.read(request);
         String last = page.next().map(PageGaps::marker).orElse("");
         if (page.hasGenerations()
                 || page.lines().stream().noneMatch(line -> line.name().equals(last))) {
@@ -30,13 +31,15 @@ record PageGaps(S3Sender sender) {
         }
         Set<Line> lines = new LinkedHashSet<>(page.lines());
         String prefix = request.parameters().getOrDefault("prefix", "");
+        // Other servers may refuse a prefix with a control character.
+        char lowest = pages.server().startsWith("SeaweedFS") ? '\1' : ' ';
         for (int i = Math.max(1, prefix.length()); i < last.length(); i++) {
             if (last.charAt(i) > '/' || marker(request).startsWith(last.substring(0, i + 1))) {
                 continue;
             }
             String stem = last.substring(0, i);
             lines.addAll(versionsOf(stem, request));
-            for (char next = ' '; last.charAt(i) == '/' && next < '/'; next++) {
+            for (char next = lowest; last.charAt(i) == '/' && next < '/'; next++) {
                 ServerPage gap = below(stem + next, request);
                 if (gap.next().isPresent()) {
                     String start = stem + next;
@@ -54,7 +57,7 @@ record PageGaps(S3Sender sender) {
         if (BYTE_ORDER.compare(name, marker(request)) <= 0 || isTooLong(name + OF_VERSIONS)) {
             return List.of();
         }
-        return ServerPage.read(sender, withPrefix(fromStart(request), name + OF_VERSIONS)).lines().stream()
+        return pages.read(withPrefix(fromStart(request), name + OF_VERSIONS)).lines().stream()
                 .filter(line -> line.name().equals(name))
                 .toList();
     }
@@ -74,10 +77,6 @@ record PageGaps(S3Sender sender) {
 
     private static String marker(SiteRequest request) {
         return request.parameters().getOrDefault(KEY_MARKER, "");
-    }
-
-    private static SiteRequest fromStart(SiteRequest request) {
-        return request.withoutParameter(KEY_MARKER).withoutParameter(ServerPage.VERSION_MARKER);
     }
 
     private static SiteRequest withPrefix(SiteRequest request, String prefix) {

@@ -1,6 +1,6 @@
 package io.keplerfs.follow.s3;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Throwables;
@@ -47,6 +47,9 @@ final class S3Sender {
 
     static final String STORAGE_CLASS = "x-amz-storage-class";
 
+    /** This header is not signed, because Google's front end changes it. */
+    static final String ACCEPT_ENCODING = "accept-encoding";
+
     /** If a server asks for more, the call fails, so that the status tells of it. */
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(20);
 
@@ -55,8 +58,9 @@ final class S3Sender {
     /** Joining the parts of a large object takes minutes, and not every server sends blanks meanwhile. */
     private static final int STALLS_OF_A_POST = 10;
 
-    /** AWS repeats keys in this way, which XML 1.0 forbids. */
-    private static final Pattern CONTROL_REFERENCE = Pattern.compile("(?i)&#x(0*1?[0-9a-f]|fff[ef]);");
+    /** Servers write keys with these references, which XML 1.0 forbids. It allows those of tabs and line breaks. */
+    private static final Pattern CONTROL_REFERENCE =
+            Pattern.compile("(?i)&#(x0*([0-8bcef]|1[0-9a-f]|fff[ef])|0*([0-8]|1[124-9]|2[0-9]|3[01]|6553[45]));");
 
     /** Reads a successful answer. If it breaks off, the request is sent again. */
     interface Reader<T> {
@@ -143,12 +147,11 @@ final class S3Sender {
         }
     }
 
-    /** What is no XML becomes an element without a name. */
-    private static Xml parse(byte[] bytes) {
+    /** What is no XML becomes an element without a name. A character that XML lacks becomes {@link KeySpelling#LOST}. */
+    static Xml parse(byte[] bytes) {
         try {
-            String text =
-                    CONTROL_REFERENCE.matcher(new String(bytes, ISO_8859_1)).replaceAll("?");
-            return Xml.parse(text.getBytes(ISO_8859_1));
+            String text = CONTROL_REFERENCE.matcher(new String(bytes, UTF_8)).replaceAll("" + KeySpelling.LOST);
+            return Xml.parse(KeySpelling.inXml(text).getBytes(UTF_8));
         } catch (MalformedXmlException noDocument) {
             return Xml.of("");
         }
@@ -279,6 +282,7 @@ final class S3Sender {
         String time = SigningKey.TIME.format(link.clock().wall().plus(skew));
         String scope = time.substring(0, time.indexOf('T')) + "/" + region + "/s3/aws4_request";
         Map<String, String> headers = new TreeMap<>(request.headers());
+        String accepted = headers.remove(ACCEPT_ENCODING);
         headers.put("host", host);
         if (!key.sessionToken().isEmpty()) {
             headers.put("x-amz-security-token", key.sessionToken());
@@ -300,6 +304,9 @@ final class S3Sender {
                 request.body().sha256());
         String signature = signingKey(key.secret(), scope).sign(SigningKey.stringToSign(time, scope, canonical));
         headers.remove("host");
+        if (accepted != null) {
+            headers.put(ACCEPT_ENCODING, accepted);
+        }
         headers.put(
                 "authorization",
                 SigningKey.ALGORITHM + " Credential=" + key.accessKeyId() + "/" + scope + ", SignedHeaders=" + names

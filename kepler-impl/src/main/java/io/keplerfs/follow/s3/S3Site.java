@@ -142,7 +142,13 @@ public final class S3Site implements Site {
                         "the object '" + Excerpt.of(name) + "' in " + site + " has changed meanwhile");
             }
             Description description = new DescriptionHeader(sender).read(head.headers());
-            return new ObjectContent(sender, SiteRequest.of("GET", name).withVersion(version), head, description, site);
+            return new ObjectContent(
+                    sender,
+                    SiteRequest.of("GET", name).withVersion(version),
+                    head,
+                    head.sizeBytes(),
+                    description,
+                    site);
         });
     }
 

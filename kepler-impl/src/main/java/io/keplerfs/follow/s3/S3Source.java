@@ -1,9 +1,7 @@
 package io.keplerfs.follow.s3;
 
-import io.keplerfs.ForbiddenException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.NotFoundException;
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.follow.mirror.Site;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.work.Retry;
@@ -16,30 +14,26 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /**
  * Reads a plain bucket at any server with the API of S3. It sends only GET and HEAD, and takes every name as it is. Its failures are
  * those of a {@link Site}. Thread-safe.
  */
 public final class S3Source {
-    /** These say with each object whether it has tags, to a key that may read them. */
-    private static final Set<String> COUNT_TAGS = Set.of("MinIO", "AmazonS3");
-
-    /** What is known of the tags at this server. */
-    private enum Tagging {
-        UNKNOWN,
-        COUNTED,
-        UNSUPPORTED
-    }
+    /** Servers agree on how to list a key of these characters. */
+    private static final Pattern PLAIN_KEY = Pattern.compile("[A-Za-z0-9/._-]*");
 
     /**
      * One line of a listing.
      *
      * @param etag without quotes
+     * @param page the position of the page that had it
      */
-    public record Listed(String key, long sizeBytes, String etag, Instant modifiedAt) {}
+    public record Listed(String key, long sizeBytes, String etag, Instant modifiedAt, Position page) {}
+
+    /** @param next empty for the first page */
+    public record Position(String prefix, Optional<String> next) {}
 
     /** @param next continues the listing. Empty on the last page */
     public record Page(List<Listed> objects, Optional<String> next) {}
@@ -72,7 +66,7 @@ public final class S3Source {
     private final String address;
     private final S3Sender sender;
     private final SiteListing listing;
-    private volatile Tagging tagging = Tagging.UNKNOWN;
+    private final SourceTags tags;
 
     /** Sends no request yet. The caller closes the link. */
     public S3Source(TargetLink link, String bucket) {
@@ -82,6 +76,7 @@ public final class S3Source {
         this.address = place.host() + place.root();
         this.sender = new S3Sender(link, place, site, S3Site.STALL);
         this.listing = new SiteListing(sender, S3Site.PAGE_KEYS, place.isAws());
+        this.tags = new SourceTags(sender, site);
     }
 
     /** Host and path of the bucket. */
@@ -92,15 +87,22 @@ public final class S3Source {
     /** Lists the current objects, in the order of the server. */
     public Page list(String prefix, Optional<String> next) throws IOException {
         ServerPage page = ofBucket(() -> listing.objects(prefix, next));
+        Position position = new Position(prefix, next);
         return new Page(
                 page.lines().stream()
                         .map(line -> new Listed(
                                 line.name(),
                                 line.object().sizeBytes(),
                                 unquoted(line.etag()),
-                                line.object().arrivedAt()))
+                                line.object().arrivedAt(),
+                                position))
                         .toList(),
                 page.next().map(SiteRequest::query));
+    }
+
+    /** Lists at most one name, and so shows that the server answers and takes the access key. */
+    public boolean hasAny(String prefix) throws IOException {
+        return ofBucket(() -> listing.hasAny(prefix));
     }
 
     /** Whether a listing or a HEAD finds this key. A server may hide an object from one of them. */
@@ -116,37 +118,35 @@ public final class S3Source {
 
     /** Opens the current version, which may be newer than the listed one. Empty if the object was deleted meanwhile. */
     public Optional<Download> open(Listed object) throws IOException {
-        SiteRequest get = SiteRequest.of("GET", object.key());
-        Optional<HttpResponse<InputStream>> answer =
-                unlessDeleted(object.key(), () -> sender.send(get, opened -> opened));
-        if (answer.isEmpty()) {
+        Optional<StoredDownload> opened = unlessDeleted(object, () -> StoredDownload.open(sender, object));
+        if (opened.isEmpty()) {
             return Optional.empty();
         }
         try {
-            return Optional.of(download(object, get, answer.get()));
+            return Optional.of(download(object, opened.get()));
         } catch (IOException | RuntimeException failure) {
-            answer.get().body().close();
+            opened.get().answer().body().close();
             throw failure;
         }
     }
 
-    private Download download(Listed object, SiteRequest get, HttpResponse<InputStream> answer) throws IOException {
-        ObjectHead head = answer.headers().firstValue("Content-Length").isPresent()
-                ? new ObjectHead(answer.statusCode(), answer.headers())
-                : ofObject(() -> ObjectHead.of(sender, object.key(), Optional.empty()));
+    private Download download(Listed object, StoredDownload stored) throws IOException {
+        HttpResponse<InputStream> answer = stored.answer();
+        ObjectHead head = new ObjectHead(answer.statusCode(), answer.headers());
         String etag = unquoted(head.etag());
         boolean isListedVersion = etag.equals(object.etag());
-        if (isListedVersion ? head.sizeBytes() != object.sizeBytes() : EscapedNames.isUnsafe(object.key())) {
+        if (isListedVersion ? stored.sizeBytes() != object.sizeBytes() : EscapedNames.isUnsafe(object.key())) {
             // What cleans a path turns a//b into a/b.
             throw new InvalidRequestException(site + " answers with another object than it has listed under this key");
         }
         Site.Description description = PlainHeaders.describe(head.headers());
-        if (head.sizeBytes() == 0) {
-            S3Sender.bytes(answer); // a connection is used again only after its end
+        // A connection is used again only after its end.
+        if (stored.sizeBytes() == 0 && S3Sender.bytes(answer).length > 0) {
+            throw new InvalidRequestException(site + " sends bytes for an object that it has listed as empty");
         }
         return new Download(
                 object.key(),
-                head.sizeBytes(),
+                stored.sizeBytes(),
                 etag,
                 description,
                 head.headers()
@@ -154,7 +154,8 @@ public final class S3Source {
                         .orElse("")
                         .startsWith("aws:kms"),
                 !head.headers().firstValue("x-amz-tagging-count").orElse("0").equals("0"),
-                link.paced(new ObjectContent(sender, get, head, description, site).continuing(answer.body())));
+                link.paced(new ObjectContent(sender, stored.get(), head, stored.sizeBytes(), description, site)
+                        .continuing(answer.body())));
     }
 
     /** The lengths of the parts in which the object was uploaded. Empty if the server does not tell them. */
@@ -185,54 +186,53 @@ public final class S3Source {
         return leftBytes == 0 ? Optional.of(sizes) : Optional.empty();
     }
 
-    /** As {@link #tags(String)}, but without a request if the server has already said that there are none. */
-    public Map<String, String> tags(Download object) throws IOException {
-        return tagging == Tagging.COUNTED && !object.countsTags()
+    /** The tags of an open object. It takes no request if the server has already said that there are none. */
+    public Map<String, String> tags(Listed listed, Download object) throws IOException {
+        return tags.areCounted() && !object.countsTags()
                 ? Map.of()
-                : tags(object.key()).orElse(Map.of());
+                : unlessDeleted(listed, () -> tags.read(object.key(), object.etag(), object.countsTags()))
+                        .orElse(Map.of());
     }
 
-    /** Empty if the object was deleted meanwhile. */
-    public Optional<Map<String, String>> tags(String key) throws IOException {
-        return tagging == Tagging.UNSUPPORTED ? Optional.of(Map.of()) : unlessDeleted(key, () -> readTags(key));
+    /**
+     * Empty if the object was deleted meanwhile.
+     *
+     * @param hadTags whether an earlier import has found some
+     */
+    public Optional<Map<String, String>> tags(Listed object, boolean hadTags) throws IOException {
+        return unlessDeleted(object, () -> tags.read(object.key(), object.etag(), hadTags));
     }
 
-    private Map<String, String> readTags(String key) throws IOException {
-        Map<String, String> tags = new TreeMap<>();
-        try {
-            Xml document = sender.document(SiteRequest.of("GET", key).withParameter("tagging", ""), "Tagging");
-            for (Xml tag :
-                    document.child("TagSet").map(set -> set.children("Tag")).orElse(List.of())) {
-                tags.put(tag.text("Key").orElse(""), tag.text("Value").orElse(""));
-            }
-            tagging = COUNT_TAGS.contains(sender.server()) ? Tagging.COUNTED : Tagging.UNKNOWN;
-        } catch (ErrorAnswer error) {
-            if (error.is("AccessDenied")) {
-                throw new ForbiddenException(
-                        site + " does not show the tags. Allow s3:GetObjectTagging, or import with --tags none: "
-                                + error.getMessage(),
-                        error);
-            } else if (error.isNotImplemented()) {
-                tagging = Tagging.UNSUPPORTED;
-            } else if (!error.is("NoSuchTagSet") && !error.is("NoSuchTagSetError")) {
-                throw error;
-            }
-        }
-        return tags;
-    }
-
-    private <T> Optional<T> unlessDeleted(String key, Retry.Call<T> step) throws IOException {
+    private <T> Optional<T> unlessDeleted(Listed object, Retry.Call<T> step) throws IOException {
         return ofObject(() -> {
             try {
                 return Optional.of(step.run());
             } catch (ErrorAnswer error) {
-                boolean isMissing = error.is("NoSuchKey") || error.is("MethodNotAllowed");
-                if (isMissing && !lists(key)) {
-                    return Optional.empty();
+                boolean isMissing = (error.status() == 404 && !error.is("NoSuchBucket"))
+                        || error.is("NoSuchKey")
+                        || error.is("MethodNotAllowed");
+                if (!isMissing) {
+                    throw error;
+                } else if (isStillListed(object)) {
+                    throw new InvalidRequestException(
+                            site + " lists this key, and does not find its object. The listing may have changed"
+                                    + " a character of the key: " + error.getMessage(),
+                            error);
                 }
-                throw isMissing ? error.asRefusedFile(site) : error;
+                return Optional.empty();
             }
         });
+    }
+
+    /** A key that the listing has changed is no prefix of anything, but its page has it again. */
+    private boolean isStillListed(Listed object) throws IOException {
+        if (!PLAIN_KEY.matcher(object.key()).matches()) {
+            Page again = list(object.page().prefix(), object.page().next());
+            if (again.objects().stream().anyMatch(other -> other.key().equals(object.key()))) {
+                return true;
+            }
+        }
+        return lists(object.key());
     }
 
     /** An object with SSE-C gets a plain 400. */
@@ -258,7 +258,7 @@ public final class S3Source {
                 : error.explained(site);
     }
 
-    private static String unquoted(String etag) {
+    static String unquoted(String etag) {
         return etag.strip().replace("\"", "");
     }
 }

@@ -32,6 +32,7 @@ final class SiteListing {
             .thenComparing(line -> line.object().arrivedAt(), Comparator.reverseOrder());
 
     private final S3Sender sender;
+    private final ServerPages pages;
     private final int pageKeys;
     private final boolean isAws;
     private volatile @Nullable Boolean hasVersions;
@@ -44,6 +45,7 @@ final class SiteListing {
 
     SiteListing(S3Sender sender, int pageKeys, boolean isAws) {
         this.sender = sender;
+        this.pages = new ServerPages(sender, isAws);
         this.pageKeys = pageKeys;
         this.isAws = isAws;
     }
@@ -76,7 +78,7 @@ final class SiteListing {
 
     /** Fails if the access key is wrong, or the bucket is missing. */
     private void requireBucket() throws IOException {
-        ServerPage.read(sender, first(false).withParameter("max-keys", "1"));
+        pages.read(first(false).withParameter("max-keys", "1"));
     }
 
     /** Why the server has not told whether it keeps versions. */
@@ -110,7 +112,7 @@ final class SiteListing {
         SiteRequest request = first(listsVersions() && !sender.server().startsWith("SeaweedFS"))
                 .withParameter("prefix", prefix)
                 .withParameter("max-keys", "1");
-        return !ofCurrent(request, one -> ServerPage.read(sender, one)).lines().isEmpty();
+        return !ofCurrent(request, pages::read).lines().isEmpty();
     }
 
     /** Whether an object has this very name, and not only an equivalent one. */
@@ -286,16 +288,14 @@ final class SiteListing {
     }
 
     private ServerPage withoutGaps(SiteRequest request) throws IOException {
-        return isAws || !ServerPage.isOfVersions(request)
-                ? ServerPage.read(sender, request)
-                : new PageGaps(sender).read(request);
+        return isAws || !ServerPage.isOfVersions(request) ? pages.read(request) : new PageGaps(pages).read(request);
     }
 
     /** Returns one page with the names that the objects have at the server. */
     private Page read(SiteRequest request, boolean onlyCurrent) throws IOException {
         ServerPage page = onlyCurrent ? ofCurrent(request, this::withoutGaps) : withoutGaps(request);
         if (page.hasGenerations()) {
-            ServerPage whole = GoogleVersions.complete(sender, page);
+            ServerPage whole = GoogleVersions.complete(pages, page);
             return new Page(
                     whole.lines().stream().map(ServerPage.Line::object).toList(),
                     whole.next().map(SiteRequest::query));

@@ -3,9 +3,10 @@
  *
  * <pre>
  * S3Site       the calls of a mirror
- * S3Source     the calls of an import;  PlainHeaders for what its objects have besides their bytes
+ * S3Source     the calls of an import;  StoredDownload for gzip;  PlainHeaders and SourceTags for what its objects have besides their bytes
  * objects      ObjectUpload, ObjectContent;  ObjectHead and DescriptionHeader for what a file has besides its bytes
- * listings     SiteListing → PageGaps, GoogleVersions → ServerPage
+ * listings     SiteListing → PageGaps, GoogleVersions → ServerPages → ListingAnswer → ServerPage
+ *              ListedNames and KeySpelling decode keys;  ListingProgress notices a listing that jumps or goes back
  * names        EscapedNames and ProviderNames for keys that servers change;  FolderClashes for a file beside a folder of its name
  * requests     SiteRequest → S3Sender signs and repeats → WatchedExchange, AnswerStream;  S3Address;  ErrorAnswer says whose fault it is
  * </pre>

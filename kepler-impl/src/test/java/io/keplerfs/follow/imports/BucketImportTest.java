@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.FileInfo;
+import io.keplerfs.Hold;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
@@ -13,14 +15,19 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.admin.BucketImport;
 import io.keplerfs.admin.BucketImport.Outcome;
 import io.keplerfs.follow.s3.S3Source;
+import io.keplerfs.follow.s3.UnpausedClock;
+import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.junit.KeplerBucket;
 import io.keplerfs.junit.KeplerTest;
 import io.keplerfs.junit.KeplerTestCluster;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -32,8 +39,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Imports from a mock into an embedded node. ImportCommandIT has the real servers. */
+/** Imports from a mock into an embedded node. ImportCommandIT and ImportServersIT have the real servers. */
 @Tag("long")
 @KeplerTest(nodes = 1)
 class BucketImportTest {
@@ -66,6 +76,11 @@ class BucketImportTest {
         assertThat(report.counts())
                 .isEqualTo(results.values().stream()
                         .collect(Collectors.groupingBy(BucketImport.Result::outcome, Collectors.counting())));
+        assertThat(report.listed())
+                .isEqualTo(results.values().stream()
+                        .filter(result -> !result.detail().matches("the source (has deleted it|lists no object).*"))
+                        .filter(result -> result.outcome() != Outcome.DELETED)
+                        .count());
         return results.values().stream()
                 .map(result -> result.key() + " " + result.outcome())
                 .collect(Collectors.joining(", "));
@@ -240,8 +255,174 @@ class BucketImportTest {
 
         assertThat(run(plain))
                 .isEqualTo(
-                        "archived FAILED, customer key FAILED, denied FAILED, huge metadata FAILED, x//y FAILED, x/y COPIED, y//z FAILED");
+                        "archived FAILED, customer key FAILED, denied FAILED, gone SKIPPED, huge metadata FAILED, x//y FAILED, x/y COPIED, y//z FAILED");
         assertThat(photos.stream("").map(FileInfo::key)).containsExactly("x/y");
+    }
+
+    @Test
+    void anObjectThatVanishesIsNamedOnEachWay() throws IOException {
+        source.put("a imported", "x");
+        run(plain);
+        photos.put("b came another way", new byte[1]);
+        source.put("b came another way", "x");
+        source.put("c new", "x");
+        source.pageKeys = 10;
+        source.listedAs = key -> {
+            source.objects.remove(key);
+            return key;
+        };
+
+        assertThat(run(plain.withPrefix("a"))).isEqualTo("a imported SKIPPED");
+        assertThat(run(plain.withPrefix("b"))).isEqualTo("b came another way SKIPPED");
+        BucketImport.Report report = plain.withPrefix("c").into(cluster, "photos");
+        assertThat(report.counts()).isEqualTo(Map.of(Outcome.SKIPPED, 1L));
+        assertThat(report.isComplete()).isTrue();
+    }
+
+    @Test
+    void aKeyThatTheListingHasChangedIsNotTakenForDeleted() throws IOException {
+        List.of("a", "b\u0001", "c=d", "e").forEach(key -> source.put(key, key));
+        source.listedAs = key -> key.replace("=", "%3D");
+        source.pageKeys = 10;
+
+        assertThat(run(plain)).isEqualTo("a COPIED, b\uFFFD FAILED, c%3Dd FAILED, e COPIED");
+        assertThat(results.get("c%3Dd").detail()).contains("lists this key, and does not find its object");
+    }
+
+    private BucketImport.Report runWithoutPauses(BucketImport options) throws IOException {
+        try (TargetLink link = new TargetLink(source.target(), new UnpausedClock(), Thread::new, new Random(1))) {
+            return new ImportRun(options, cluster, "photos", link).run();
+        }
+    }
+
+    @Test
+    void aThousandFailuresInARowStopNoOtherObject() throws IOException {
+        for (int i = 0; i < 1000; i++) {
+            source.put("bad" + (1000 + i), "x").refusal = i < 950 ? "AccessDenied" : "InternalError";
+        }
+        source.put("good", "x");
+        source.pageKeys = 100;
+
+        BucketImport.Report report = runWithoutPauses(plain);
+
+        assertThat(report.counts()).isEqualTo(Map.of(Outcome.FAILED, 1000L, Outcome.COPIED, 1L));
+        assertThat(report.listed()).isEqualTo(1001);
+    }
+
+    @Test
+    void aSourceThatStaysDownStopsTheImport() {
+        for (int i = 0; i < 100; i++) {
+            source.put("file" + i, "x").beforeGet = () -> source.isDown = true;
+        }
+        source.pageKeys = 100;
+
+        assertThatThrownBy(() -> runWithoutPauses(plain.withParallelism(2)))
+                .hasMessageContainingAll("16 files in a row have failed", "ServiceUnavailable");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void objectsArriveAsTheyAreStoredWhateverTheServerPacks(SourceMock.Transcoding kind) throws IOException {
+        source.transcoding = Optional.of(kind);
+        byte[] text = "p { color: red }\n".repeat(100).getBytes(UTF_8);
+        source.put("packed", SourceMock.gzip(text)).headers = Map.of("Content-Encoding", "gzip");
+        source.put("plain", text);
+        source.put("empty", "");
+        SourceMock.Stored large = source.put("large", SourceMock.gzip(Arrays.copyOf(large(), 2 << 20)));
+        large.headers = Map.of("Content-Encoding", "gzip");
+        large.breaksOnce = true;
+
+        assertThat(run(plain)).isEqualTo("empty COPIED, large COPIED, packed COPIED, plain COPIED");
+        assertThat(photos.get("packed")).isEqualTo(SourceMock.gzip(text));
+        assertThat(file("packed").notes().pairs()).containsEntry("s3.content-encoding", "gzip");
+        assertThat(photos.get("plain")).isEqualTo(text);
+        assertThat(file("plain").notes().pairs()).doesNotContainKey("s3.content-encoding");
+        assertThat(photos.get("large")).isEqualTo(large.bytes);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"200", "400 InvalidArgument", "400 NotImplemented", "405 MethodNotAllowed", "501 Other"})
+    void aServerWithoutTagsGivesItsObjects(String answer) throws IOException {
+        source.withoutTags = answer;
+        source.put("a", "a");
+        source.put("b", "<Error><Code>AccessDenied</Code></Error>");
+
+        assertThat(run(plain)).isEqualTo("a COPIED, b COPIED");
+        assertThat(run(plain)).isEqualTo("a UNCHANGED, b UNCHANGED");
+    }
+
+    @Test
+    void aRefusalIsNotTakenForNoTagsIfTheObjectHasSome() throws IOException {
+        source.put("a", "a").tags = Map.of("k", "v");
+        run(plain);
+        source.put("b", "b").tags = Map.of("k", "v");
+        source.withoutTags = "400 InvalidArgument";
+
+        assertThat(run(plain)).isEqualTo("a FAILED, b FAILED");
+        assertThat(file("a").notes().pairs()).containsKey(S3Notes.TAGS);
+    }
+
+    @Test
+    void aPrefixThatIsWrittenAsAPathIsRefused() throws IOException {
+        source.put("dir/a", "a");
+        for (String prefix : List.of("/dir/", "./dir/", "dir/*", "photos/dir/", "/photos/dir/", "dir\\")) {
+            assertThatThrownBy(() -> run(plain.withPrefix(prefix)))
+                    .isInstanceOf(InvalidRequestException.class)
+                    .hasMessageContainingAll("'" + prefix + "'", "Try 'dir/'");
+        }
+        assertThatThrownBy(() -> run(plain.withPrefix("/"))).hasMessageContaining("Leave it out");
+        assertThat(run(plain.withPrefix("not yet/"))).isEmpty();
+
+        source.put("photos/b", "b");
+        assertThat(run(plain.withPrefix("photos/"))).isEqualTo("photos/b COPIED");
+        source.objects.remove("photos/b");
+        assertThat(run(plain.withPrefix("photos/"))).isEqualTo("photos/b EXTRA");
+    }
+
+    @Test
+    void encodedWordsInMetadataAreDecoded() throws IOException {
+        Map<String, String> meanings = Map.of(
+                "=?utf-8?b?S8O2bG4=?=", "Köln",
+                "=?UTF-8?Q?K=C3=B6ln_1+1=3D2%?=", "Köln 1+1=2%",
+                "=?UTF-8?q?K=C3?= =?UTF-8?B?tmxu?=", "Köln",
+                "=?ISO-8859-1?Q?K=F6ln?=", "Köln",
+                "=?UTF-8?B?YQpi?=", "a\nb",
+                "=?UTF-8?Q?ascii?=", "=?UTF-8?Q?ascii?=",
+                "=?UTF-8?Q?K=F6ln?=", "=?UTF-8?Q?K=F6ln?=",
+                "=?none?B?S8O2bG4=?=", "=?none?B?S8O2bG4=?=",
+                "=?UTF-8?Q?=C3=B?=", "=?UTF-8?Q?=C3=B?=",
+                "=?UTF-8?B?S8O2bG4=?= and more", "=?UTF-8?B?S8O2bG4=?= and more");
+        meanings.keySet().forEach(word -> source.put(word, "x").headers = Map.of("x-amz-meta-city", word));
+
+        run(plain);
+
+        for (Map.Entry<String, String> meaning : meanings.entrySet()) {
+            assertThat(file(meaning.getKey()).metadata()).containsEntry("city", meaning.getValue());
+        }
+    }
+
+    @Test
+    void eachImportedVersionGetsTheDefaultRetention() throws IOException {
+        String rule = "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>"
+                + "<Mode>GOVERNANCE</Mode><Days>30</Days></DefaultRetention></Rule></ObjectLockConfiguration>";
+        cluster.changeBucket(
+                "photos",
+                settings -> settings.withVersioning(BucketSettings.Versioning.ON)
+                        .withHolds()
+                        .withNote("s3.lock", rule));
+        Instant before = Instant.now().truncatedTo(ChronoUnit.MILLIS);
+        source.put("a", "old");
+        source.put("large", large());
+        run(plain);
+        source.put("a", "new");
+        source.objects.get("large").tags = Map.of("k", "v");
+
+        assertThat(run(plain)).isEqualTo("a COPIED, large RETAGGED");
+        for (String key : List.of("a", "large")) {
+            Hold hold = file(key).notes().hold();
+            assertThat(hold.mode()).isEqualTo(Hold.Mode.GOVERNANCE);
+            assertThat(hold.until().minus(Duration.ofDays(30))).isBetween(before, Instant.now());
+        }
     }
 
     @Test
@@ -322,7 +503,8 @@ class BucketImportTest {
 
         ImportMark mark = ImportMark.in(marked, "minio:9000/photos").orElseThrow();
 
-        assertThat(mark.isOf(new S3Source.Listed("a", 1, "abc", Instant.ofEpochMilli(5))))
+        assertThat(mark.isOf(new S3Source.Listed(
+                        "a", 1, "abc", Instant.ofEpochMilli(5), new S3Source.Position("", Optional.empty()))))
                 .isTrue();
         assertThat(mark.isUntouched(marked)).isTrue();
     }

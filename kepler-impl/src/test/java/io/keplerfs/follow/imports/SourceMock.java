@@ -3,27 +3,47 @@ package io.keplerfs.follow.imports;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
+import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.keplerfs.base.wire.Xml;
 import io.keplerfs.values.Target;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URLDecoder;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.UnaryOperator;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.GZIPOutputStream;
 
 /** The bucket {@code photos} at an S3 server with faults that no real one shows on demand. It lists two keys on a page. */
 final class SourceMock implements AutoCloseable {
+    /** How a server changes the encoding of what it sends. Each one unpacks gzip for a request that does not accept it. */
+    enum Transcoding {
+        /** Tells how the object is stored, and refuses a signed Accept-Encoding (rclone issues 2658 and 6670). */
+        GOOGLE,
+        /** Packs the other objects for a request that accepts gzip (rclone issues 6533 and 8137). */
+        R2,
+        /** As R2, and tells the length of what it has unpacked. */
+        BUFFERING,
+        /** As R2, and tells no length at all (rclone issue 8500). */
+        CHUNKING
+    }
+
     static final class Stored {
         volatile byte[] bytes;
         volatile String etag;
@@ -38,11 +58,20 @@ final class SourceMock implements AutoCloseable {
     final Map<String, Stored> objects = new ConcurrentHashMap<>();
 
     /** Such as {@code GET /photos/a?tagging=}. */
-    final List<String> requests = new CopyOnWriteArrayList<>();
+    final List<String> requests = Collections.synchronizedList(new ArrayList<>());
 
     volatile Comparator<String> order = Comparator.naturalOrder();
     volatile String name = "MinIO";
     volatile boolean deniesTags;
+    volatile int pageKeys = 2;
+    volatile boolean isDown;
+    volatile Optional<Transcoding> transcoding = Optional.empty();
+
+    /** The status and the code with which a server without tags answers. With 200, it sends the object. */
+    volatile String withoutTags = "";
+
+    /** What the listing makes of a key. */
+    volatile UnaryOperator<String> listedAs = key -> key;
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -88,7 +117,9 @@ final class SourceMock implements AutoCloseable {
         String path = exchange.getRequestURI().getPath();
         String key = path.replaceFirst("^/photos/?", "").replace("//", "/");
         Stored object = objects.get(key);
-        if (!path.startsWith("/photos")) {
+        if (isDown) {
+            refuse(exchange, 503, "ServiceUnavailable");
+        } else if (!path.startsWith("/photos")) {
             refuse(exchange, 404, "NoSuchBucket");
         } else if (key.isEmpty()) {
             reply(
@@ -99,6 +130,10 @@ final class SourceMock implements AutoCloseable {
             refuse(exchange, 404, "NoSuchKey");
         } else if (query.containsKey("tagging") && deniesTags) {
             refuse(exchange, 403, "AccessDenied");
+        } else if (query.containsKey("tagging") && withoutTags.equals("200")) {
+            read(exchange, object);
+        } else if (query.containsKey("tagging") && !withoutTags.isEmpty()) {
+            refuse(exchange, Integer.parseInt(withoutTags.substring(0, 3)), withoutTags.substring(4));
         } else if (query.containsKey("tagging")) {
             List<Xml> tags = object.tags.entrySet().stream()
                     .map(tag -> Xml.of("Tag").with("Key", tag.getKey()).with("Value", tag.getValue()))
@@ -115,11 +150,17 @@ final class SourceMock implements AutoCloseable {
             refuse(exchange, 404, "NoSuchKey");
             return;
         } else if (!object.refusal.isEmpty()) {
-            refuse(exchange, object.refusal.equals("InvalidRequest") ? 400 : 403, object.refusal);
+            refuse(
+                    exchange,
+                    Map.of("InvalidRequest", 400, "InternalError", 500).getOrDefault(object.refusal, 403),
+                    object.refusal);
             return;
         }
         object.headers.forEach(exchange.getResponseHeaders()::set);
         exchange.getResponseHeaders().set("ETag", '"' + object.etag + '"');
+        if (transcoding.isPresent() && transcode(exchange, object, transcoding.get())) {
+            return;
+        }
         exchange.getResponseHeaders().set("Content-Length", "" + object.bytes.length);
         if (!object.tags.isEmpty() && name.equals("MinIO")) {
             exchange.getResponseHeaders().set("x-amz-tagging-count", "" + object.tags.size());
@@ -141,23 +182,67 @@ final class SourceMock implements AutoCloseable {
         }
     }
 
+    /** Returns whether it has answered. */
+    private static boolean transcode(HttpExchange exchange, Stored object, Transcoding kind) throws IOException {
+        boolean isPacked = object.headers.containsKey("Content-Encoding");
+        boolean accepts = String.valueOf(exchange.getRequestHeaders().getFirst("Accept-Encoding"))
+                .contains("gzip");
+        Headers headers = exchange.getResponseHeaders();
+        byte[] body = object.bytes;
+        if (kind == Transcoding.GOOGLE) {
+            headers.set("x-goog-stored-content-encoding", isPacked ? "gzip" : "identity");
+            headers.set("x-goog-stored-content-length", "" + body.length);
+            if (exchange.getRequestHeaders().getFirst("Authorization").contains("accept-encoding")) {
+                refuse(exchange, 403, "SignatureDoesNotMatch");
+                return true;
+            }
+        }
+        if (isPacked && !accepts) {
+            body = new GZIPInputStream(new ByteArrayInputStream(body)).readAllBytes();
+            headers.remove("Content-Encoding");
+        } else if (!isPacked && accepts && kind != Transcoding.GOOGLE) {
+            body = gzip(body);
+            headers.set("Content-Encoding", "gzip");
+        } else if (kind != Transcoding.CHUNKING) {
+            return false;
+        }
+        headers.set("ETag", "W/" + headers.getFirst("ETag"));
+        if (kind == Transcoding.BUFFERING || exchange.getRequestMethod().equals("HEAD")) {
+            reply(exchange, 200, body);
+        } else {
+            exchange.sendResponseHeaders(200, 0);
+            exchange.getResponseBody().write(body);
+        }
+        return true;
+    }
+
+    static byte[] gzip(byte[] bytes) throws IOException {
+        ByteArrayOutputStream packed = new ByteArrayOutputStream();
+        try (GZIPOutputStream out = new GZIPOutputStream(packed)) {
+            out.write(bytes);
+        }
+        return packed.toByteArray();
+    }
+
     private Xml list(Map<String, String> query) {
         String after = query.get("continuation-token");
-        List<String> rest = objects.keySet().stream()
+        Map<String, Stored> now = new HashMap<>(objects);
+        List<String> rest = now.keySet().stream()
                 .filter(key -> key.startsWith(query.getOrDefault("prefix", "")))
                 .filter(key -> after == null || order.compare(key, after) > 0)
                 .sorted(order)
                 .toList();
-        Xml page = Xml.of("ListBucketResult").with("IsTruncated", rest.size() > 2);
-        for (String key : rest.subList(0, Math.min(2, rest.size()))) {
-            Stored object = objects.get(key);
+        int most = Math.min(pageKeys, Integer.parseInt(query.get("max-keys")));
+        Xml page = Xml.of("ListBucketResult").with("IsTruncated", rest.size() > most);
+        for (String key : rest.subList(0, Math.min(most, rest.size()))) {
+            Stored object = now.get(key);
             page = page.with(Xml.of("Contents")
-                    .with("Key", key)
+                    .with("Key", listedAs.apply(key))
                     .with("Size", object.bytes.length)
                     .with("ETag", '"' + object.etag + '"')
                     .with("LastModified", Xml.time(object.date)));
         }
-        return rest.size() > 2 ? page.with("NextContinuationToken", rest.get(1)) : page;
+        return rest.size() > most ? page.with("NextContinuationToken", rest.get(most - 1)) : page;
     }
 
     private static void refuse(HttpExchange exchange, int status, String code) throws IOException {

@@ -472,6 +472,8 @@ class S3SiteTest implements FollowClock {
         String entry =
                 "<Contents><Key>a+b%2Bc</Key><Size>1</Size><LastModified>2026-01-01T00:00:00Z</LastModified></Contents>";
         expect(error(501, "NotImplemented"), answer(200, page.formatted(more)), answer(200, page.formatted(entry)));
+        expect(error(
+                400, "InvalidArgument")); // to the same request without encoding, so the documented spelling counts
         expect(answer(200, page.formatted("")));
 
         assertThat(site.listAfter("a").files()).extracting(Site.Listed::key).containsExactly("a b+c");

@@ -4,9 +4,7 @@ import io.keplerfs.Hold;
 import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.protocol.Elements;
 import io.keplerfs.gateway.s3.protocol.S3Error;
-import java.time.Instant;
 import java.time.Period;
-import java.time.ZoneOffset;
 import java.util.Optional;
 
 /** The retention that a bucket gives to each new version that brings none. */
@@ -39,10 +37,6 @@ record DefaultRetention(Hold.Mode mode, Period period) {
 
     private static int count(Xml element, int most) {
         return (int) Elements.number(element, 1, most, S3Error.INVALID_RETENTION_PERIOD);
-    }
-
-    Retention from(Instant written) {
-        return new Retention(mode, written.atOffset(ZoneOffset.UTC).plus(period).toInstant());
     }
 
     Xml toRule() {

@@ -4,6 +4,7 @@ import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Hold;
 import io.keplerfs.Notes;
+import io.keplerfs.base.s3.DefaultHold;
 import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.call.Call;
 import io.keplerfs.gateway.s3.call.SettingsUpdate;
@@ -138,9 +139,7 @@ public final class ObjectLock {
     /** Gives notes without a retention the default one of the bucket. */
     public static Notes withDefault(Notes notes, Call call) {
         return PARSED.apply(call.bucketInfo())
-                .flatMap(DefaultRetention::of)
-                .filter(rule -> notes.hold().mode() == Hold.Mode.NONE)
-                .map(rule -> rule.from(call.now()).replaceIn(notes))
+                .map(configuration -> DefaultHold.addTo(notes, configuration, call.now()))
                 .orElse(notes);
     }
 

@@ -6,6 +6,7 @@ import com.google.common.cache.CacheBuilder;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.base.expiry.LifecycleXml;
+import io.keplerfs.base.s3.DefaultHold;
 import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.web.message.Reply;
 import io.keplerfs.text.S3Notes;
@@ -23,7 +24,7 @@ public enum BucketDocument {
     WEBSITE("s3.website", "WebsiteConfiguration", S3Error.NO_SUCH_WEBSITE_CONFIGURATION),
     TAGGING("s3.tagging", "Tagging", S3Error.NO_SUCH_TAG_SET),
     LIFECYCLE(S3Notes.LIFECYCLE, LifecycleXml.ROOT, S3Error.NO_SUCH_LIFECYCLE_CONFIGURATION),
-    OBJECT_LOCK("s3.lock", "ObjectLockConfiguration", S3Error.OBJECT_LOCK_CONFIGURATION_NOT_FOUND),
+    OBJECT_LOCK(DefaultHold.NOTE, "ObjectLockConfiguration", S3Error.OBJECT_LOCK_CONFIGURATION_NOT_FOUND),
     ENCRYPTION(
             S3Notes.ENCRYPTION,
             "ServerSideEncryptionConfiguration",
