@@ -68,6 +68,7 @@
     <!-- Boot 4 has its health checks in a module of their own. -->
     <spring-boot-health.version>4.0.10</spring-boot-health.version>
     <jimfs.version>1.3.2</jimfs.version>
+    <bouncycastle.version>1.81</bouncycastle.version>
     <h2.version>2.5.252</h2.version>
     <jspecify.version>1.0.1</jspecify.version>
     <errorprone.annotations.version>2.52.0</errorprone.annotations.version>

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 /** A temporary file that only this object can read. Each has a key of its own, so its counter may begin at zero. Not thread-safe. */
 final class EncryptedSpool implements Closeable {
     private static final int STEP_BYTES = 64 << 10;
+    private static final int COUNTER_BYTES = 16;
 
     private final SecretKey key;
     private final Cipher encryption;
@@ -43,7 +44,7 @@ final class EncryptedSpool implements Closeable {
     private Cipher cipher(int mode) {
         try {
             Cipher cipher = Cipher.getInstance("AES/CTR/NoPadding");
-            cipher.init(mode, key, new IvParameterSpec(new byte[cipher.getBlockSize()]));
+            cipher.init(mode, key, new IvParameterSpec(new byte[COUNTER_BYTES]));
             return cipher;
         } catch (GeneralSecurityException missing) {
             throw new IllegalStateException("this JVM has no AES in counter mode", missing);

@@ -1,16 +1,15 @@
 package io.keplerfs.base.encryption;
 
+import static com.google.common.base.Preconditions.checkState;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
-import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.InvalidKeyException;
 import java.security.Key;
 import java.util.Optional;
 import javax.crypto.Cipher;
 import javax.crypto.SecretKey;
-import javax.crypto.spec.IvParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /** The random key of one object. It encrypts nothing itself: each use derives a key from it with HMAC-SHA256. Immutable. */
@@ -19,8 +18,6 @@ public final class DataKey {
 
     /** RFC 3394. It needs no nonce, and it tells a wrong key from the right one. */
     private static final String KEY_WRAP = "AESWrap";
-
-    private static final int BLOCK_BYTES = 16;
 
     private final Key key;
 
@@ -57,25 +54,19 @@ public final class DataKey {
 
     /** Returns 32 bytes that only a holder of this key can compute. */
     public byte[] derive(String purpose) {
-        return Hashing.hmacSha256(key.getEncoded()).hashString(purpose, UTF_8).asBytes();
+        byte[] bytes = key.getEncoded();
+        checkState(
+                bytes != null,
+                "the provider of the wrapping key does not give out the data keys that it unwraps. Give the node a key in memory");
+        return Hashing.hmacSha256(bytes).hashString(purpose, UTF_8).asBytes();
     }
 
-    /** Returns AES-256-CTR under the key for this purpose, ready for the byte at this offset. It encrypts and decrypts. */
-    Cipher cipher(String purpose, long offset) {
-        byte[] counter = ByteBuffer.allocate(BLOCK_BYTES)
-                .putLong(Long.BYTES, offset / BLOCK_BYTES)
-                .array();
-        try {
-            Cipher cipher = Cipher.getInstance("AES/CTR/NoPadding");
-            cipher.init(Cipher.ENCRYPT_MODE, new SecretKeySpec(derive(purpose), "AES"), new IvParameterSpec(counter));
-            cipher.update(new byte[(int) (offset % BLOCK_BYTES)]);
-            return cipher;
-        } catch (GeneralSecurityException missing) {
-            throw noAes(missing);
-        }
+    /** Returns AES-256-CTR under the key for this purpose. */
+    CounterMode cipher(String purpose) {
+        return new CounterMode(new SecretKeySpec(derive(purpose), "AES"));
     }
 
-    private static IllegalStateException noAes(GeneralSecurityException cause) {
+    static IllegalStateException noAes(GeneralSecurityException cause) {
         return new IllegalStateException("this JVM lacks AES-256 with CTR and key wrap, which encryption needs", cause);
     }
 }

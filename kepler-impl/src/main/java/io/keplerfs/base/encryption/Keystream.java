@@ -1,7 +1,5 @@
 package io.keplerfs.base.encryption;
 
-import static com.google.common.base.Preconditions.checkState;
-
 import io.keplerfs.PartInfo;
 import io.keplerfs.base.wire.BlockStream;
 import io.keplerfs.base.wire.PushedStream;
@@ -15,8 +13,6 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
-import javax.crypto.Cipher;
-import javax.crypto.ShortBufferException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,14 +22,12 @@ import org.jspecify.annotations.Nullable;
  * that is sent again never repeats a keystream.
  */
 public final class Keystream {
-    /** The JVM compiles its AES instructions in after some thousand calls, and copies the input of a call that works in place. */
-    private static final int SLICE_BYTES = 8 << 10;
-
     private final DataKey key;
     private final NavigableMap<Long, String> salts;
     private long offset;
+    private long startOfPart;
     private long endOfPart;
-    private @Nullable Cipher cipher;
+    private @Nullable CounterMode cipher;
 
     /** @param salts by the offset at which their part begins */
     private Keystream(DataKey key, NavigableMap<Long, String> salts, long offset) {
@@ -75,23 +69,19 @@ public final class Keystream {
     /** Source and target may be the same range. */
     public void apply(byte[] source, int from, int length, byte[] target, int to) {
         for (int done = 0; done < length; ) {
-            Cipher ofPart = cipher();
-            int count = (int) Math.min(Math.min(length - done, SLICE_BYTES), endOfPart - offset);
-            try {
-                int written = ofPart.update(source, from + done, count, target, to + done);
-                checkState(written == count, "the AES of %s keeps bytes back in counter mode", ofPart.getProvider());
-            } catch (ShortBufferException impossible) {
-                throw new IllegalStateException("counter mode does not change the length", impossible);
-            }
+            CounterMode ofPart = cipher();
+            int count = (int) Math.min(length - done, endOfPart - offset);
+            ofPart.apply(offset - startOfPart, source, from + done, count, target, to + done);
             done += count;
             offset += count;
         }
     }
 
-    private Cipher cipher() {
+    private CounterMode cipher() {
         if (cipher == null || offset == endOfPart) {
             Map.Entry<Long, String> part = Objects.requireNonNull(salts.floorEntry(offset));
-            cipher = key.cipher("content " + part.getValue(), offset - part.getKey());
+            cipher = key.cipher("content " + part.getValue());
+            startOfPart = part.getKey();
             endOfPart = Objects.requireNonNullElse(salts.higherKey(offset), Long.MAX_VALUE);
         }
         return cipher;
@@ -126,7 +116,7 @@ public final class Keystream {
         private static final int TRANSFER_BYTES = 64 << 10;
 
         private final InputStream source;
-        private final byte[] stored = new byte[2 * SLICE_BYTES];
+        private final byte[] stored = new byte[2 * CounterMode.SLICE_BYTES];
         private byte @Nullable [] result;
         private boolean open = true;
 

@@ -27,8 +27,8 @@ class KeystreamTest {
     private static final byte[] PLAIN = random(SIZE);
     private static final List<PartInfo> PARTS = List.of(part(1, FIRST, "one"), part(2, SIZE - FIRST, "two"));
     private static final byte[] STORED = Bytes.concat(
-            KEY.cipher("content one", 0).update(PLAIN, 0, FIRST),
-            KEY.cipher("content two", 0).update(PLAIN, FIRST, SIZE - FIRST));
+            Keystream.of(KEY, "one").apply(Arrays.copyOf(PLAIN, FIRST)),
+            Keystream.of(KEY, "two").apply(Arrays.copyOfRange(PLAIN, FIRST, SIZE)));
 
     private static byte[] random(int size) {
         byte[] bytes = new byte[size];
