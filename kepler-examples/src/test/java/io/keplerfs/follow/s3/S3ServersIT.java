@@ -154,6 +154,10 @@ class S3ServersIT {
                                 onServer(kind + ": keys, without versions", () -> everyKeyArrives(false)),
                                 onServer(kind + ": pages", this::noPageLosesAKey),
                                 onServer(kind + ": parts", this::aLargeFileKeepsItsBytesAndALongDescription),
+                                onServer(kind + ": copies, with versions", () -> aCopyReplacesOnlyTheDescription(true)),
+                                onServer(
+                                        kind + ": copies, without versions",
+                                        () -> aCopyReplacesOnlyTheDescription(false)),
                                 onServer(kind + ": conditions", this::aStaleWriteIsRefusedAndVersionsStay),
                                 onServer(kind + ": mistakes", this::theMistakesOfAnOperatorAreNamed))));
     }
@@ -346,5 +350,24 @@ class S3ServersIT {
         Site late = site("mistakes", OffsiteServer.SECRET, Duration.ofHours(-3));
         put(late, "a", "in time", Optional.empty());
         assertThat(text(late, current(late, "a"))).isEqualTo("in time");
+    }
+
+    private void aCopyReplacesOnlyTheDescription(boolean keepsVersions) throws IOException {
+        Site site = newBucket("copies-" + keepsVersions, keepsVersions);
+        Origin next = new Origin("d".repeat(32), ORIGIN.sha256(), ORIGIN.writtenAt(), ORIGIN.mark());
+        Site.Description rewrapped =
+                new Site.Description("text/plain", Map.of(), Notes.NONE.with("key", "new"), List.of());
+        for (String key : List.of("p+q %41 \u00fc?", "e//f", "large")) {
+            byte[] bytes = new SeededStream(1, key.equals("large") ? PART_BYTES + 77 : 77).readAllBytes();
+            site.put(key, ORIGIN, new Bytes(bytes, PLAIN), Optional.empty());
+
+            assertThat(site.redescribe(current(site, key), next, rewrapped))
+                    .as(key)
+                    .isTrue();
+
+            Site.Content content = site.open(current(site, key));
+            assertThat(content.description()).isEqualTo(rewrapped);
+            assertThat(content.stream(0, bytes.length)).hasBinaryContent(bytes);
+        }
     }
 }

@@ -3,6 +3,7 @@ package io.keplerfs.follow.mirror;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.CopyAccess;
+import io.keplerfs.CorruptFileException;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
@@ -15,8 +16,10 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.ListPage;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
+import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.VersionPage;
 import io.keplerfs.base.encryption.SaltedTag;
 import io.keplerfs.client.TargetClient;
@@ -225,8 +228,7 @@ public final class KeplerSite implements Site {
     @Override
     public void put(String key, Origin origin, Content content, Optional<String> seen) throws IOException {
         Description file = content.description();
-        String own = file.notes().pairs().get(ORIGIN);
-        Description copy = file.withNotes(file.notes().with(ORIGIN, origin.toText() + (own == null ? "" : "\n" + own)));
+        Description copy = withOrigin(file, origin);
         if (key.equals(SiteKeys.CLAIM)) {
             guardGrants(MirrorClaim.read(content).map(MirrorClaim::settings).orElse(BucketSettings.DEFAULTS));
             // Like the index, the claim has no content of a file, and each release must be able to read it.
@@ -245,6 +247,11 @@ public final class KeplerSite implements Site {
             encrypts = Optional.of(true);
             write(key, origin, content, spared, Optional.of(written.etag()));
         }
+    }
+
+    private static Description withOrigin(Description file, Origin origin) {
+        String own = file.notes().pairs().get(ORIGIN);
+        return file.withNotes(file.notes().with(ORIGIN, origin.toText() + (own == null ? "" : "\n" + own)));
     }
 
     private static Description withSpares(Description copy) {
@@ -275,6 +282,30 @@ public final class KeplerSite implements Site {
                         "the target cannot encrypt the file: " + refused.getMessage(), refused);
             }
             throw refused;
+        }
+    }
+
+    @Override
+    public boolean redescribe(Entry entry, Origin origin, Description file) throws KeplerException {
+        StoredContent present = open(entry, STORED);
+        // The bytes are those that were sent unless this bucket has encrypted them. A copy keeps the table of parts.
+        boolean isAsSent = entry.origin()
+                .filter(sent -> Fingerprint.describeAlike(sent.fingerprint(), Fingerprint.of(present.description())))
+                .isPresent();
+        if (!isAsSent || !present.description().parts().equals(file.parts())) {
+            return false;
+        }
+        PutOptions options = StoredContent.optionsOf(withOrigin(file, origin), Optional.of(entry.etag()));
+        try {
+            bucket.join(entry.key(), List.of(Piece.of(present.file().info())), options.withStoredBytes());
+            return true;
+        } catch (InvalidRequestException
+                | ForbiddenException
+                | NotFoundException
+                | CorruptFileException
+                | UnavailableException cannotCopy) {
+            // A put needs no old chunk. It fails too if the cause is not in the copying.
+            return false;
         }
     }
 

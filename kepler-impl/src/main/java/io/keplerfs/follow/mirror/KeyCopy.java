@@ -64,7 +64,7 @@ record KeyCopy(
                 return new Result(copy.flatMap(Site.Entry::origin), result.sentBytes);
             }
             try {
-                Result written = write(key, copy, file);
+                Result written = write(key, copy, file, round == 1);
                 result = new Result(written.origin, result.sentBytes + written.sentBytes);
             } catch (UnreadableException unreadable) {
                 if (round == MOST_ROUNDS) {
@@ -112,7 +112,9 @@ record KeyCopy(
                 .equals(before.map(FileSnapshot::info).map(Fingerprint::of));
     }
 
-    private Result write(String key, Optional<Site.Entry> copy, Optional<FileSnapshot> file) throws IOException {
+    /** @param mayRedescribe whether to try a server-side copy if the site has the cipher text, as after the rotation of a key */
+    private Result write(String key, Optional<Site.Entry> copy, Optional<FileSnapshot> file, boolean mayRedescribe)
+            throws IOException {
         if (file.isEmpty()) {
             guard.requireNotNewer(copy.orElseThrow());
             announcer.announceDeletes(List.of(key));
@@ -138,12 +140,24 @@ record KeyCopy(
         Origin origin = new Origin(Fingerprint.of(info), sha256, info.modifiedAt(), guard.mark());
         String name = SiteKeys.ofCopy(key);
         names.add(name);
-        if (copy.isPresent()) {
+        if (mayRedescribe
+                && info.isEncrypted()
+                && copy.isPresent()
+                && hasBytes(copy.get(), info.sizeBytes(), sha256)
+                && site.redescribe(copy.get(), origin, content.description())) {
+            return new Result(Optional.of(origin), 0);
+        } else if (copy.isPresent()) {
             site.put(name, origin, new Paced(content, link), copy.map(Site.Entry::etag));
         } else {
             site.putNew(name, origin, new Paced(content, link), () -> names.isApart(name));
         }
         return new Result(Optional.of(origin), info.sizeBytes());
+    }
+
+    private static boolean hasBytes(Site.Entry copy, long sizeBytes, String sha256) {
+        return sizeBytes > 0
+                && copy.sizeBytes() == sizeBytes
+                && copy.origin().map(Origin::sha256).equals(Optional.of(sha256));
     }
 
     /** The cluster knows a file, and does not return its bytes. If that lasts, this file must not hold up the others. */

@@ -91,6 +91,15 @@ public interface Site extends AutoCloseable {
         put(key, origin, content, Optional.empty());
     }
 
+    /**
+     * Gives a current, encrypted file another origin and description with a server-side copy. The site keeps the earlier version as for a put.
+     *
+     * @return false if the site cannot do it. The caller then puts the file. If the attempt has changed it, the condition of that put fails
+     */
+    default boolean redescribe(Entry entry, Origin origin, Description description) throws IOException {
+        return false;
+    }
+
     /** Writes one of the mirror's own objects with one request, whatever is in its place. */
     void overwrite(String key, byte[] content) throws IOException;
 

@@ -5,6 +5,7 @@ import com.google.common.hash.Hashing;
 import com.google.common.math.LongMath;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.base.wire.PercentEncoding;
 import io.keplerfs.base.wire.Xml;
 import io.keplerfs.follow.mirror.Origin;
 import io.keplerfs.follow.mirror.Site;
@@ -24,6 +25,10 @@ import java.util.concurrent.ConcurrentHashMap;
 final class ObjectUpload {
     static final int MAX_PARTS = 10_000;
     private static final long MAX_PART_BYTES = 5L << 30;
+
+    /** One request may copy 5 GiB, which are so many parts of the usual size. Google copies no parts. */
+    private static final int PARTS_OF_ONE_COPY = 80;
+
     private static final int BUFFER_BYTES = 32 << 10;
 
     /** No upload to this name is ever completed. */
@@ -33,14 +38,21 @@ final class ObjectUpload {
         void send(SiteRequest request) throws IOException;
     }
 
+    /** Fills one part, and returns its ETag. */
+    private interface PartWrite {
+        String send(SiteRequest part, long offset, long length) throws IOException;
+    }
+
     private final S3Sender sender;
+    private final String bucket;
     private final long leastPartBytes;
 
     /** The kinds of conditions that the server has called not implemented, such as {@code DELETE if-match}. */
     private final Set<String> lacking = ConcurrentHashMap.newKeySet();
 
-    ObjectUpload(S3Sender sender, long leastPartBytes) {
+    ObjectUpload(S3Sender sender, String bucket, long leastPartBytes) {
         this.sender = sender;
+        this.bucket = bucket;
         this.leastPartBytes = leastPartBytes;
     }
 
@@ -56,19 +68,63 @@ final class ObjectUpload {
     /** @param seen the ETag that the object must have, or empty if there must be none */
     void put(String name, Origin origin, Site.Content content, Optional<String> seen) throws IOException {
         long partBytes = partBytes(content.sizeBytes(), leastPartBytes);
-        Map<String, String> headers = new HashMap<>(sender.storageHeaders(isCopy(name)));
-        headers.put(ObjectHead.ORIGIN, origin.toText());
-        headers.put(DescriptionHeader.NAME, new DescriptionHeader(sender).store(content.description()));
-        // This header only serves other readers of the copy. SeaweedFS would make a folder of some types.
-        String type = content.description().contentType();
-        boolean isPlainType = type.matches("[!-~][ -~]{0,200}") && !type.contains("directory");
-        headers.put("content-type", isPlainType ? type : "application/octet-stream");
+        Map<String, String> headers = headersOf(name, origin, content.description());
         if (content.sizeBytes() <= partBytes) {
             SiteRequest put = SiteRequest.of("PUT", name).withHeaders(headers);
             onCondition(withRange(put, content, 0, content.sizeBytes()), seen, sender::headers);
         } else {
-            inParts(name, headers, content, partBytes, seen);
+            inParts(
+                    name,
+                    headers,
+                    content.sizeBytes(),
+                    seen,
+                    (part, offset, length) -> sender.headers(withRange(part, content, offset, length))
+                            .firstValue("ETag")
+                            .orElse(""));
         }
+    }
+
+    /** Replaces the headers of an object that has this ETag. */
+    void copyOntoItself(String name, String seen, long sizeBytes, Origin origin, Site.Description description)
+            throws IOException {
+        Map<String, String> headers = headersOf(name, origin, description);
+        Map<String, String> source = Map.of(
+                SiteRequest.COPY_SOURCE,
+                "/" + bucket + "/" + PercentEncoding.PATH.encode(name),
+                "x-amz-copy-source-if-match",
+                seen);
+        if (sizeBytes <= PARTS_OF_ONE_COPY * leastPartBytes) {
+            SiteRequest copy = SiteRequest.of("PUT", name)
+                    .withHeaders(headers)
+                    .withHeaders(source)
+                    .withHeader("x-amz-metadata-directive", "REPLACE");
+            onCondition(copy, Optional.of(seen), request -> sender.document(request, "CopyObjectResult"));
+        } else {
+            inParts(
+                    name,
+                    headers,
+                    sizeBytes,
+                    Optional.of(seen),
+                    (part, offset, length) -> sender.document(
+                                    part.withHeaders(source)
+                                            .withHeader(
+                                                    "x-amz-copy-source-range",
+                                                    "bytes=" + offset + "-" + (offset + length - 1)),
+                                    "CopyPartResult")
+                            .text("ETag")
+                            .orElse(""));
+        }
+    }
+
+    private Map<String, String> headersOf(String name, Origin origin, Site.Description description) throws IOException {
+        Map<String, String> headers = new HashMap<>(sender.storageHeaders(isCopy(name)));
+        headers.put(ObjectHead.ORIGIN, origin.toText());
+        headers.put(DescriptionHeader.NAME, new DescriptionHeader(sender).store(description));
+        // This header only serves other readers of the copy. SeaweedFS would make a folder of some types.
+        String type = description.contentType();
+        boolean isPlainType = type.matches("[!-~][ -~]{0,200}") && !type.contains("directory");
+        headers.put("content-type", isPlainType ? type : "application/octet-stream");
+        return headers;
     }
 
     private static boolean isCopy(String name) {
@@ -81,17 +137,15 @@ final class ObjectUpload {
     }
 
     private void inParts(
-            String name, Map<String, String> headers, Site.Content content, long partBytes, Optional<String> seen)
+            String name, Map<String, String> headers, long sizeBytes, Optional<String> seen, PartWrite write)
             throws IOException {
+        long partBytes = partBytes(sizeBytes, leastPartBytes);
         SiteRequest upload = begin(name, headers);
         try {
             List<Xml> parts = new ArrayList<>();
-            for (long offset = 0; offset < content.sizeBytes(); offset += partBytes) {
+            for (long offset = 0; offset < sizeBytes; offset += partBytes) {
                 int number = parts.size() + 1;
-                long length = Math.min(partBytes, content.sizeBytes() - offset);
-                String etag = sender.headers(withRange(part(upload, number), content, offset, length))
-                        .firstValue("ETag")
-                        .orElse("");
+                String etag = write.send(part(upload, number), offset, Math.min(partBytes, sizeBytes - offset));
                 parts.add(Xml.of("Part").with("PartNumber", number).with("ETag", etag));
             }
             onCondition(
@@ -185,7 +239,7 @@ final class ObjectUpload {
     /** Some servers refuse a condition as unknown, and some call a true one false. They get the request without it. */
     private void onCondition(SiteRequest request, Optional<String> seen, Write write) throws IOException {
         String header = seen.isPresent() ? "if-match" : "if-none-match";
-        String kind = request.method() + " " + header;
+        String kind = (request.copies() ? "COPY" : request.method()) + " " + header;
         if (lacking.contains(kind)) {
             write.send(request);
             return;

@@ -55,7 +55,7 @@ final class S3Sender {
 
     private static final Backoff PAUSES = new Backoff(Duration.ofMillis(200), LONGEST_PAUSE);
 
-    /** Joining the parts of a large object takes minutes, and not every server sends blanks meanwhile. */
+    /** Copying a large object or joining its parts takes minutes, and not every server sends blanks meanwhile. */
     private static final int STALLS_OF_A_POST = 10;
 
     /** Servers write keys with these references, which XML 1.0 forbids. It allows those of tabs and line breaks. */
@@ -268,7 +268,8 @@ final class S3Sender {
 
     private HttpResponse<InputStream> once(SiteRequest request, TargetCredentials key, WatchedExchange exchange)
             throws IOException {
-        Duration patience = request.method().equals("POST") && request.body().sizeBytes() > 0
+        Duration patience = request.copies()
+                        || (request.method().equals("POST") && request.body().sizeBytes() > 0)
                 ? stall.multipliedBy(STALLS_OF_A_POST)
                 : stall;
         URI url = link.resolved(address.uri(request.name(), request.query()));

@@ -2,6 +2,7 @@ package io.keplerfs.follow.s3;
 
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.base.wire.PercentEncoding;
 import io.keplerfs.follow.mirror.Origin;
 import io.keplerfs.follow.mirror.Site;
@@ -54,7 +55,7 @@ public final class S3Site implements Site {
         this.isAws = address.isAws();
         this.sender = new S3Sender(link, address, site, stall);
         this.listing = new SiteListing(sender, pageKeys, isAws);
-        this.uploads = new ObjectUpload(sender, partBytes);
+        this.uploads = new ObjectUpload(sender, bucket, partBytes);
         this.clashes = new FolderClashes(sender, listing, link.clock());
         this.names = new ProviderNames(sender, listing);
     }
@@ -175,6 +176,21 @@ public final class S3Site implements Site {
                 }
             }
         });
+    }
+
+    /** Any failure leaves the file to a put, which tells whether the target or only its copying is at fault. */
+    @Override
+    public boolean redescribe(Entry entry, Origin origin, Description description) throws IOException {
+        String name = name(entry.key(), entry.etag());
+        try {
+            uploads.copyOntoItself(name, bare(entry.etag()), entry.sizeBytes(), origin, description);
+            // A server may ignore the new headers of a copy.
+            ObjectHead head = ObjectHead.of(sender, name, Optional.empty());
+            return head.sizeBytes() == entry.sizeBytes()
+                    && head.origin().map(Origin::toText).equals(Optional.of(origin.toText()));
+        } catch (ErrorAnswer | UnavailableException cannotCopy) {
+            return false;
+        }
     }
 
     @Override

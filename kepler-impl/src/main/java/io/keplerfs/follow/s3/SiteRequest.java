@@ -21,6 +21,8 @@ import java.util.stream.Collectors;
  * @param headers by their names in lower case
  */
 record SiteRequest(String method, String name, Map<String, String> parameters, Map<String, String> headers, Body body) {
+    static final String COPY_SOURCE = "x-amz-copy-source";
+
     private static final int MAX_SHOWN_LENGTH = 200;
 
     /** Opens the bytes of a body for one attempt. */
@@ -84,6 +86,11 @@ record SiteRequest(String method, String name, Map<String, String> parameters, M
     @SuppressWarnings("deprecation") // S3 asks for MD5
     SiteRequest withBody(byte[] bytes) {
         return withBody(Body.of(bytes), Hashing.md5().hashBytes(bytes));
+    }
+
+    /** Whether it asks for a server-side copy. */
+    boolean copies() {
+        return headers.containsKey(COPY_SOURCE);
     }
 
     /** Names operation and object as the documents of S3 do, such as {@code PutObject 'a/b'}. */

@@ -20,6 +20,8 @@ import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerException;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.Notes;
+import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.base.notes.FollowRule;
@@ -353,5 +355,24 @@ class MirrorDeliveryTest {
                 .join();
 
         assertThat(compare(mirror)).hasSize(1010).doesNotHaveDuplicates().contains("2000", "2009");
+    }
+
+    @Test
+    void aSiteThatCannotCopyGetsTheBytesAgainForNewNotes() throws IOException {
+        PutOptions stored = PutOptions.defaults().withStoredBytes();
+        two.source.put("file", new byte[4], stored.withNotes(Notes.NONE.with("s3.encryption", "KMS default b2xk")));
+        TwoSites.deliver(two.begin(1), "file");
+        two.source.put("file", new byte[4], stored.withNotes(Notes.NONE.with("s3.encryption", "KMS default bmV3")));
+        Site cannotCopy = (Site) Proxy.newProxyInstance(
+                Site.class.getClassLoader(),
+                new Class<?>[] {Site.class},
+                (self, method, arguments) ->
+                        method.getName().equals("redescribe") ? false : method.invoke(two.site, arguments));
+
+        assertThat(TwoSites.deliver(two.begin(two.source, MirrorOptions.defaults(), cannotCopy, 1), "file"))
+                .isEqualTo(4);
+
+        assertThat(two.copies.find("file").orElseThrow().notes().pairs())
+                .containsEntry("s3.encryption", "KMS default bmV3");
     }
 }

@@ -494,4 +494,41 @@ class S3SiteTest implements FollowClock {
                 .isEqualTo(keys);
         assertThat(EscapedNames.keyOf(".kepler/keys/ff.hex")).isEmpty();
     }
+
+    private boolean redescribe(long sizeBytes) throws IOException {
+        return site.redescribe(
+                new Site.Entry("k", sizeBytes, SEEN, Optional.empty(), Optional.empty()), ORIGIN, DESCRIPTION);
+    }
+
+    private static Answer headWithOrigin(long sizeBytes) {
+        return answer(200, "", "ETag", SEEN, "Content-Length", "" + sizeBytes, ObjectHead.ORIGIN, ORIGIN.toText());
+    }
+
+    @Test
+    void aCopyCountsOnlyIfTheObjectHasTheNewHeadersAndItsSize() throws IOException {
+        Answer copied = answer(200, "<CopyObjectResult/>");
+        expect(copied, headWithOrigin(6), copied, head(STORED_HEADER), copied, headWithOrigin(0));
+        expect(error(403, "InvalidObjectState"));
+
+        assertThat(List.of(redescribe(6), redescribe(6), redescribe(6), redescribe(6)))
+                .containsExactly(true, false, false, false);
+
+        assertThat(headers("x-amz-copy-source").get(0)).isEqualTo("/copy/k");
+        assertThat(headers("x-amz-copy-source-if-match").get(0)).isEqualTo(SEEN);
+        assertThat(headers(DescriptionHeader.NAME).get(0)).isEqualTo(STORED_HEADER);
+    }
+
+    @Test
+    void anObjectTooLargeForOneCopyIsCopiedInParts() throws IOException {
+        expect(answer(200, BEGUN));
+        IntStream.range(0, 81)
+                .forEach(part -> expect(answer(200, "<CopyPartResult><ETag>p" + part + "</ETag></CopyPartResult>")));
+        expect(answer(200, "<CompleteMultipartUploadResult/>"), headWithOrigin(803));
+
+        assertThat(redescribe(803)).isTrue();
+
+        assertThat(headers("x-amz-copy-source-range")).containsSubsequence("bytes=0-9", "bytes=10-19", "bytes=800-802");
+        assertThat(headers(ObjectHead.ORIGIN).get(0)).isEqualTo(ORIGIN.toText());
+        assertThat(requests.get(82).body()).contains("<PartNumber>81</PartNumber><ETag>p80</ETag>");
+    }
 }

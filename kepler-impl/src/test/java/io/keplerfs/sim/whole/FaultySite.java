@@ -86,6 +86,12 @@ record FaultySite(Site site, boolean hasConditions, Faults faults) implements Si
     }
 
     @Override
+    public boolean redescribe(Entry entry, Origin origin, Description description) throws IOException {
+        faults.beforeWrite(entry.key());
+        return call(() -> site.redescribe(entry, origin, description));
+    }
+
+    @Override
     public void delete(String key, String seen) throws IOException {
         faults.beforeWrite(key);
         call(() -> {
