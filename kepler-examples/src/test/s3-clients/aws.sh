@@ -14,6 +14,7 @@ END
 aws() { command aws --endpoint-url "$S3_URL" "$@"; }
 
 aws s3 mb "s3://$BUCKET"
+bucket_is_created
 aws s3api put-bucket-versioning --bucket "$BUCKET" --versioning-configuration Status=Enabled
 aws s3 cp --recursive --no-progress in "s3://$BUCKET/in"
 

@@ -17,6 +17,12 @@ echo gone > in/gone.txt
 head -c 100000 /dev/urandom > in/日本語/🙂.bin
 head -c 6000000 /dev/urandom > in/large.bin
 
+# Lets S3ClientsIT encrypt the new bucket. It closes standard input when it is done.
+bucket_is_created() {
+  : > created
+  test -t 0 || cat > /dev/null
+}
+
 # Gives a second sync one file to replace, one to add and one to delete.
 change_files() {
   echo 'longer than before' > "in/$ODD"

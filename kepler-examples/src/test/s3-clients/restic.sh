@@ -7,6 +7,7 @@ restic() {
 }
 
 restic init
+bucket_is_created
 restic backup in
 restic check --read-data
 restic restore latest --target out

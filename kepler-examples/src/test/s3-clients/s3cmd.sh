@@ -15,6 +15,7 @@ s3cmd() {
 }
 
 s3cmd mb "s3://$BUCKET"
+bucket_is_created
 s3cmd sync in/ "s3://$BUCKET/"
 change_files
 s3cmd sync --delete-removed in/ "s3://$BUCKET/"

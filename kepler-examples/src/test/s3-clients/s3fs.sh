@@ -2,6 +2,7 @@
 . "$(dirname "$0")/common.sh"
 . "$(dirname "$0")/rclone-remote.sh"
 rclone mkdir "kepler:$BUCKET"
+bucket_is_created
 mkdir mounted
 (umask 077 && echo "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" > .passwd-s3fs)
 # s3fs reads CURL_CA_BUNDLE only after a handshake has failed, so it needs two attempts.

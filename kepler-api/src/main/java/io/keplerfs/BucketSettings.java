@@ -100,7 +100,8 @@ public record BucketSettings(Versioning versioning, boolean holds, Map<String, S
 
     /**
      * Encrypts the content of new files with AES-256, whichever way they come in. Files that exist stay as they are. A write fails
-     * with {@link ForbiddenException} on a node that lacks the key, and a change to a name that no node has is refused. To S3 clients this is the bucket's default encryption with SSE-KMS.
+     * with {@link ForbiddenException} on a node that lacks the key, and a change to a name that no node has is refused. S3 shows it as the
+     * bucket's default encryption with SSE-KMS, but the ETags of its objects are their MD5, as with SSE-S3.
      *
      * @param keyName a name in the {@linkplain KeplerOptions.Builder#encryptionKeyFile key file}, or of the {@linkplain
      *     KeplerOptions.Builder#encryptionKeys provider}

@@ -33,6 +33,18 @@ public record EncryptionRule(String keyName, boolean isNamed) {
     }
 
     /**
+     * Whether {@link #note} has made the rule, so that no S3 client knows of SSE-KMS. PutBucketEncryption stores its document with a
+     * namespace. Release 9536aa84 did not, so its rules count as made here if they have the same form.
+     */
+    public static boolean isNative(Map<String, String> notes) {
+        return in(notes)
+                .filter(rule -> rule.isNamed && KEY_NAME.matcher(rule.keyName).matches())
+                .flatMap(rule -> note(notes, Optional.of(rule.keyName)))
+                .filter(note -> note.equals(notes.get(S3Notes.ENCRYPTION)))
+                .isPresent();
+    }
+
+    /**
      * Returns the note for a bucket that gets another key, or none. What else S3 has set stays. Empty if no note is needed.
      *
      * @throws IllegalArgumentException if no key can have this name

@@ -37,11 +37,12 @@ record AwsSdkSession(S3Endpoint endpoint, SelfSignedCertificate certificate, Str
     private static final List<String> ODD_KEYS =
             List.of("%25", "/leading", "<it's>&\"", "a b+c/ü?x=1#y", "dots/../and//slashes", "folder/", "日本語/🙂");
 
-    void runBlocking() throws IOException {
+    void runBlocking(Runnable afterCreation) throws IOException {
         try (S3Client s3 = endpoint.configure(S3Client.builder())
                 .httpClientBuilder(Apache5HttpClient.builder().tlsTrustManagersProvider(certificate::trustManagers))
                 .build()) {
             s3.createBucket(create -> create.bucket(bucket));
+            afterCreation.run();
             putListAndGetOddKeys(s3);
             putOnlyOnce(s3);
             uploadInParts(s3);
@@ -129,7 +130,7 @@ record AwsSdkSession(S3Endpoint endpoint, SelfSignedCertificate certificate, Str
                 .toList();
     }
 
-    void runAsync() throws IOException {
+    void runAsync(Runnable afterCreation) throws IOException {
         try (S3AsyncClient s3 = endpoint.configure(S3AsyncClient.builder())
                 .httpClientBuilder(
                         NettyNioAsyncHttpClient.builder().tlsTrustManagersProvider(certificate::trustManagers))
@@ -137,6 +138,7 @@ record AwsSdkSession(S3Endpoint endpoint, SelfSignedCertificate certificate, Str
                 .multipartConfiguration(parts -> parts.minimumPartSizeInBytes((long) PART_BYTES))
                 .build()) {
             s3.createBucket(create -> create.bucket(bucket)).join();
+            afterCreation.run();
             putAndGetOddKeysAtOnce(s3);
             transferInParts(s3);
         }

@@ -64,10 +64,11 @@ final class MinioSession {
                 .build();
     }
 
-    void run() throws Exception {
+    void run(Runnable afterCreation) throws Exception {
         try {
             assertThat(bucketExists()).isFalse();
             minio.makeBucket(MakeBucketArgs.builder().bucket(bucket).build());
+            afterCreation.run();
             putListAndGetOddKeys();
             putAStreamOfUnknownLengthAndComposeIt();
             putThroughASignedLink();

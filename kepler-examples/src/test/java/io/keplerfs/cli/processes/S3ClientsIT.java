@@ -1,9 +1,15 @@
 package io.keplerfs.cli.processes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.keplerfs.Bucket;
+import io.keplerfs.KeplerCluster;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
@@ -19,10 +25,15 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * Runs a session of each real client against one cluster, over HTTP through node-a and over TLS through node-c. The sessions of
  * programs are the scripts in {@code src/test/s3-clients}.
+ *
+ * <p>Each client has one session in a plain bucket, over TLS, and the same in an encrypted one, over HTTP. {@code -Dencrypted=HTTPS} swaps
+ * them.
  */
 @Tag("long")
 class S3ClientsIT {
     private static final Path SCRIPTS = Path.of("src", "test", "s3-clients").toAbsolutePath();
+
+    private static final Scheme ENCRYPTED = Scheme.valueOf(System.getProperty("encrypted", "HTTP"));
 
     enum Scheme {
         HTTP,
@@ -41,7 +52,10 @@ class S3ClientsIT {
     @BeforeAll
     static void start() throws Exception {
         certificate = SelfSignedCertificate.createIn(home);
-        Daemons daemons = Daemons.prepare(home, 3, Map.of("CLUSTER_SECRET", "correct horse battery staple"));
+        Path keys = Files.write(
+                home.resolve("keys"), List.of("default " + "A".repeat(42) + "E=", "other " + "B".repeat(42) + "E="));
+        Daemons daemons = Daemons.prepare(
+                home, 3, Map.of("CLUSTER_SECRET", "correct horse battery staple", "S3_KEY_FILE", keys.toString()));
         certificate.giveTo(daemons.c());
         cluster = S3Daemons.start(daemons);
     }
@@ -90,19 +104,21 @@ class S3ClientsIT {
     @ParameterizedTest
     @EnumSource
     void theBlockingAwsSdkWorks(Scheme scheme) throws Exception {
-        new AwsSdkSession(endpoint(scheme), certificate, bucket("aws-blocking", scheme)).runBlocking();
+        new AwsSdkSession(endpoint(scheme), certificate, bucket("aws-blocking", scheme))
+                .runBlocking(() -> prepare("aws-blocking", scheme));
     }
 
     @ParameterizedTest
     @EnumSource
     void theAsynchronousAwsSdkWorks(Scheme scheme) throws Exception {
-        new AwsSdkSession(endpoint(scheme), certificate, bucket("aws-async", scheme)).runAsync();
+        new AwsSdkSession(endpoint(scheme), certificate, bucket("aws-async", scheme))
+                .runAsync(() -> prepare("aws-async", scheme));
     }
 
     @ParameterizedTest
     @EnumSource
     void theMinioSdkWorks(Scheme scheme) throws Exception {
-        new MinioSession(endpoint(scheme), certificate, bucket("minio", scheme)).run();
+        new MinioSession(endpoint(scheme), certificate, bucket("minio", scheme)).run(() -> prepare("minio", scheme));
     }
 
     private static S3Endpoint endpoint(Scheme scheme) {
@@ -114,6 +130,21 @@ class S3ClientsIT {
 
     private static String bucket(String client, Scheme scheme) {
         return client + "-" + scheme.name().toLowerCase(Locale.ROOT);
+    }
+
+    /** Does what {@code kepler buckets --encrypt} does, once the client has created its bucket. */
+    private static void prepare(String client, Scheme scheme) {
+        if (scheme == ENCRYPTED) {
+            String key = client.startsWith("s3") ? "other" : "default";
+            try (KeplerCluster operator = cluster.daemons().a().connect()) {
+                operator.changeBucket(bucket(client, scheme), settings -> settings.withEncryption(key));
+                Bucket bucket = operator.bucket(bucket(client, scheme));
+                assertThat(bucket.put("trial", new byte[1]).isEncrypted()).isTrue();
+                bucket.delete("trial");
+            } catch (IOException failure) {
+                throw new UncheckedIOException(failure);
+            }
+        }
     }
 
     private void runScript(Scheme scheme, String client, String... otherTools) throws Exception {
@@ -129,6 +160,11 @@ class S3ClientsIT {
         builder.environment().putAll(variables(endpoint(scheme), bucket(client, scheme)));
         Process script = builder.start();
         try {
+            await().atMost(Daemons.PATIENCE).until(() -> Files.exists(work.resolve("created")) || !script.isAlive());
+            if (script.isAlive()) {
+                prepare(client, scheme);
+            }
+            script.getOutputStream().close();
             boolean ended = script.waitFor(Daemons.PATIENCE.toSeconds(), TimeUnit.SECONDS);
             assertThat(ended && script.exitValue() == 0)
                     .withFailMessage("%s.sh has failed:%n%s", client, Files.readString(log))

@@ -10,12 +10,17 @@ import javax.crypto.SecretKey;
 public record WrappingKey(Kind kind, String name, SecretKey secret) {
     /** Who has chosen the key. */
     public enum Kind {
-        /** The node. */
+        /** The node, or the native rule of a bucket. */
         S3,
         /** The client, by its name in the key file. */
         KMS,
         /** The client, which sends it with every request. */
         CUSTOMER
+    }
+
+    /** The same key, as if somebody else had chosen it. */
+    public WrappingKey as(Kind other) {
+        return new WrappingKey(other, name, secret);
     }
 
     @Override

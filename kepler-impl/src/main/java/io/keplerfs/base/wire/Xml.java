@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Xml(String name, Map<String, String> attributes, String text, List<Xml> children) {
     public static final String DECLARATION = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
-    private static final String NAMESPACE = "http://s3.amazonaws.com/doc/2006-03-01/";
+    public static final String NAMESPACE = "http://s3.amazonaws.com/doc/2006-03-01/";
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern(
                     "uuuu-MM-dd'T'HH:mm:ss.SSS'Z'", Locale.ROOT)
             .withZone(ZoneOffset.UTC);

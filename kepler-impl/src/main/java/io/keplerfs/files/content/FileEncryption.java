@@ -202,6 +202,11 @@ public final class FileEncryption {
                 .map(key -> EncryptionRule.in(target.settings().notes())
                         .flatMap(keys::current)
                         .filter(ofTarget -> !ofTarget.name().isEmpty())
+                        // The kind tells whether the ETag, which the copy keeps, is an MD5.
+                        .map(ofTarget ->
+                                EncryptionRule.isNative(target.settings().notes())
+                                        ? ofTarget.as(key.wrapping().kind())
+                                        : ofTarget)
                         .map(ofTarget -> new FileKey(ofTarget, key.key()))
                         .orElseGet(() -> keys.renewed(key))
                         .addTo(original))

@@ -73,15 +73,16 @@ public record FormUpload(Call posted, FormReader reader, PostForm form) {
 
     private Reply reply(Call put, FileInfo written, Encryption encryption) {
         S3Request request = put.request();
-        Optional<String> redirect = redirect(request, ETag.quoted(written));
-        Reply reply = redirect.isPresent() ? Reply.empty(HttpResponseStatus.SEE_OTHER) : success(request, written);
+        Optional<String> redirect = redirect(request, ETag.quoted(written, put.bucketInfo()));
+        Reply reply = redirect.isPresent() ? Reply.empty(HttpResponseStatus.SEE_OTHER) : success(put, written);
         reply.headers()
                 .add(ObjectPuts.reply(put, written, encryption).headers())
                 .set("Location", redirect.orElseGet(() -> location(request)));
         return reply;
     }
 
-    private Reply success(S3Request request, FileInfo written) {
+    private Reply success(Call put, FileInfo written) {
+        S3Request request = put.request();
         return switch (form.field("success_action_status").orElse("")) {
             case "200" -> Replies.ok();
             case "201" ->
@@ -91,7 +92,7 @@ public record FormUpload(Call posted, FormReader reader, PostForm form) {
                                 .with("Location", location(request))
                                 .with("Bucket", request.bucket())
                                 .with("Key", request.key())
-                                .with("ETag", ETag.quoted(written))
+                                .with("ETag", ETag.quoted(written, put.bucketInfo()))
                                 .toPlainDocument());
             default -> Replies.noContent();
         };

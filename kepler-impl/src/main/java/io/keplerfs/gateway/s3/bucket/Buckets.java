@@ -161,7 +161,8 @@ public final class Buckets {
     public static void putEncryption(Call call) {
         SettingsUpdate.put(call, BucketDocument.ENCRYPTION, document -> {
             BucketEncryption.parse(document).key(call.context().encryptionKeys);
-            return BucketEncryption.withKeyId(document);
+            // The namespace tells this rule from a native one.
+            return BucketEncryption.withKeyId(document).withAttribute("xmlns", Xml.NAMESPACE);
         });
     }
 

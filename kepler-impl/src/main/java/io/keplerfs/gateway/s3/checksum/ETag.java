@@ -1,8 +1,14 @@
 package io.keplerfs.gateway.s3.checksum;
 
 import com.google.common.base.CharMatcher;
+import io.keplerfs.BucketInfo;
 import io.keplerfs.FileInfo;
+import io.keplerfs.Notes;
+import io.keplerfs.base.encryption.WrappedKey;
+import io.keplerfs.base.encryption.WrappingKey;
 import io.keplerfs.base.s3.S3Names;
+import io.keplerfs.text.EncryptionRule;
+import io.keplerfs.text.S3Notes;
 import java.util.Collection;
 import java.util.HexFormat;
 
@@ -17,8 +23,29 @@ public final class ETag {
         return S3Names.etagOf(file);
     }
 
-    public static String quoted(FileInfo file) {
-        return quoted(of(file));
+    /**
+     * As the clients of this bucket get it. The ETag of SSE-KMS looks like an MD5 and is none, which the clients of a bucket with a
+     * {@linkplain EncryptionRule#isNative native rule} do not expect.
+     */
+    public static String of(FileInfo file, BucketInfo bucket) {
+        String etag = of(file);
+        return !etag.contains("-")
+                        && hidesMd5(file.notes())
+                        && EncryptionRule.isNative(bucket.settings().notes())
+                ? etag + S3Names.NO_MD5
+                : etag;
+    }
+
+    /** A file without a checksum has got its tag from a native writer. */
+    private static boolean hidesMd5(Notes notes) {
+        return notes.pairs().containsKey(S3Notes.CHECKSUM)
+                && WrappedKey.in(notes)
+                        .filter(key -> key.kind() == WrappingKey.Kind.KMS)
+                        .isPresent();
+    }
+
+    public static String quoted(FileInfo file, BucketInfo bucket) {
+        return quoted(of(file, bucket));
     }
 
     public static String quoted(String etag) {

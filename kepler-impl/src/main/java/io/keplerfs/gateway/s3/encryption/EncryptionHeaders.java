@@ -5,6 +5,7 @@ import io.keplerfs.base.encryption.WrappingKey.Kind;
 import io.keplerfs.gateway.s3.checksum.ChecksumAlgorithm;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Request;
+import io.keplerfs.text.EncryptionRule;
 import io.netty.handler.codec.http.HttpHeaders;
 import java.util.Base64;
 import java.util.Optional;
@@ -67,7 +68,9 @@ public final class EncryptionHeaders {
 
     /** Adds the headers that every answer about the object has. */
     static void describe(WrappingKey key, HttpHeaders answer) {
-        switch (key.kind()) {
+        // Only the headers of SSE-KMS can name another key than the default one.
+        boolean hasOwnName = !key.name().isEmpty() && !key.name().equals(EncryptionRule.DEFAULT_KEY);
+        switch (key.kind() == Kind.S3 && hasOwnName ? Kind.KMS : key.kind()) {
             case S3 -> answer.set(ALGORITHM_HEADER, AES256);
             case KMS -> answer.set(ALGORITHM_HEADER, AWS_KMS).set(KEY_ID_HEADER, key.name());
             case CUSTOMER -> answer.set(CUSTOMER + "algorithm", AES256).set(CUSTOMER + "key-MD5", key.name());

@@ -26,9 +26,14 @@ public final class EncryptionKeys {
         BucketEncryption ofBucket = BucketEncryption.of(bucket);
         Optional<WrappingKey> asked = askedBy(request);
         asked.ifPresent(ofBucket::checkAllowed);
-        return asked.or(() -> ofBucket.key(this))
+        return asked.or(() -> ofBucket.key(this).map(key -> byDefault(key, bucket)))
                 .<Encryption>map(wrapping -> new Encryption.Aes(wrapping, keys.newDataKey()))
                 .orElseGet(Encryption.None::new);
+    }
+
+    /** Clients take an ETag for the MD5, unless they have been told of SSE-KMS. So a native rule acts as SSE-S3 under its key. */
+    private static WrappingKey byDefault(WrappingKey key, BucketInfo bucket) {
+        return EncryptionRule.isNative(bucket.settings().notes()) ? key.as(WrappingKey.Kind.S3) : key;
     }
 
     /** Empty if the request leaves the choice to the bucket. */

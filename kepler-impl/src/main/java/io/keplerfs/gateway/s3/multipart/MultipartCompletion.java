@@ -134,7 +134,7 @@ public final class MultipartCompletion {
                 .with("Location", request.sender().origin() + request.rawPath())
                 .with("Bucket", object.bucket())
                 .with("Key", object.key())
-                .with("ETag", ETag.quoted(object));
+                .with("ETag", ETag.quoted(object, call.bucketInfo()));
         Xml whole = encryption
                 .checksumIn(object.notes())
                 .map(checksum -> checksum.addWithTypeTo(result))

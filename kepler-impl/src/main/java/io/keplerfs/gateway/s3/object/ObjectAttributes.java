@@ -3,6 +3,7 @@ package io.keplerfs.gateway.s3.object;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.base.Splitter;
+import io.keplerfs.BucketInfo;
 import io.keplerfs.FileInfo;
 import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.bucket.BucketVersioning;
@@ -34,8 +35,8 @@ public record ObjectAttributes(S3Request request, FileInfo object, Encryption en
             call.then(
                     asked.contains(PARTS) ? ObjectPart.allOf(call, stored) : completedFuture(List.<ObjectPart>of()),
                     parts -> {
-                        Reply reply =
-                                Replies.xml(new ObjectAttributes(request, object, encryption, parts).toXml(asked));
+                        Reply reply = Replies.xml(new ObjectAttributes(request, object, encryption, parts)
+                                .toXml(asked, call.bucketInfo()));
                         reply.headers().set("Last-Modified", HttpDate.format(object.modifiedAt()));
                         name.idOf(object).ifPresent(id -> reply.headers().set(BucketVersioning.ID_HEADER, id));
                         call.answer(reply);
@@ -54,9 +55,9 @@ public record ObjectAttributes(S3Request request, FileInfo object, Encryption en
         return asked;
     }
 
-    private Xml toXml(List<String> asked) {
+    private Xml toXml(List<String> asked, BucketInfo bucket) {
         Xml all = Xml.of("GetObjectAttributesResponse")
-                .with("ETag", ETag.of(object))
+                .with("ETag", ETag.of(object, bucket))
                 .with(encryption
                         .checksumIn(object.notes())
                         .map(Checksum::toAttribute)

@@ -101,13 +101,22 @@ public final class ObjectCopy {
                             + " redirect, the checksum or the encryption");
         }
         Optional<Encryption> shared =
-                target.encryption().sharing(source.encryption()).filter(same -> keepsChecksum());
+                target.encryption().sharing(encryptionOfSource()).filter(same -> keepsChecksum());
         Encryption encryption = shared.orElse(target.encryption());
         CompletableFuture<FileInfo> written = call.exchange()
                 .join(0, () -> shared.isPresent() ? join(encryption) : rewrite())
                 .exceptionallyCompose(Failures.on(NotFoundException.class, this::explain));
         call.exchange()
                 .answerWhenDone(encryption, call.onEventLoop(written).thenApply(copy -> reply(copy, encryption)));
+    }
+
+    /** A native file has no ETag that shows or hides an MD5, so it suits every kind of key. */
+    private Encryption encryptionOfSource() {
+        return source.info().notes().tag().isEmpty()
+                        && source.encryption() instanceof Encryption.Aes from
+                        && target.encryption() instanceof Encryption.Aes to
+                ? new Encryption.Aes(to.wrapping(), from.key())
+                : source.encryption();
     }
 
     /** Whoever asks for a checksum gets that of the whole content, also if the source has one of its parts. */
@@ -167,7 +176,7 @@ public final class ObjectCopy {
     private Reply reply(FileInfo copy, Encryption encryption) {
         Xml result = Xml.of("CopyObjectResult")
                 .with("LastModified", copy.modifiedAt())
-                .with("ETag", ETag.quoted(copy));
+                .with("ETag", ETag.quoted(copy, call.bucketInfo()));
         Xml whole = encryption
                 .checksumIn(copy.notes())
                 .map(checksum -> checksum.addWithTypeTo(result))

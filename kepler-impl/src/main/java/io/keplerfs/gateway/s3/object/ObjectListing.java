@@ -187,9 +187,9 @@ public final class ObjectListing {
                 id -> AclXml.user("Owner", id, call.context().users()));
     }
 
-    private static Xml withContent(Xml entry, FileInfo file) {
+    private Xml withContent(Xml entry, FileInfo file) {
         return entry.withAll(List.of(
-                        Xml.leaf("ETag", ETag.quoted(file)),
+                        Xml.leaf("ETag", ETag.quoted(file, call.bucketInfo())),
                         Xml.leaf("Size", file.sizeBytes()),
                         Xml.leaf("StorageClass", ObjectHeaders.storageClass(file.notes()))))
                 .withAll(checksumKind(file));

@@ -186,7 +186,9 @@ public final class ObjectRead {
 
     private Reply identified(HttpResponseStatus status) {
         Reply reply = Reply.empty(status);
-        reply.headers().set("ETag", ETag.quoted(object)).set("Last-Modified", HttpDate.format(object.modifiedAt()));
+        reply.headers()
+                .set("ETag", ETag.quoted(object, call.bucketInfo()))
+                .set("Last-Modified", HttpDate.format(object.modifiedAt()));
         return name.identify(object, reply);
     }
 
