@@ -37,8 +37,9 @@ public final class FileQuery {
     }
 
     private FileQuery named(String[] globs, int flags) {
-        List<Pattern> patterns =
-                Stream.of(globs).flatMap(glob -> compile(glob, flags)).toList();
+        List<Pattern> patterns = Stream.of(globs)
+                .flatMap(glob -> compile(GlobTokens.ofLine(glob), flags))
+                .toList();
         return and((name, file) -> {
             String last = Normalizer.normalize(name.substring(name.lastIndexOf('/') + 1), Normalizer.Form.NFC);
             return patterns.stream().anyMatch(pattern -> pattern.matcher(last).matches());

@@ -17,7 +17,7 @@ public final class GlobArguments {
             Pattern.compile("(?s)\\\\.|\\[[!^]?\\]?(\\[:\\w+:\\]|[^\\]])*\\]|\\{[^}]*\\}");
 
     /** cmd.exe keeps single quotes, and an exec line or a text editor passes on the others. */
-    private static final Pattern QUOTED = Pattern.compile("(?s)['\"\u2018\u201c].*['\"\u2019\u201d]");
+    private static final Pattern QUOTED = Pattern.compile("(?s)['\"\u2018\u201c].*['\"\u2019\u201d] *");
 
     private static final Pattern UNEXPANDED = Pattern.compile("\\$\\{\\w+}|(^|/)%[A-Za-z_]\\w{2,}%(/|$)|^~/.");
 
@@ -25,7 +25,8 @@ public final class GlobArguments {
 
     /** Refuses what a shell should have removed or replaced. A comma may part two globs or belong to a name. */
     public static void refuseSlips(String option, List<String> globs) {
-        for (String glob : globs) {
+        for (String line : globs) {
+            String glob = GlobTokens.ofLine(line);
             if (QUOTED.matcher(glob).matches()) {
                 throw new IllegalArgumentException(option + " " + glob + " has arrived with its quotes. In cmd.exe,"
                         + " use double quotes. For a quote in a name, write [" + glob.charAt(0) + "]");
@@ -63,7 +64,8 @@ public final class GlobArguments {
     }
 
     private static void refuseStarts(String option, List<String> globs, List<String> starts) {
-        for (String given : globs) {
+        for (String line : globs) {
+            String given = GlobTokens.ofLine(line);
             String not = given.startsWith("!") ? "!" : "";
             String glob = given.substring(not.length());
             for (String start : starts) {

@@ -65,6 +65,11 @@ final class GlobTokens {
         this.reader = new GlobReader(Normalizer.normalize(given, Normalizer.Form.NFC));
     }
 
+    /** Drops what a text file adds to a line, as git does: a byte order mark, and one line end of Unix or Windows. */
+    static String ofLine(String line) {
+        return line.replaceFirst("\\A\\uFEFF", "").replaceFirst("\\r?\\n?\\z", "");
+    }
+
     /** @throws IllegalArgumentException if the text is no glob */
     static List<Token> of(String glob) {
         GlobTokens parser = new GlobTokens(glob);
@@ -129,6 +134,9 @@ final class GlobTokens {
             case '*' -> stars();
             case '?' -> new Token(Kind.CHARACTER, "[^/]", ANY);
             case '[' -> brackets();
+            case '\n' ->
+                throw reader.invalid(
+                        "it has several lines. Give each line as a glob of its own. For a line break in a name, write ?");
             case '{', ',', '}', ' ' -> literal(Kind.MARK, next);
             default -> {
                 int character = unescaped(next);
@@ -140,9 +148,11 @@ final class GlobTokens {
         };
     }
 
-    /** After two stars and at the end, git reads an escaped slash differently from a plain one. */
+    /** At both ends and after two stars, git reads an escaped slash differently from a plain one. */
     private boolean isWhereSlashHasMeaning() {
-        return reader.taken().endsWith("**\\/") || reader.rest().isBlank();
+        return reader.taken().matches("!?\\\\/")
+                || reader.taken().endsWith("**\\/")
+                || reader.rest().isBlank();
     }
 
     private Token stars() {

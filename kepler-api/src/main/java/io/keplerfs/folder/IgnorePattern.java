@@ -27,8 +27,8 @@ final class IgnorePattern {
     private record Form(List<Token> tokens, Pattern regex, boolean anchored, boolean onlyDirectories) {}
 
     /** @throws IllegalArgumentException if the text is no glob */
-    IgnorePattern(String text) {
-        this.text = text;
+    IgnorePattern(String line) {
+        this.text = GlobTokens.ofLine(line);
         this.negated = text.startsWith("!");
         List<Token> tokens = GlobTokens.of(text);
         while (!tokens.isEmpty() && tokens.get(tokens.size() - 1).isMark(" ")) {
@@ -37,9 +37,14 @@ final class IgnorePattern {
         this.hasSet = tokens.stream().anyMatch(token -> token.is(Kind.SET));
         List<Token> glob = tokens.subList(negated ? 1 : 0, tokens.size());
         boolean anchored = withoutLastSlash(glob).stream().anyMatch(token -> token.is(Kind.SLASH));
-        this.forms = GlobTokens.alternatives(text, glob).stream()
-                .map(alternative -> form(alternative, anchored))
-                .toList();
+        // An empty line of a file matches nothing. An empty text is refused, because it is mostly a variable that is
+        // not set.
+        boolean isEmptyLine = tokens.isEmpty() && !line.equals(text);
+        this.forms = isEmptyLine
+                ? List.of()
+                : GlobTokens.alternatives(text, glob).stream()
+                        .map(alternative -> form(alternative, anchored))
+                        .toList();
     }
 
     private Form form(List<Token> alternative, boolean anchored) {

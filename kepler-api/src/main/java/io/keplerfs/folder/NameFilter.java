@@ -19,6 +19,7 @@ import java.util.stream.Stream;
  *   <li>A glob that matches a directory matches everything below it. {@code cache/} matches only directories.
  *   <li>{@code [^k]} and {@code [!k]} match any character but k, and {@code [[:digit:]]} matches a digit.
  *   <li>An exclude that begins with {@code !} takes earlier excludes back, unless a directory above the file is excluded.
+ *   <li>A byte order mark, a line end and spaces at the end do not count. A glob has only one line.
  * </ul>
  *
  * <p>Beyond git, {@code *.{jpg,png}} lists alternatives, a leading {@code #} is no comment, and the Unicode forms NFC and NFD match

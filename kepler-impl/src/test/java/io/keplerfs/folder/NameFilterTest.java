@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.keplerfs.FileInfo;
 import io.keplerfs.values.VersionId;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -50,6 +51,9 @@ class NameFilterTest {
                 "/",
                 "./",
                 "!a",
+                "\\/a",
+                "a\nb",
+                "a\r\nb\r\n",
                 "work\\private",
                 "cache\\",
                 "logs/**.gz",
@@ -129,5 +133,24 @@ class NameFilterTest {
         return query.matches(
                 name,
                 new FileInfo("box", name, 0, VersionId.notBefore(1, 1), "", Map.of(), Instant.EPOCH, Optional.empty()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"%s\r", "%s\r\n", "%s\n", "%s  \r", "\uFEFF%s", "\uFEFF%s \r\n"})
+    void whatAFileAddsToALineDoesNotCount(String line) {
+        NameFilter filter = NameFilter.ALL.withExclude(
+                line.formatted("uploads/"), line.formatted(""), line.formatted("*.db"), line.formatted("!old.db"));
+
+        assertThat(filter).rejects("uploads/a", "main.db").accepts("old.db", "other", "d/");
+        assertThatThrownBy(() -> GlobArguments.refuseSlips("--exclude", List.of(line.formatted("'*.db'"))))
+                .hasMessageContaining("quotes");
+        assertThatThrownBy(() -> GlobArguments.refuseOwnPath("--exclude", List.of(line.formatted("box/a")), "box", ""))
+                .hasMessageContaining("begins with box/");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"Icon\r\r", "Icon[\r]", "Icon?\r"})
+    void aNameThatEndsWithACarriageReturnIsWrittenAsForGit(String glob) {
+        assertThat(NameFilter.ALL.withExclude(glob)).rejects("Icon\r").accepts("Icon");
     }
 }

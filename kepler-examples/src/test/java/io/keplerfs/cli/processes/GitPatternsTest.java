@@ -108,7 +108,8 @@ class GitPatternsTest {
         globsByPath.forEach((path, globs) -> {
             String name = path.substring(path.indexOf('/') + 1);
             boolean matches = ignored.contains(path);
-            boolean takesBack = Stream.of(globs).anyMatch(glob -> glob.startsWith("!"));
+            boolean takesBack =
+                    Stream.of(globs).anyMatch(glob -> glob.replace("\uFEFF", "").startsWith("!"));
             if (NameFilter.ALL.withExclude(globs).test(name) == matches
                     || (!takesBack && NameFilter.ALL.withInclude(globs).test(name) != matches)) {
                 wrong.add(List.of(globs) + (matches ? " must match '" : " must not match '") + name + "'");
@@ -124,8 +125,11 @@ class GitPatternsTest {
     private static String[] globs(Random random) {
         String[] globs = new String[1 + random.nextInt(3)];
         for (int index = 0; index < globs.length; index++) {
-            globs[index] = (index > 0 && random.nextBoolean() ? "!" : "") + text(random, GLOB_PIECES, 4);
+            globs[index] = (index > 0 && random.nextBoolean() ? "!" : "")
+                    + text(random, GLOB_PIECES, 4)
+                    + (random.nextInt(4) == 0 ? "\r" : "");
         }
+        globs[0] = (random.nextInt(8) == 0 ? "\uFEFF" : "") + globs[0];
         return globs;
     }
 
