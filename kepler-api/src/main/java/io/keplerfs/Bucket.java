@@ -464,6 +464,19 @@ public interface Bucket {
         });
     }
 
+    /** Counts what {@link #dryRunExpiry} lists, which reads all versions with the prefix of the rule. */
+    default long countExpired(ExpiryRule rule, Instant time) throws KeplerException {
+        long count = 0;
+        Optional<String> after = Optional.empty();
+        do {
+            ExpiryPage page =
+                    Waiting.forResult(Waiting.withoutCallbackExecutor(this).dryRunExpiryAsync(rule, time, after));
+            count += page.items().size();
+            after = page.next();
+        } while (after.isPresent());
+        return count;
+    }
+
     /**
      * Reads one page of {@link #dryRunExpiry}.
      *

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.settings.Settings;
 import io.keplerfs.text.BucketAndKey;
 import io.keplerfs.text.HostText;
 import io.keplerfs.text.PathText;
@@ -81,6 +82,7 @@ class ReadersTest {
     @ParameterizedTest
     @ValueSource(strings = {"1m", "1MIN", "0H1M", "1M0S", "PT1M", "60000MS"})
     void otherSpellingsOfAMinuteAreClear(String text) {
+        assertThat(TimeText.age(text)).isEqualTo(Duration.ofMinutes(1));
         assertThat(TimeText.duration(text)).isEqualTo(Duration.ofMinutes(1));
     }
 
@@ -238,5 +240,23 @@ class ReadersTest {
                 .containsExactly(A, B);
         assertThat(KeplerOptions.builder().bindHost("[::1]").build().advertiseHost())
                 .isEqualTo("::1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"1d6M", "1D6M", "2w 6 M", "6M12h", "1h6M2d", "'1d6M'", "1d6M # note", "30s6M"})
+    void anAgeThatDeletesTakesNoCapitalMThatMayBeMonths(String text) {
+        assertThat(TimeText.duration(text)).as("a time that deletes nothing").isPositive();
+        assertThatThrownBy(() -> TimeText.age(text)).hasMessageContaining("months or minutes");
+        assertThatThrownBy(() -> TimeText.restorePoint(text, Instant.EPOCH)).hasMessageContaining("months or minutes");
+        assertThatThrownBy(() -> Settings.TRASH_RETENTION.kind().reader().apply(text))
+                .hasMessageContaining("months or minutes");
+        assertThatThrownBy(() -> Settings.COLLECT_AFTER.kind().reader().apply(text))
+                .hasMessageContaining("months or minutes");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"1d6m", "1D0H6M", "1d 6MIN", "P1DT6M", "1 day 0 hours 6 M", "1d5M60S"})
+    void anAgeTakesMinutesThatAreClear(String text) {
+        assertThat(TimeText.age(text)).isEqualTo(Duration.ofDays(1).plusMinutes(6));
     }
 }

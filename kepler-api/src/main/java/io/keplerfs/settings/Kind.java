@@ -74,6 +74,15 @@ public record Kind<T>(
         return seconds(low, TEN_YEARS_S).checkedBy(require(time -> time.toSeconds() >= low, rule));
     }
 
+    /** The same time as an age at which something is deleted. */
+    static Kind<Duration> age(Kind<Duration> time) {
+        Function<String, Duration> reader = text -> {
+            TimeText.requireClearAge(text);
+            return time.reader.apply(text);
+        };
+        return new Kind<>(time.type, reader, time.writer, time.check);
+    }
+
     /** A truth value with words of its own. */
     static Kind<Boolean> either(String yes, String no) {
         Function<String, Boolean> reader = text -> List.of(yes, no).contains(Words.keyword(text))

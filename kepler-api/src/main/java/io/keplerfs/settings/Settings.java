@@ -219,12 +219,14 @@ public final class Settings {
             .means(
                     "Nodes that must keep data when others are drained or evicted, 1 to the replication factor. With fewer nodes than replicas, each has one replica. The same on every node");
     public static final Setting<Duration> CONFLICT_RETENTION = declare(
-                    "conflict-retention", NONE, POSITIVE_TIME, Duration.ofDays(7))
+                    "conflict-retention", NONE, Kind.age(POSITIVE_TIME), Duration.ofDays(7))
             .means("Time for which the losing version of a conflict is kept");
-    public static final Setting<Duration> COLLECT_AFTER = declare("collect-after", time(1), Duration.ofHours(1))
+    public static final Setting<Duration> COLLECT_AFTER = declare(
+                    "collect-after", Kind.age(time(1)), Duration.ofHours(1))
             .means("Time until a chunk that no file needs is moved to the trash. The same on every node");
-    public static final Setting<Duration> TRASH_RETENTION =
-            declare("trash-retention", time(1), Duration.ofDays(1)).means("Time until a chunk in the trash is deleted");
+    public static final Setting<Duration> TRASH_RETENTION = declare(
+                    "trash-retention", Kind.age(time(1)), Duration.ofDays(1))
+            .means("Time until a chunk in the trash is deleted");
     public static final Setting<Boolean> FSYNC = declare("fsync", NONE, BOOLEAN, true)
             .means("Whether writes wait for the disk. Otherwise a power failure can destroy acknowledged files");
     public static final Setting<Network> NETWORK = declare("network", Kind.choice(Network.class), Network.LAN)
@@ -258,6 +260,9 @@ public final class Settings {
 
     /** No message and no report shows these values. */
     public static final Set<Setting<?>> HIDDEN = Set.of(CLUSTER_SECRETS, CLUSTER_SECRET, KEY_SECRET);
+
+    /** The ages at which something is deleted. */
+    public static final Set<Setting<?>> AGES = Set.of(CONFLICT_RETENTION, COLLECT_AFTER, TRASH_RETENTION);
 
     /** The settings of each of these lists work only together. */
     public static final List<List<Setting<?>>> TOGETHER = List.of(

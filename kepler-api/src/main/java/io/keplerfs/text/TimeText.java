@@ -12,6 +12,7 @@ import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -23,6 +24,11 @@ public final class TimeText {
     private static final Pattern PART = Pattern.compile(NUMBER + "\\h*([a-z\u00b5]+)\\h*");
     private static final Pattern MONTHS_OR_MINUTES =
             Pattern.compile("\\+?([0-9.]+)\\h*M(\\h*[0-9.]+\\h*[dDwW].*)?(?i:\\s+ago)?");
+
+    /** A capital M is a minute only behind hours or before seconds, and not before a larger unit. */
+    private static final Pattern CAPITAL_M = Pattern.compile(
+            "(?<hours>(?i:h|hrs?|hours?)\\h*)?(?<count>[0-9.]+)\\h*M(?![a-zA-Z])\\h*(?:[0-9.]+\\h*(?<next>[a-zA-Z]))?");
+
     private static final Pattern DATE_AND_TIME = Pattern.compile(
             "([0-9]{4}-[0-9]{2}-[0-9]{2})" + "(?:(?:T|\\h+)([0-9]{1,2}:[0-9:.,]+)\\h*(?:Z|UTC|GMT|([+-][0-9:]+))?)?");
 
@@ -48,10 +54,32 @@ public final class TimeText {
     public static void requireClearUnit(String text) {
         Matcher unclear = MONTHS_OR_MINUTES.matcher(Words.bare(text));
         if (unclear.matches()) {
-            throw new IllegalArgumentException(
-                    "'" + Excerpt.of(text) + "' is ambiguous, because M can mean months or minutes. Write "
-                            + unclear.group(1) + "min for minutes, or count in days, such as 30d");
+            throw ambiguous(text, unclear.group(1));
         }
+    }
+
+    /** Also refuses {@code 1d6M}. Check an age with it if something is deleted at that age, because minutes for months lose data. */
+    public static void requireClearAge(String text) {
+        String word = Words.bare(text);
+        Matcher unit = CAPITAL_M.matcher(word);
+        for (int at = 0; !word.matches("(?i)\\+?P.*T.*") && unit.find(at); at = unit.end("count")) {
+            String next = Objects.requireNonNullElse(unit.group("next"), "");
+            if (next.matches("(?i)[wdh]") || (unit.group("hours") == null && !next.equalsIgnoreCase("s"))) {
+                throw ambiguous(text, unit.group("count"));
+            }
+        }
+    }
+
+    private static IllegalArgumentException ambiguous(String text, String count) {
+        return new IllegalArgumentException(
+                "'" + Excerpt.of(text) + "' is ambiguous, because M can mean months or minutes. Write " + count
+                        + "min for minutes, or count in days, such as 30d");
+    }
+
+    /** Reads the age at which something is deleted. See {@link #requireClearAge}. */
+    public static Duration age(String text) {
+        requireClearAge(text);
+        return duration(text);
     }
 
     /** Reads a time that is not negative. Only 0 needs no unit. */
@@ -144,6 +172,7 @@ public final class TimeText {
      * of a version without its milliseconds. So a whole second means the end of that second, and includes the versions that show it.
      */
     public static Instant restorePoint(String text, Instant now) {
+        requireClearAge(text);
         String word = Words.bare(text);
         String date = HTTP_DATE.matcher(word).matches() ? ofHttpDate(word) : text;
         Instant read = notInFuture(date, now);

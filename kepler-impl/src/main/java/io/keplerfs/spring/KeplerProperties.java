@@ -127,7 +127,7 @@ final class KeplerProperties {
             throw new IllegalArgumentException("'" + place.bucket() + "'" + BucketAndKey.NO_BUCKET_NAME);
         }
         List<ExpiryRule> ofBucket = rules.computeIfAbsent(place.bucket(), bucket -> new ArrayList<>());
-        ofBucket.add(new ExpiryRule(place.key(), kind, duration(text.substring(equals + 1))));
+        ofBucket.add(new ExpiryRule(place.key(), kind, TimeText.age(text.substring(equals + 1))));
         var unused = BucketSettings.DEFAULTS.withExpiryRules(ofBucket); // refuses a second age for one prefix
     }
 
@@ -199,7 +199,7 @@ final class KeplerProperties {
         return type.cast(Objects.requireNonNull(readers.get(type)).apply(text));
     }
 
-    /** Spring reads {@code 1M} as a minute in every property, so it is not ambiguous here. */
+    /** Spring reads {@code 1M} as a minute in every property, so only an age that deletes refuses it. */
     private static Duration duration(String text) {
         return TimeText.duration(text.replace('M', 'm'));
     }

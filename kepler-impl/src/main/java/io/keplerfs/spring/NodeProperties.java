@@ -4,6 +4,7 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.settings.Setting;
 import io.keplerfs.settings.Settings;
 import io.keplerfs.settings.StoredLabel;
+import io.keplerfs.text.TimeText;
 import io.keplerfs.text.Words;
 import java.nio.file.Path;
 import java.util.List;
@@ -60,6 +61,9 @@ final class NodeProperties {
         } else if (typeOf(setting) == DataSize.class) {
             Optional<DataSize> size = properties.get(setting.name(), DataSize.class);
             return type == Long.class ? size.map(DataSize::toBytes) : size.map(NodeProperties::bytes);
+        }
+        if (Settings.AGES.contains(setting)) {
+            return properties.get(setting.name(), TimeText::age);
         }
         if (setting.equals(Settings.S3_PORT) || setting.equals(Settings.HTTP_PORT)) {
             return properties

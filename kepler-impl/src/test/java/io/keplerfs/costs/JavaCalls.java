@@ -214,6 +214,12 @@ final class JavaCalls {
                                                 ExpiryRule.files("", Duration.ofDays(1)), Instant.now()))
                                         .isEmpty())
                         .ofAll(),
+                call(
+                                "Bucket.countExpired",
+                                node -> assertThat(node.box.countExpired(
+                                                ExpiryRule.files("", Duration.ofDays(1)), Instant.now()))
+                                        .isZero())
+                        .ofAll(),
                 call("Bucket.get", node -> node.box.get("file")),
                 call("Bucket.get, of many versions", node -> node.history.get("key")),
                 call("Bucket.open", node -> node.box.open("file").close()),

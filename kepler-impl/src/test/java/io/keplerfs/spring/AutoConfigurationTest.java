@@ -205,6 +205,8 @@ class AutoConfigurationTest {
             kepler.urls=http://a     | Set kepler.mode to client
             kepler.buckets=My_Files  | kepler.buckets is invalid
             kepler.expiry.files=box  | has no age
+            kepler.expiry.files=box/=6M | '6M' is ambiguous
+            kepler.expiry.old-versions=box/=1d6M | '1d6M' is ambiguous
             kepler.enabled=maybe     | kepler.enabled is invalid
             kepler.bucket=files      | The most similar one is kepler.buckets
             """)

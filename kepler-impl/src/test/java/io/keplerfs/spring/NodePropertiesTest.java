@@ -271,6 +271,9 @@ class NodePropertiesTest {
             kepler.gossip-port=70000     | kepler.gossip-port is 70000, allowed are 0 to 65535
             kepler.weight=heavy          | kepler.weight is invalid: 'heavy' is not a whole number
             kepler.network=moon          | 'moon' is not one of [local, lan, wan]
+            kepler.trash-retention=6M | '6M' is ambiguous
+            kepler.collect-after=1d6M | '1d6M' is ambiguous
+            kepler.conflict-retention=1M | '1M' is ambiguous
             kepler.trash-retention=86400 | '86400' is not a time with a unit
             kepler.chunk-size-bytes=4100MB | kepler.chunk-size-bytes is invalid
             kepler.seeds=a/b             | kepler.seeds is invalid: seed 'a/b' is not host:gossip_port

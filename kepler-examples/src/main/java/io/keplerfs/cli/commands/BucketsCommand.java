@@ -197,7 +197,7 @@ public final class BucketsCommand extends ClientCommand {
             warnOfKeys(cluster, output);
         }
         setEncryption(cluster, toLeavePlain, BucketSettings::withoutEncryption, output);
-        expiry.run(cluster, output);
+        expiry.run(cluster, environment(), output);
         for (String name : toLimit) {
             show(ClusterAdmin.of(cluster).quotas().set(name, quota()), output);
             output.changes().add("set the quota of " + name);

@@ -33,7 +33,7 @@ final class ConfirmationFlag {
         };
     }
 
-    private static boolean ask(String question, CommandEnvironment environment) {
+    static boolean ask(String question, CommandEnvironment environment) {
         environment.err().print(Visible.name(question) + " [y/N] ");
         environment.err().flush();
         try {

@@ -27,6 +27,18 @@ public final class Conversions {
         }
     }
 
+    /** Converts the age at which something is deleted. */
+    static final class Age implements ITypeConverter<Duration> {
+        @Override
+        public Duration convert(String word) throws Exception {
+            return keepingMessage(text -> {
+                        TimeText.requireClearAge(text);
+                        return time(text);
+                    })
+                    .convert(word);
+        }
+    }
+
     /** Registers the converters. All subcommands must have been added. */
     public static void register(CommandLine commands) {
         commands.setCaseInsensitiveEnumValuesAllowed(true);

@@ -6,8 +6,13 @@ import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.ExpiryPage;
 import io.keplerfs.ExpiryRule;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.cli.console.Amounts;
+import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.text.ExpiryNote;
@@ -26,13 +31,20 @@ import picocli.CommandLine.Option;
 
 /** The options of {@code kepler buckets} that set, try and remove expiry rules. */
 final class ExpiryFlags {
+    /** A file that was just written may have a date ahead of this machine's clock. */
+    private static final Duration CLOCK_MARGIN = Duration.ofMinutes(5);
+
     @Option(
             names = "--expire",
             paramLabel = "BUCKET/PREFIX",
             description = "Delete what has this prefix when it reaches the age of --after.")
     private @Nullable FilePath toSet;
 
-    @Option(names = "--after", paramLabel = "AGE", description = "The age for --expire, from 1m, such as 2h or 30d.")
+    @Option(
+            names = "--after",
+            paramLabel = "AGE",
+            converter = Conversions.Age.class,
+            description = "The age for --expire, from 1m, such as 2h or 30d.")
     private @Nullable Duration age;
 
     @Option(
@@ -49,6 +61,11 @@ final class ExpiryFlags {
             paramLabel = "BUCKET/PREFIX",
             description = "Remove the expiry rules with exactly this prefix, or only that of --of.")
     private @Nullable FilePath toClear;
+
+    @Option(
+            names = {"-y", "--yes"},
+            description = "Do not ask on a terminal before --expire deletes existing files.")
+    private boolean yes;
 
     boolean isEmpty() {
         return toSet == null && toClear == null;
@@ -77,7 +94,7 @@ final class ExpiryFlags {
         return new ExpiryRule(place.key(), kind(), Objects.requireNonNull(age));
     }
 
-    void run(KeplerCluster cluster, Output output) throws IOException {
+    void run(KeplerCluster cluster, CommandEnvironment environment, Output output) throws IOException {
         if (toSet != null && toSet.key().contains("*")) {
             output.note("a prefix has no wildcards, so its * matches only itself");
         }
@@ -85,6 +102,7 @@ final class ExpiryFlags {
             tryRule(cluster.bucket(toSet.bucket()), rule(toSet), output);
         } else if (toSet != null) {
             ExpiryRule rule = rule(toSet);
+            announce(cluster, toSet, environment, output);
             BucketInfo bucket = change(cluster, toSet.bucket(), settings -> settings.withExpiry(rule), output);
             if (rule.kind() == ExpiryRule.Kind.FILES
                     && bucket.settings().versioning() != BucketSettings.Versioning.OFF
@@ -97,6 +115,42 @@ final class ExpiryFlags {
         } else if (toClear != null) {
             clear(cluster, toClear, output);
         }
+    }
+
+    /** Says what a new rule will delete. A person has to confirm a loss, and also one that cannot be counted. */
+    private void announce(KeplerCluster cluster, FilePath place, CommandEnvironment environment, Output output)
+            throws IOException {
+        ExpiryRule rule = rule(place);
+        if (cluster.bucketInfo(place.bucket()).settings().expiry().contains(rule)) {
+            return;
+        }
+        String effect;
+        boolean isHarmless = false;
+        try {
+            Bucket bucket = cluster.bucket(place.bucket());
+            Instant now = Instant.now();
+            long all = bucket.countExpired(rule, now.plus(rule.age()).plus(CLOCK_MARGIN));
+            long due = all == 0 ? 0 : Math.min(all, bucket.countExpired(rule, now));
+            isHarmless = all == 0;
+            effect = "the rule will delete " + existing(all, rule.kind()) + " of " + place
+                    + (isHarmless ? "" : ": " + due + " now, and " + (all - due) + " at the age of " + rule.ageText());
+        } catch (ForbiddenException | UnavailableException uncounted) {
+            effect = "what the rule will delete of " + place + " cannot be counted: " + uncounted.getMessage();
+        }
+        if (isHarmless || yes || !environment.terminal()) {
+            output.note(effect);
+        } else if (!ConfirmationFlag.ask(effect + ". Set it?", environment)) {
+            throw new PreconditionFailedException("the expiry rule for " + place + " was not confirmed");
+        }
+    }
+
+    private static String existing(long count, ExpiryRule.Kind kind) {
+        String noun = switch (kind) {
+            case FILES -> "existing file";
+            case OLD_VERSIONS -> "existing old version";
+            case UPLOADS -> "existing upload";
+        };
+        return Amounts.of(count, noun, noun + "s");
     }
 
     /** A mistyped prefix must not pass for a rule that is gone. */

@@ -103,7 +103,15 @@ public final class FindCommand extends ClientCommand {
         query = smaller.isEmpty() ? query : query.smallerThan(Conversions.size("--smaller", smaller.get()));
         query = newer.isEmpty() ? query : query.writtenSince(past("--newer-than", newer.get()));
         query = filesOnly ? query.withoutDirectoryMarkers() : query;
-        return older.isEmpty() ? query : query.writtenBefore(past("--older-than", older.get()));
+        return older.isEmpty() ? query : query.writtenBefore(olderThan(older.get()));
+    }
+
+    /** These files are often piped into rm. */
+    private static Instant olderThan(String text) {
+        return Words.named("--older-than", () -> {
+            TimeText.requireClearAge(text);
+            return TimeText.past(text, Instant.now());
+        });
     }
 
     private static Instant past(String option, String text) {

@@ -44,6 +44,8 @@ class ExpiryFlagsTest {
             for (String bad : List.of(
                     "--expire box",
                     "--expire box --after 5s",
+                    "--expire box --after 6M",
+                    "--expire box --after 1d6M",
                     "--of files",
                     "--dry-run",
                     "--expire box --after 1h --dry-run --delete box")) {
@@ -67,5 +69,40 @@ class ExpiryFlagsTest {
                     .isZero();
             assertThat(cluster.bucketInfo("box").settings().expiry()).hasSize(1);
         }
+    }
+
+    @Test
+    void aNewRuleSaysWhatItDeletesAndOnlyAPersonIsAsked() throws IOException {
+        try (KeplerNode node = KeplerNode.start(KeplerOptions.inMemory("a", InMemoryNetwork.create())
+                .httpPort(0)
+                .build())) {
+            KeplerCluster cluster = node.cluster();
+            Bucket bucket = cluster.createBucket("box");
+            for (String key : List.of("tmp/a", "tmp/b", "other")) {
+                bucket.put(key, new byte[1]);
+            }
+            Terminal person = new Terminal().calling(node).watched();
+
+            Terminal.Result refused = expire(person.withInput("\n"), "box/tmp/ --after 2h");
+            assertThat(refused.exitCode()).isEqualTo(4);
+            assertThat(refused.err())
+                    .contains("will delete 2 existing files of box/tmp/: 0 now, and 2 at the age of 2h", "[y/N]");
+            assertThat(cluster.bucketInfo("box").settings().expiry()).isEmpty();
+
+            assertThat(expire(person.withInput("y\n"), "box/tmp/ --after 2h").exitCode())
+                    .isZero();
+            for (String unasked :
+                    List.of("box/tmp/ --after 2h", "box/none/ --after 2h", "box/tmp/a --after 1h --yes")) {
+                assertThat(expire(person, unasked).err()).as(unasked).doesNotContain("[y/N]");
+            }
+            assertThat(expire(new Terminal().calling(node), "box --after 9h").err())
+                    .contains("3 existing files")
+                    .doesNotContain("[y/N]");
+            assertThat(cluster.bucketInfo("box").settings().expiry()).hasSize(4);
+        }
+    }
+
+    private static Terminal.Result expire(Terminal terminal, String rule) {
+        return terminal.run(("buckets --expire " + rule).split(" "));
     }
 }

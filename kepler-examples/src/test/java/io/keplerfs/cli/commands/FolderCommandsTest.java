@@ -219,6 +219,7 @@ class FolderCommandsTest {
 
     @Test
     void aCapitalMIsNoUnitOfTime() {
+        assertThat(fails(2, "find", box, "--older-than", "1d6M")).contains("--older-than", "months or minutes");
         assertThat(fails(2, "find", box, "--older-than", "1M")).contains("--older-than", "months or minutes");
     }
 

@@ -34,6 +34,7 @@ class ExpiryRoutesTest {
                     "{'age':'2h'}",
                     "{'prefix':'a','age':'7'}",
                     "{'prefix':'a','age':'1s'}",
+                    "{'prefix':'a','age':'1d6M'}",
                     "{'prefix':'a','age':'1h','of':'all'}",
                     "7",
                     good + "," + good)) {

@@ -50,7 +50,7 @@ final class ExpiryRoutes {
         return new ExpiryRule(
                 AccessJson.required(json, "prefix"),
                 AccessJson.text(json, "of").map(ExpiryRule.Kind::parse).orElse(ExpiryRule.Kind.FILES),
-                TimeText.duration(AccessJson.required(json, "age")));
+                TimeText.age(AccessJson.required(json, "age")));
     }
 
     private static void answer(Exchange exchange, BucketInfo bucket) {
@@ -73,7 +73,7 @@ final class ExpiryRoutes {
         String age = query.text("age")
                 .orElseThrow(() -> RefusedRequestException.invalid("the parameter age needs a time such as 2h"));
         ExpiryRule.Kind kind = query.value("of", ExpiryRule.Kind.FILES, ExpiryRule.Kind::parse);
-        ExpiryRule rule = new ExpiryRule(query.text("prefix").orElse(""), kind, TimeText.duration(age));
+        ExpiryRule rule = new ExpiryRule(query.text("prefix").orElse(""), kind, TimeText.age(age));
         Bucket bucket = exchange.cluster().bucket(target.bucket());
         exchange.then(bucket.dryRunExpiryAsync(rule, exchange.now(), query.text("after")), page -> {
             JsonArray items = new JsonArray();
