@@ -68,7 +68,12 @@ public interface Mirrors {
     /** Async twin of {@link #addWebhook}. */
     CompletableFuture<FollowerStatus> addWebhookAsync(String bucket, String target, List<EventFilter> filters);
 
-    /** Sends nothing until {@link #resume}. The pause outlasts restarts. */
+    /**
+     * Sends nothing until {@link #resume}. The pause outlasts restarts. The call returns when the node that sends has confirmed that no
+     * request is on its way, or when the lease of that node has run out.
+     *
+     * @throws io.keplerfs.IndeterminateException if neither happens within 20 seconds. The pause is stored then, and a repetition waits again
+     */
     default FollowerStatus pause(String bucket, String target) throws KeplerException {
         return Waiting.forResult(Waiting.withoutCallbackExecutor(this).pauseAsync(bucket, target));
     }
@@ -101,7 +106,7 @@ public interface Mirrors {
     CompletableFuture<List<FollowerStatus.FailedKey>> failedKeysAsync(String bucket, String target);
 
     /**
-     * Ends a mirror. The copy stays at the target.
+     * Ends a mirror. The copy stays at the target. The call waits and fails as {@link #pause} does.
      *
      * @return false if there was none
      */

@@ -206,7 +206,6 @@ class EveryWayInTest {
         String control = "the plain bucket shows that the search works";
         bucket("control", BucketSettings.DEFAULTS).put("a", control.getBytes(UTF_8));
         await().atMost(LocalCluster.PATIENCE).until(() -> bucket.stream("fast").count() == 2);
-        // A pause does not end the step that has begun, which could pass on the deletes below.
         ClusterAdmin.of(ways.embedded)
                 .mirrors()
                 .add("payroll", "offsite", MirrorOptions.defaults().withDeletes(false));

@@ -404,6 +404,14 @@ public final class EmbeddedCluster
         return bucketsWithNote(ReservedNotes.FOLLOWERS, "").thenApply(Map::keySet);
     }
 
+    /** As {@link #bucketInfoAsync}, but never from the cache, which it brings up to date. */
+    public CompletableFuture<BucketInfo> newestBucketInfo(String name) {
+        return calls.direct().read(Demand.EXEMPT, () -> {
+            NameRules.checkBucket(name);
+            return services.buckets.readWhole(name, PutOptions.DEFAULT_TIMEOUT).thenApply(record -> record.info(name));
+        });
+    }
+
     /** Completes with the access keys for the gateway. It reads only those that have changed since the last call. */
     public CompletableFuture<KeyTable> currentKeys(Duration timeout) {
         return services.accessKeys.catchUp(timeout);

@@ -1,11 +1,13 @@
 package io.keplerfs.follow;
 
+import io.keplerfs.BucketInfo;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.follow.targets.FollowClock;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadFactory;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -15,6 +17,7 @@ import java.util.random.RandomGenerator;
  *
  * @param node its label
  * @param followed finds the buckets that have rules. It reads only buckets that have changed
+ * @param newest reads a bucket, never from a cache
  * @param forcedEpoch tells the last view that an operator has forced, 0 for none
  * @param level tells the format level of the cluster
  * @param random thread-safe
@@ -23,6 +26,7 @@ public record FollowEnvironment(
         KeplerCluster cluster,
         String node,
         Supplier<CompletableFuture<Set<String>>> followed,
+        Function<String, CompletableFuture<BucketInfo>> newest,
         LongSupplier forcedEpoch,
         Supplier<FormatLevel> level,
         FollowClock clock,

@@ -19,6 +19,7 @@ import io.keplerfs.admin.FollowerStatus.State;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.base.notes.WebhookOptions;
@@ -34,22 +35,27 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
- * Changes the rules of buckets for operators. It talks to no follower, so any node can serve it. Thread-safe, and never blocks.
+ * Changes the rules of buckets for operators. It reaches followers only through stored state, so any node can serve it. Thread-safe, and never blocks.
  *
  * @param followed finds the buckets that have rules
+ * @param newest reads a bucket, never from a cache
  * @param targets those of this node, by name
  */
 public record MirrorAdmin(
         KeplerCluster cluster,
         Supplier<CompletableFuture<Set<String>>> followed,
+        Function<String, CompletableFuture<BucketInfo>> newest,
         Map<String, Target> targets,
         Trials trials,
-        LongSupplier clusterMillis)
+        LongSupplier clusterMillis,
+        Loop loop)
         implements Mirrors, WebhookOptions.Replacement {
 
     /** What a trial has found, and the state in which that leaves the mirror. */
@@ -236,7 +242,29 @@ public record MirrorAdmin(
 
     @Override
     public CompletableFuture<FollowerStatus> pauseAsync(String bucket, String target) {
-        return changeRule(bucket, target, FollowRule::pause);
+        return changeRule(bucket, target, FollowRule::pause)
+                .thenCompose(stored -> awaitStop(bucket, target))
+                .thenCompose(stopped -> status(bucket, target));
+    }
+
+    private CompletableFuture<Boolean> awaitStop(String bucket, String target) {
+        return new StopConfirmation(cluster, loop, bucket, target).await();
+    }
+
+    /** It minds the targets of this node too, because a repeated request no longer finds the rule that it has removed. */
+    @Override
+    public CompletableFuture<?> awaitRemoved(BucketInfo before, Set<String> kept) {
+        List<String> removed = Stream.concat(
+                        FollowRule.allIn(before.settings()).stream()
+                                .filter(rule -> rule.kind() == Kind.WEBHOOK)
+                                .map(FollowRule::target),
+                        targets.values().stream()
+                                .filter(target -> target.kind() == Target.Kind.WEBHOOK && target.allows(before.name()))
+                                .map(Target::name))
+                .filter(target -> !kept.contains(target))
+                .distinct()
+                .toList();
+        return Futures.all(removed, target -> awaitStop(before.name(), target));
     }
 
     @Override
@@ -285,12 +313,25 @@ public record MirrorAdmin(
     public CompletableFuture<Boolean> removeAsync(String bucket, String target) {
         return checked(
                 target,
-                () -> find(bucket, target)
+                () -> unlessMissing(newest.apply(bucket))
+                        .thenCompose(refreshed -> find(bucket, target))
                         .thenCompose(present -> present.isEmpty()
-                                ? completedFuture(false)
+                                ? hasState(bucket, target)
                                 : unlessMissing(change(bucket, settings -> FollowRule.removeFrom(settings, target)))
-                                        .thenCompose(removed -> deleteState(bucket, target))
-                                        .thenApply(deleted -> true)));
+                                        .thenApply(removed -> true))
+                        .thenCompose(wasThere -> wasThere
+                                ? awaitStop(bucket, target)
+                                        .thenCompose(stopped -> deleteState(bucket, target))
+                                        .thenApply(deleted -> true)
+                                : completedFuture(false)));
+    }
+
+    /** A removal that was not confirmed has left the state, so that its repetition waits too. */
+    private CompletableFuture<Boolean> hasState(String bucket, String target) {
+        return isSystemOurs()
+                .thenCompose(isOurs -> isOurs
+                        ? reader().state(bucket, target).thenApply(Optional::isPresent)
+                        : completedFuture(false));
     }
 
     private CompletableFuture<?> deleteState(String bucket, String target) {
@@ -317,7 +358,7 @@ public record MirrorAdmin(
 
     /** It writes nothing if nothing changes, because that would wait for silent members in a bucket with versions. */
     private CompletableFuture<BucketInfo> change(String bucket, UnaryOperator<BucketSettings> edit) {
-        return cluster.bucketInfoAsync(bucket)
+        return newest.apply(bucket)
                 .thenCompose(seen -> edit.apply(seen.settings()).equals(seen.settings())
                         ? completedFuture(seen)
                         : cluster.changeBucketAsync(bucket, edit));

@@ -110,7 +110,13 @@ final class TargetFollower implements Runnable {
             this.lease = lease;
             TargetLink link = new TargetLink(target, environment.clock(), environment.threads(), environment.random());
             this.setup = new BucketFollower.Setup(
-                    environment.cluster(), environment.node(), link, deliveries, this::runAll, lease.token());
+                    environment.cluster(),
+                    environment.newest(),
+                    environment.node(),
+                    link,
+                    deliveries,
+                    this::runAll,
+                    lease.token());
         }
 
         private ScheduledThreadPoolExecutor pool(int threads) {

@@ -331,7 +331,8 @@ public final class NodeParts {
     }
 
     MirrorAdmin mirrorAdmin(EmbeddedCluster files) {
-        return new MirrorAdmin(files, files::followedBuckets, targets, trials, loop.time()::millis);
+        return new MirrorAdmin(
+                files, files::followedBuckets, files::newestBucketInfo, targets, trials, loop.time()::millis, loop);
     }
 
     private NodeContext buildContext(RepairContext replication) {

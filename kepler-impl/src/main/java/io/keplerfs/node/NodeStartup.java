@@ -217,6 +217,7 @@ final class NodeStartup {
                     parts.cluster(),
                     options.label(),
                     parts.cluster()::followedBuckets,
+                    parts.cluster()::newestBucketInfo,
                     () -> parts.views()
                             .ownership()
                             .map(now -> now.newest().lineage())

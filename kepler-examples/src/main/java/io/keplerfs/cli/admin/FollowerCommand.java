@@ -1,6 +1,7 @@
 package io.keplerfs.cli.admin;
 
 import com.google.gson.JsonObject;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.admin.ClusterAdmin;
@@ -8,6 +9,7 @@ import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.cli.commands.ClusterCommand;
 import io.keplerfs.cli.commands.Conversions;
+import io.keplerfs.cli.console.ErrorReport;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Visible;
 import io.keplerfs.text.BucketAndKey;
@@ -22,7 +24,7 @@ import picocli.CommandLine.Parameters;
 
 /** The actions that mirrors and webhooks share. */
 @Command
-abstract class FollowerCommand extends ClusterCommand {
+abstract class FollowerCommand extends ClusterCommand implements ErrorReport.WithAdvice {
     /** Names one follower. */
     static final class Names {
         @Parameters(
@@ -104,6 +106,13 @@ abstract class FollowerCommand extends ClusterCommand {
     }
 
     abstract String removed(Names names);
+
+    @Override
+    public Optional<String> advice(Throwable failure) {
+        return failure instanceof IndeterminateException
+                ? Optional.of("It is safe to repeat the command.")
+                : Optional.empty();
+    }
 
     private static void listFailedKeys(Mirrors mirrors, List<FollowerStatus> followers, Output output)
             throws IOException {

@@ -5,7 +5,6 @@ import io.keplerfs.admin.FollowerStatus.State;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.cli.commands.Conversions;
-import io.keplerfs.cli.console.ErrorReport;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Output;
 import java.io.IOException;
@@ -35,7 +34,7 @@ import picocli.CommandLine.Parameters;
             "  kepler mirror restore offsite photos   fetch the files, into a new bucket or one that exists",
             "  kepler mirror adopt photos offsite     after a restore: let this bucket write to the copy"
         })
-public final class MirrorCommand extends FollowerCommand implements ErrorReport.WithAdvice {
+public final class MirrorCommand extends FollowerCommand {
     /** A target that refuses the mirror does so within this time. */
     private static final int SECONDS_TO_WATCH = 5;
 
@@ -95,7 +94,7 @@ public final class MirrorCommand extends FollowerCommand implements ErrorReport.
 
     @Override
     public Optional<String> advice(Throwable failure) {
-        return copies.advice(failure);
+        return copies.advice(failure).or(() -> super.advice(failure));
     }
 
     /** It also watches the first attempt, because the node that sends may be another one than the one that has tried the target. */

@@ -1,6 +1,7 @@
 package io.keplerfs.base.notes;
 
 import com.google.common.base.Splitter;
+import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.admin.EventFilter;
 import io.keplerfs.base.s3.S3Names;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
@@ -30,6 +32,11 @@ public record WebhookOptions(List<Entry> entries, String region, boolean sendsTe
     public interface Replacement {
         /** Checks the targets, and completes with the change of the settings. */
         CompletableFuture<UnaryOperator<BucketSettings>> prepare(String bucket, Map<String, WebhookOptions> byTarget);
+
+        /** Completes when the webhooks that the change has removed send nothing more. */
+        default CompletableFuture<?> awaitRemoved(BucketInfo before, Set<String> kept) {
+            return CompletableFuture.completedFuture(true);
+        }
     }
 
     /** @param sentAs present if it was set over S3 */

@@ -34,13 +34,14 @@ final class Batch {
     }
 
     /** Returns when each change is delivered or recorded as failed. */
-    void deliver(Delivery delivery, Crew crew, FollowerState state, FailedChanges failed)
+    void deliver(Delivery delivery, Crew crew, SendPermit permit, FollowerState state, FailedChanges failed)
             throws IOException, InterruptedException {
         if (!left.isEmpty()) {
+            permit.require();
             delivery.beforeChanges(left);
             AtomicReference<@Nullable IOException> failure = new AtomicReference<>();
             List<Attempt> attempts = left.stream()
-                    .map(change -> new Attempt(delivery, change, failure))
+                    .map(change -> new Attempt(delivery, permit, change, failure))
                     .toList();
             crew.runAll(List.copyOf(attempts));
             record(attempts, state, failed);
@@ -80,6 +81,7 @@ final class Batch {
 
     private static final class Attempt implements Runnable {
         private final Delivery delivery;
+        private final SendPermit permit;
         private final Change change;
 
         /** The first one of the batch. No attempt begins after it. */
@@ -89,8 +91,9 @@ final class Batch {
         private volatile long bytes;
         private volatile String reason = "";
 
-        Attempt(Delivery delivery, Change change, AtomicReference<@Nullable IOException> failure) {
+        Attempt(Delivery delivery, SendPermit permit, Change change, AtomicReference<@Nullable IOException> failure) {
             this.delivery = delivery;
+            this.permit = permit;
             this.change = change;
             this.failure = failure;
         }
@@ -99,6 +102,7 @@ final class Batch {
         public void run() {
             try {
                 if (failure.get() == null) {
+                    permit.require();
                     bytes = delivery.deliver(change);
                     outcome = Outcome.DELIVERED;
                 }

@@ -10,6 +10,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.Waiting;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.base.async.Times;
 import io.keplerfs.base.notes.FollowRule;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -58,20 +60,31 @@ public final class BucketFollower implements AutoCloseable {
     /**
      * What the followers of one target share.
      *
+     * @param newest reads a bucket, never from a cache
      * @param node the label of this node
      * @param token the fencing token of the lease
      */
     public record Setup(
-            KeplerCluster cluster, String node, TargetLink link, Delivery.Factory deliveries, Crew crew, long token) {}
+            KeplerCluster cluster,
+            Function<String, CompletableFuture<BucketInfo>> newest,
+            String node,
+            TargetLink link,
+            Delivery.Factory deliveries,
+            Crew crew,
+            long token) {}
 
     private final Setup setup;
     private final FollowClock clock;
     private final Bucket system;
     private final Bucket feed;
     private final String target;
+    private final SendPermit permit;
 
     /** Null until the state is read. */
     private volatile @Nullable Run run;
+
+    /** The state that was last given to the cluster, which may have stored it even if the call has failed. */
+    private @Nullable FollowerState written;
 
     private volatile boolean isFenced;
 
@@ -81,17 +94,20 @@ public final class BucketFollower implements AutoCloseable {
         this.system = setup.cluster.bucket(SystemBucket.NAME);
         this.feed = setup.cluster.bucket(bucket);
         this.target = setup.link.target().name();
+        this.permit = new SendPermit(clock);
     }
 
     /** Does what is due, and returns the pause before the next step. Empty if the rule is gone, or {@link #isFenced}. */
     public Optional<Duration> step() throws InterruptedException {
         try {
+            long readNanos = clock.nanoTime();
             Optional<BucketInfo> source = source();
             Optional<FollowRule> rule = source.flatMap(bucket -> FollowRule.in(bucket.settings(), target));
             if (rule.isEmpty()) {
                 end(source);
                 return Optional.empty();
             }
+            permit.beginStep(readNanos, mayUseCache -> stillHolds(source.orElseThrow(), rule.get(), mayUseCache));
             return Optional.of(runOf(source.orElseThrow(), rule.get()).step(source.orElseThrow(), rule.get()));
         } catch (KeplerException unavailable) {
             log.debug("the follower of {} to {} waits for the cluster", feed.name(), target, unavailable);
@@ -112,12 +128,31 @@ public final class BucketFollower implements AutoCloseable {
         }
     }
 
+    private Optional<BucketInfo> newestSource() throws KeplerException {
+        try {
+            return Optional.of(Waiting.forResult(setup.newest.apply(feed.name())));
+        } catch (NotFoundException deleted) {
+            return Optional.empty();
+        }
+    }
+
+    /** A resume of a rule that runs must not break off a large file. */
+    private boolean stillHolds(BucketInfo bucket, FollowRule rule, boolean mayUseCache) throws KeplerException {
+        return (mayUseCache ? source() : newestSource())
+                .filter(now -> now.createdAt().equals(bucket.createdAt()))
+                .flatMap(now -> FollowRule.in(now.settings(), target))
+                .filter(now -> !now.paused()
+                        && now.startMillis() == rule.startMillis()
+                        && now.options().equals(rule.options()))
+                .isPresent();
+    }
+
     /** The state of a mirror outlives its bucket. So the status tells that a namesake has no backup. */
     private void end(Optional<BucketInfo> source) throws KeplerException {
         close();
-        if (run != null
-                && (run.state.kind() == FollowerStatus.Kind.WEBHOOK
-                        || source.filter(run.state::isOf).isPresent())) {
+        if (written != null
+                && (written.kind() == FollowerStatus.Kind.WEBHOOK
+                        || source.filter(written::isOf).isPresent())) {
             system.delete(SystemBucket.state(target, feed.name()));
             system.delete(SystemBucket.failed(target, feed.name()));
         }
@@ -129,6 +164,8 @@ public final class BucketFollower implements AutoCloseable {
             Run loaded = load(source, rule);
             // From here on, the token keeps earlier holders from changing the state that was read.
             loaded.save();
+            // Until then, a removal has seen no sign of this follower.
+            permit.expire();
             run = loaded;
         }
         return run;
@@ -200,6 +237,7 @@ public final class BucketFollower implements AutoCloseable {
         private @Nullable Object kept;
         private boolean isCaughtUp;
         private boolean isGreeted;
+        private boolean isPauseStored = true;
         private boolean isTurnOfComparison;
         private String comparisonProblem = "";
         private Duration pause = SHORTEST_PAUSE;
@@ -222,6 +260,7 @@ public final class BucketFollower implements AutoCloseable {
                 workAtNanos = clock.nanoTime();
                 compareAtNanos = workAtNanos;
             }
+            tellWhetherPaused();
             if (rule.paused()) {
                 return QUIET_PAUSE;
             } else if (clock.isDue(workAtNanos)) {
@@ -232,6 +271,17 @@ public final class BucketFollower implements AutoCloseable {
             }
             // Each step looks at the rule, so a pause or a resume needs no longer than this.
             return Times.min(QUIET_PAUSE, Duration.ofNanos(Math.max(0, workAtNanos - clock.nanoTime())));
+        }
+
+        /** No request is on its way between two steps. Another pause may have trusted the confirmation until it was taken back. */
+        private void tellWhetherPaused() throws KeplerException {
+            if (state.paused != rule.paused() || !isPauseStored) {
+                state.paused = rule.paused();
+                isPauseStored = false;
+                save();
+                isPauseStored = true;
+                permit.expire();
+            }
         }
 
         /** Returns the pause before the next attempt. */
@@ -250,6 +300,8 @@ public final class BucketFollower implements AutoCloseable {
                 closeDelivery();
                 if (Thread.currentThread().isInterrupted()) {
                     throw new InterruptedException();
+                } else if (permit.isRevoked()) {
+                    return Duration.ZERO;
                 }
                 log.debug("the follower of {} to {} has failed", feed.name(), target, failure);
                 report(describe(failure), false);
@@ -259,6 +311,7 @@ public final class BucketFollower implements AutoCloseable {
         }
 
         private Delivery work(BucketInfo source) throws IOException, InterruptedException {
+            permit.require();
             Delivery open = open(source);
             if (clock.isDue(tickAtNanos)) {
                 open.tick(source);
@@ -269,8 +322,9 @@ public final class BucketFollower implements AutoCloseable {
             if (current.size() > 0) {
                 saveSoon();
             }
-            current.deliver(open, setup.crew, state, failed);
+            current.deliver(open, setup.crew, permit, state, failed);
             batch = null;
+            permit.require();
             open.afterChanges(state.complete.isPresent(), failed.size() > 0);
             return open;
         }
@@ -288,6 +342,7 @@ public final class BucketFollower implements AutoCloseable {
             delivery.set(opened);
             opened.begin(this);
             if (!isGreeted && state.cursor.equals(rule.from())) {
+                permit.require();
                 opened.greet();
                 isGreeted = true;
             }
@@ -396,6 +451,11 @@ public final class BucketFollower implements AutoCloseable {
         }
 
         @Override
+        public void requireRunning() throws IOException {
+            permit.require();
+        }
+
+        @Override
         public void forget() throws KeplerException {
             beginAt(Optional.empty());
             save();
@@ -492,6 +552,8 @@ public final class BucketFollower implements AutoCloseable {
             }
             state.failedKeys = failed.size();
             state.node = setup.node;
+            state.token = setup.token;
+            written = state;
             write(SystemBucket.state(target, feed.name()), state.toBytes());
             saveAtNanos = clock.after(SAVE_EVERY);
         }

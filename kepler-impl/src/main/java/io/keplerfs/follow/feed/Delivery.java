@@ -37,6 +37,9 @@ public interface Delivery extends AutoCloseable {
 
     /** The position of the follower. It outlives a delivery, and is not for {@link #deliver}. */
     interface Position {
+        /** Fails if the rule was paused or removed. It is cheap, and the one method that any thread may call. */
+        default void requireRunning() throws IOException {}
+
         /** Makes the follower begin with every file, and empties the note. That is durable when the call returns. */
         void forget() throws IOException;
 

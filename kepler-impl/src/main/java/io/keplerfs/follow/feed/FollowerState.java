@@ -60,6 +60,12 @@ public final class FollowerState {
     /** Whether the problem needs an operator. */
     boolean stopped;
 
+    /** Confirms a pause: no request is on its way, and none follows until this is taken back. Release 9536aa84 drops it. */
+    boolean paused;
+
+    /** The fencing token of the lease under which it was stored. Release 9536aa84 drops it, which leaves 0. */
+    long token;
+
     private FollowerState(FollowerStatus.Kind kind, long created, long start) {
         this.kind = kind;
         this.created = created;
@@ -110,6 +116,15 @@ public final class FollowerState {
         return stopped;
     }
 
+    public boolean isPaused() {
+        return paused;
+    }
+
+    /** False if the holder of this token has certainly not begun to follow the bucket. */
+    public boolean mayBeOfHolder(long ofLease) {
+        return token == 0 || token == ofLease;
+    }
+
     byte[] toBytes() {
         return JSON.write(this).getBytes(UTF_8);
     }
@@ -139,6 +154,8 @@ public final class FollowerState {
         state.node = json.field("node", of -> of.node, TEXT);
         state.problem = json.field("problem", of -> of.problem, TEXT);
         state.stopped = json.field("stopped", of -> of.stopped, BOOLEAN);
+        state.paused = json.fieldUnless(false, "paused", of -> of.paused, BOOLEAN);
+        state.token = json.fieldUnless(0L, "token", of -> of.token, LONG);
         return state;
     }
 }

@@ -22,7 +22,7 @@ import java.util.Optional;
  * least the first one of each run. A cluster that was put back to a snapshot has forgotten the later marks. It finds one in the claim
  * before it writes anything, or in a copy before it replaces that copy.
  *
- * <p>Only {@link #mark} and {@link #requireNotNewer} run on several threads.
+ * <p>Only {@link #mark}, {@link #requireRunning} and {@link #requireNotNewer} run on several threads.
  */
 final class ClaimGuard {
     /** Each claim is one more version at the target, and servers limit the versions of one key. */
@@ -34,6 +34,7 @@ final class ClaimGuard {
     private final SourceNode node;
     private final Bucket files;
     private BucketInfo source;
+    private volatile Optional<Delivery.Position> follower = Optional.empty();
     private volatile Optional<Found> found = Optional.empty();
     private volatile MirrorRuns runs = MirrorRuns.NONE;
 
@@ -53,6 +54,7 @@ final class ClaimGuard {
 
     /** Checks the claim, or claims a site that is empty. */
     void begin(Delivery.Position position) throws IOException {
+        follower = Optional.of(position);
         readClaim();
         MirrorRuns known = stored.read();
         requireOwn(known);
@@ -153,6 +155,13 @@ final class ClaimGuard {
         isChecked = false;
     }
 
+    /** Fails if the mirror was paused or removed. */
+    void requireRunning() throws IOException {
+        if (follower.isPresent()) {
+            follower.get().requireRunning();
+        }
+    }
+
     MirrorMark mark() {
         return runs.last();
     }
@@ -205,6 +214,7 @@ final class ClaimGuard {
                         runs.serial(), found.map(seen -> seen.claim().serial()).orElse(0L));
         long forcedEpoch = found.map(seen -> seen.claim().forcedEpoch())
                 .orElse(node.forcedEpoch().getAsLong());
+        requireRunning();
         try {
             MirrorClaim.of(source, mark(), serial, forcedEpoch, coverage)
                     .write(site, found.map(Found::entry), link.clock().wall());

@@ -118,6 +118,7 @@ record KeyCopy(
         if (file.isEmpty()) {
             guard.requireNotNewer(copy.orElseThrow());
             announcer.announceDeletes(List.of(key));
+            guard.requireRunning();
             site.delete(copy.get().key(), copy.get().etag());
             return new Result(Optional.empty(), 0);
         }
@@ -125,7 +126,7 @@ record KeyCopy(
         Site.Content content;
         String sha256;
         try {
-            content = inMemoryIfSmall(StoredContent.of(file.get()));
+            content = inMemoryIfSmall(new StoppableContent(StoredContent.of(file.get()), guard));
             sha256 = CheckedStream.sha256(content);
         } catch (UnavailableException | NotFoundException lacksChunks) {
             throw new UnreadableException(lacksChunks);
@@ -139,6 +140,7 @@ record KeyCopy(
         }
         Origin origin = new Origin(Fingerprint.of(info), sha256, info.modifiedAt(), guard.mark());
         String name = SiteKeys.ofCopy(key);
+        guard.requireRunning();
         names.add(name);
         if (mayRedescribe
                 && info.isEncrypted()

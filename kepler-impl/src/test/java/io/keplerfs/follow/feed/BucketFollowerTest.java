@@ -22,6 +22,8 @@ import io.keplerfs.follow.targets.KeyRefusedException;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetDownException;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.sim.SimLoop;
+import io.keplerfs.sim.SimProcess;
 import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.time.Duration;
@@ -142,6 +144,7 @@ class BucketFollowerTest {
         return new BucketFollower(
                 new BucketFollower.Setup(
                         cluster,
+                        cluster::bucketInfoAsync,
                         "a",
                         link,
                         (from, source, rule, to) -> receiver,
@@ -219,9 +222,11 @@ class BucketFollowerTest {
         Mirrors later = new MirrorAdmin(
                 cluster,
                 () -> CompletableFuture.completedFuture(Set.of("box")),
+                cluster::bucketInfoAsync,
                 Map.of(),
                 MirrorAdmin.Trials.NONE,
-                clock::clusterMillis);
+                clock::clusterMillis,
+                new SimProcess(new SimLoop(0), 0));
 
         FollowerStatus status = later.list().get(0);
 

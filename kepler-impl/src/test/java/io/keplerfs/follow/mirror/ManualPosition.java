@@ -2,6 +2,7 @@ package io.keplerfs.follow.mirror;
 
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.follow.feed.Delivery;
+import java.io.IOException;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -14,6 +15,16 @@ final class ManualPosition implements Delivery.Position {
     long completeMillis = System.currentTimeMillis();
     private String note = "";
     private Object kept;
+
+    /** How often the delivery may still ask before its rule is paused. */
+    int permitsLeft = Integer.MAX_VALUE;
+
+    @Override
+    public synchronized void requireRunning() throws IOException {
+        if (permitsLeft-- <= 0) {
+            throw new IOException("paused");
+        }
+    }
 
     /** What the next holder of the lease would find. */
     ManualPosition stored() {

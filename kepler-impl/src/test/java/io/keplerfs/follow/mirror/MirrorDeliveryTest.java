@@ -63,6 +63,21 @@ class MirrorDeliveryTest {
     }
 
     @Test
+    void aPauseBreaksOffALargeFileAndPreventsADelete() throws IOException {
+        two.mirror("deleted");
+        two.source.delete("deleted");
+        two.source.put("large", new byte[1 << 20]);
+        ManualPosition position = new ManualPosition();
+        MirrorDelivery mirror = two.begin(two.source, MirrorOptions.defaults(), two.site, 1, position);
+        position.permitsLeft = 10;
+
+        assertThatThrownBy(() -> deliver(mirror, "large")).hasMessage("paused");
+        assertThatThrownBy(() -> deliver(mirror, "deleted")).hasMessage("paused");
+
+        assertThat(TwoSites.keys(two.copies)).containsExactly(".kepler/claim", "deleted");
+    }
+
+    @Test
     void eachVersionIsSentOnceAndADeleteAddsAMarker() throws IOException {
         MirrorDelivery mirror = two.mirror("a");
         assertThat(deliver(mirror, "a")).isZero();

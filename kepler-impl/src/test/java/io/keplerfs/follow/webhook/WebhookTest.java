@@ -419,6 +419,17 @@ class WebhookTest {
     }
 
     @Test
+    void whenARemovalOverS3HasReturnedTheFollowerHasEnded() throws Exception {
+        mirrors.addWebhook(name, "hook", ALL);
+        receiver.next(name);
+
+        configure("").isOk();
+
+        assertThat(cluster.bucket("kepler-system").exists("states/hook/" + name))
+                .isFalse();
+    }
+
+    @Test
     void otherFiltersKeepThePosition() throws Exception {
         mirrors.addWebhook(name, "hook", ALL);
         mirrors.pause(name, "hook");

@@ -12,7 +12,9 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.admin.Mirrors;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.feed.Delivery;
 import io.keplerfs.follow.mirror.IndexCheck;
@@ -50,6 +52,7 @@ import java.util.stream.Stream;
  * <ol>
  *   <li>At rest, the receiver has had each newest version. Each copy equals its file, unless a write of it was broken off.
  *   <li>After one comparison, both sides are equal.
+ *   <li>Mirror and webhook are paused in the middle of a batch, and their node may be frozen. After that call, they send nothing.
  *   <li>Single nodes of the source are put back to snapshots and heal, one after another. Both followers go on.
  *   <li>Then the source is put back to a snapshot, or made anew. The target keeps every file.
  * </ol>
@@ -85,11 +88,15 @@ final class MirrorSimulation implements FaultySite.Faults {
 
     private record Write(Thread thread, String key) {}
 
+    /** The process that has last begun to write to each target. */
+    private final Map<String, SimProcess> senders = new TreeMap<>();
+
     private final List<String> violations = new ArrayList<>();
     final Map<String, Long> counts = new TreeMap<>();
 
     private boolean hasFaults;
     private boolean targetsAreDown;
+    private boolean targetsAreSlow;
     private long pausedUntilNanos;
     private long calmUntilNanos;
     private int writes;
@@ -123,6 +130,9 @@ final class MirrorSimulation implements FaultySite.Faults {
             expect("after a comparison", () -> differences(List.of()));
             expect("the index", this::faultsOfIndex);
             if (violations.isEmpty()) {
+                pauseInABatch(random.nextBoolean() ? OFFSITE : RECEIVER, random.nextBoolean());
+            }
+            if (violations.isEmpty()) {
                 healSingleNodes();
             }
             if (violations.isEmpty()) {
@@ -130,6 +140,51 @@ final class MirrorSimulation implements FaultySite.Faults {
             }
         }
         return violations;
+    }
+
+    /** Runs only the pauses, each once. */
+    List<String> runPauses() {
+        try (threads) {
+            insist(target, cluster -> cluster.createBucket(BUCKET, VERSIONED));
+            createSource();
+            startFollowers();
+            for (boolean freezes : List.of(false, true)) {
+                pauseInABatch(OFFSITE, freezes);
+                pauseInABatch(RECEIVER, freezes);
+            }
+        }
+        return violations;
+    }
+
+    private void pauseInABatch(Target paused, boolean freezes) {
+        Supplier<Mirrors> mirrors =
+                () -> ClusterAdmin.of(anyOf(source).cluster()).mirrors();
+        apart.await(mirrors.get().pauseAsync(BUCKET, paused.name()));
+        for (int i = 0; i < 12; i++) {
+            putNewFile();
+        }
+        targetsAreSlow = true;
+        senders.remove(paused.name());
+        apart.await(mirrors.get().resumeAsync(BUCKET, paused.name()));
+        apart.loop.runUntil(() -> senders.containsKey(paused.name()), AT_REST_WITHIN);
+        if (freezes) {
+            threads.stall(Objects.requireNonNull(senders.get(paused.name())), LONGEST_PAUSE);
+        }
+        CompletableFuture<?> pause = mirrors.get().pauseAsync(BUCKET, paused.name());
+        apart.loop.runUntil(pause::isDone, AT_REST_WITHIN);
+        pause.join();
+        senders.remove(paused.name());
+        long arrived = count("arrived at " + paused.name(), 0);
+        apart.pass(LONGEST_PAUSE);
+        // The requests of a frozen node that were on their way may still arrive.
+        if (senders.containsKey(paused.name()) || (!freezes && count("arrived at " + paused.name(), 0) > arrived)) {
+            violations.add(
+                    "after the pause, a " + (freezes ? "frozen" : "running") + " node has sent to " + paused.name());
+        }
+        targetsAreSlow = false;
+        apart.await(mirrors.get().resumeAsync(BUCKET, paused.name()));
+        expect("after a pause", () -> differences(List.of()));
+        expect("after a pause, no event", this::versionsWithoutEvent);
     }
 
     private void createSource() {
@@ -207,7 +262,7 @@ final class MirrorSimulation implements FaultySite.Faults {
 
     @Override
     public void onTheWay() throws IOException {
-        threads.sleep(Duration.ofMillis(random.nextInt(40)));
+        threads.sleep(Duration.ofMillis(random.nextInt(40) + (targetsAreSlow ? 300 : 0)));
         if (targetsAreDown || (hasFaults && random.nextInt(60) == 0)) {
             count("failures of a target", 1);
             throw new UnavailableException("the target has failed");
@@ -216,6 +271,7 @@ final class MirrorSimulation implements FaultySite.Faults {
 
     @Override
     public void beforeWrite(String key) throws IOException {
+        senders.put(OFFSITE.name(), threads.life());
         if (hasFaults && random.nextInt(40) == 0) {
             count("refused keys", 1);
             throw new InvalidRequestException("the target refuses " + key);
@@ -460,7 +516,9 @@ final class MirrorSimulation implements FaultySite.Faults {
     private final class Receiver implements Delivery {
         @Override
         public long deliver(Change change) throws IOException {
+            senders.put(RECEIVER.name(), threads.life());
             onTheWay();
+            count("arrived at " + RECEIVER.name(), 1);
             events.add(change.key() + " " + change.version());
             onTheWay();
             return 0;
@@ -517,7 +575,7 @@ final class MirrorSimulation implements FaultySite.Faults {
         public long deliver(Change change) throws IOException {
             watch(() -> mirror.deliver(change));
             brokenOff.remove(new Write(Thread.currentThread(), copyKey(change.key())));
-            count("deliveries", 1);
+            count("arrived at " + OFFSITE.name(), 1);
             return 0;
         }
 

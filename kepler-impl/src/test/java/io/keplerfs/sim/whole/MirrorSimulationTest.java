@@ -37,7 +37,7 @@ class MirrorSimulationTest {
             delimiter = ';',
             value = {
                 "CURSOR_BEFORE_DELIVERY; 13; at rest|no event",
-                "NO_SECOND_READ; 0; at rest",
+                "NO_SECOND_READ; 3; at rest",
                 "HEALED_NODE_IS_A_WITNESS; 0; after single nodes have healed",
                 "IGNORE_CLAIM; 0; the backup has lost",
                 "IGNORE_MARKS; 1; the backup has lost .* put back"
@@ -52,6 +52,27 @@ class MirrorSimulationTest {
                         next -> violations(next).stream()
                                 .filter(found -> found.matches("(" + violation + ").*"))
                                 .toList()));
+    }
+
+    @Test
+    void afterAPauseNothingIsSent() {
+        SeedRuns.quietly(() -> Seeds.each(
+                Seeds.count(1),
+                seed -> assertThat(new MirrorSimulation(seed).runPauses()).isEmpty()));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PAUSE_IS_NOT_AWAITED, 0, a running node", "PERMIT_NEVER_ENDS, 0, a frozen node"})
+    void aPlantedBugOfThePauseIsFound(String bug, long knownSeed, String violation) {
+        Patch.named(bug)
+                .plant()
+                .run(() -> Seeds.hunt(bug, knownSeed, SEEDS_TO_FIND_A_BUG, seed -> {
+                    List<String> found = new ArrayList<>();
+                    SeedRuns.quietly(() -> found.addAll(new MirrorSimulation(seed).runPauses()));
+                    return found.stream()
+                            .filter(text -> text.contains(violation))
+                            .toList();
+                }));
     }
 
     private static List<String> violations(long seed) {

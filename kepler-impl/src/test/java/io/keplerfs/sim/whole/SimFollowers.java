@@ -4,6 +4,7 @@ import com.google.common.base.Throwables;
 import io.keplerfs.Bucket;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
+import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.follow.feed.BucketFollower;
 import io.keplerfs.follow.feed.Delivery;
 import io.keplerfs.follow.feed.SystemBucket;
@@ -51,6 +52,7 @@ final class SimFollowers {
     void start(WholeNode node, Target target, Delivery.Factory deliveries) {
         SimProcess life = node.life();
         KeplerCluster cluster = threads.blocking(node.cluster());
+        EmbeddedCluster files = (EmbeddedCluster) node.cluster();
         TargetLink link = new TargetLink(target, clockOf(life), Thread::new, life.random());
         threads.start(life, () -> {
                     while (true) {
@@ -59,7 +61,13 @@ final class SimFollowers {
                             hold(
                                     lease,
                                     new BucketFollower.Setup(
-                                            cluster, node.name(), link, deliveries, this::runAll, lease.token()));
+                                            cluster,
+                                            name -> threads.ended(files.newestBucketInfo(name)),
+                                            node.name(),
+                                            link,
+                                            deliveries,
+                                            this::runAll,
+                                            lease.token()));
                         } catch (KeplerException unavailable) {
                             // The next attempt may find the cluster.
                         }

@@ -161,8 +161,9 @@ final class SimThreads implements AutoCloseable {
         return result instanceof CompletableFuture<?> call ? ended(call).thenApply(this::view) : view(result);
     }
 
-    private CompletableFuture<?> ended(CompletableFuture<?> call) {
-        CompletableFuture<?> own = call.copy();
+    /** Waits for a call in virtual time. */
+    <T> CompletableFuture<T> ended(CompletableFuture<T> call) {
+        CompletableFuture<T> own = call.copy();
         Loop.Timer timer = life().schedule(
                         PATIENCE,
                         () -> own.completeExceptionally(new UnavailableException("the node does not answer")));

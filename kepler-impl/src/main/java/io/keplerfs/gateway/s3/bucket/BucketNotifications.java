@@ -3,6 +3,7 @@ package io.keplerfs.gateway.s3.bucket;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.common.base.Ascii;
+import io.keplerfs.BucketInfo;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.admin.EventFilter;
 import io.keplerfs.admin.FollowerStatus;
@@ -92,7 +93,8 @@ public final class BucketNotifications {
                 .header("x-amz-skip-destination-validation")
                 .filter("true"::equalsIgnoreCase)
                 .isEmpty();
-        String region = Buckets.regionOf(call.bucketInfo(), call);
+        BucketInfo before = call.bucketInfo();
+        String region = Buckets.regionOf(before, call);
         call.body().xml(ROOT, sent -> {
             Map<String, WebhookOptions> webhooks = new TreeMap<>();
             entriesByTarget(sent)
@@ -108,7 +110,11 @@ public final class BucketNotifications {
                                             "Unable to validate the following destination configurations: "
                                                     + unfit.getMessage(),
                                             unfit)))),
-                    change -> SettingsUpdate.apply(call, change, Replies.ok()));
+                    change -> call.then(
+                            SettingsUpdate.store(call, change)
+                                    .thenCompose(
+                                            stored -> call.context().webhooks.awaitRemoved(before, webhooks.keySet())),
+                            stopped -> call.answer(Replies.ok())));
         });
     }
 

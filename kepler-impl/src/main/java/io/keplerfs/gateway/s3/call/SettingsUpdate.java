@@ -1,5 +1,6 @@
 package io.keplerfs.gateway.s3.call;
 
+import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.permission.BucketAccess;
@@ -7,6 +8,7 @@ import io.keplerfs.gateway.s3.protocol.BucketDocument;
 import io.keplerfs.gateway.s3.protocol.Failures;
 import io.keplerfs.gateway.s3.protocol.Replies;
 import io.keplerfs.gateway.web.message.Reply;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
 /** Changes the settings of a bucket for a call. */
@@ -19,6 +21,11 @@ public final class SettingsUpdate {
      * @param change may run more than once, on any thread, and may refuse the request
      */
     public static void apply(Call call, UnaryOperator<BucketSettings> change, Reply success) {
+        call.then(store(call, change), changed -> call.answer(success));
+    }
+
+    /** As {@link #apply}, for a request that has more to do before it answers. */
+    public static CompletableFuture<BucketInfo> store(Call call, UnaryOperator<BucketSettings> change) {
         String owner = BucketAccess.ownerOf(call.bucketInfo().settings());
         UnaryOperator<BucketSettings> guarded = settings -> {
             // A slow client must not change the bucket that another user has made under this name meanwhile.
@@ -27,7 +34,7 @@ public final class SettingsUpdate {
             }
             return change.apply(settings);
         };
-        call.then(call.cluster().changeBucketAsync(call.request().bucket(), guarded), changed -> call.answer(success));
+        return call.cluster().changeBucketAsync(call.request().bucket(), guarded);
     }
 
     /** @param check refuses a bad document, or returns the one to keep */
