@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 
 /** Restores the backup, damages it at the target, and restores it again. */
@@ -29,23 +28,21 @@ final class BackupDrill {
     private final Bucket copies;
     private int restores;
 
-    private record Restore(MirrorCopy.Report report, List<MirrorCopy.Finding> problems, Map<String, Content> files) {}
-
     BackupDrill(Deployment deployment, Model model) {
         this.deployment = deployment;
         this.model = model;
         this.copies = deployment.site.cluster().bucket(BUCKET);
     }
 
-    /** Waits until the lag of the mirror says that the target has every write so far. */
+    /** Waits until the lag of each mirror says that its target has every write so far. */
     void awaitMirror() {
         Instant written = Instant.now();
         patiently().untilAsserted(() -> {
             Duration since = Duration.between(written, Instant.now());
             assertThat(deployment.mirrors().list())
                     .filteredOn(status -> status.kind() == FollowerStatus.Kind.MIRROR)
-                    .singleElement()
-                    .matches(status ->
+                    .hasSize(2)
+                    .allMatch(status ->
                             status.lag().filter(lag -> lag.compareTo(since) < 0).isPresent());
         });
     }
@@ -128,16 +125,7 @@ final class BackupDrill {
     }
 
     private Restore restoreInto(String bucket, Random random) throws IOException {
-        List<MirrorCopy.Finding> problems = new ArrayList<>();
-        try (MirrorCopy copy =
-                MirrorCopy.open(deployment.anyHealthyNode(random), bucket, deployment.target.withBucket(BUCKET))) {
-            MirrorCopy.Report report = copy.restore(MirrorCopy.RestoreOptions.defaults(), finding -> {
-                if (finding.outcome().needsALook()) {
-                    problems.add(finding);
-                }
-            });
-            return new Restore(
-                    report, problems, Deployment.read(deployment.nodes.cluster().bucket(bucket)));
-        }
+        return Restore.run(
+                deployment, deployment.target.withBucket(BUCKET), bucket, MirrorCopy.RestoreOptions.defaults(), random);
     }
 }

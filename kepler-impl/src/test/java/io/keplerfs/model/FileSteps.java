@@ -21,21 +21,31 @@ import io.keplerfs.Versions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.files.format.SmallFiles;
+import io.keplerfs.gateway.s3.S3Answer;
+import io.keplerfs.gateway.s3.S3Client;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicReference;
 
 /** Operations on single files and versions, and the quota. Each returns what it has done. */
 record FileSteps(Deployment deployment, Model model) {
+    private static final String SSE = "x-amz-server-side-encryption";
+    private static final List<List<String>> ENCRYPTION_HEADERS = List.of(
+            List.of(),
+            List.of(),
+            List.of(SSE, "AES256"),
+            List.of(SSE, "aws:kms", SSE + "-aws-kms-key-id", KeyFiles.SECOND));
+
     private interface Write<T> {
         T attempt(Optional<VersionId> earlier) throws KeplerException;
     }
 
-    /** Repeats an indeterminate write with its id, so that it cannot appear later. Empty if a quota has refused it. */
-    private static <T> Optional<T> settle(Write<T> write) {
+    /** Repeats an indeterminate write with its id, so that it cannot appear later. Empty if a quota or the keys have refused it. */
+    private <T> Optional<T> settle(Write<T> write) {
         AtomicReference<Optional<VersionId>> earlier = new AtomicReference<>(Optional.empty());
         return insist(() -> {
             try {
@@ -44,7 +54,9 @@ record FileSteps(Deployment deployment, Model model) {
                 earlier.set(Optional.of(unknown.version()));
                 throw new UnavailableException(unknown.toString());
             } catch (ForbiddenException refused) {
-                assertThat(refused.isQuotaExceeded()).as("%s", refused).isTrue();
+                if (!refused.isQuotaExceeded()) {
+                    model.noteRefusal(String.valueOf(refused.getMessage()));
+                }
                 return Optional.empty();
             }
         });
@@ -67,11 +79,46 @@ record FileSteps(Deployment deployment, Model model) {
                         key,
                         content.bytes(),
                         earlier.map(PutOptions.defaults()::retryOf).orElse(PutOptions.defaults())));
-        stored.ifPresent(file -> {
-            model.files.put(key, content);
-            model.versions.add(new Model.Version(file, content));
-        });
+        stored.ifPresent(file -> record(file, content));
         return stored.isPresent();
+    }
+
+    /** Some of these files are public by their ACL, and some ask for encryption themselves. */
+    String putOverS3(Random random) {
+        String key = Model.anyKey(random);
+        Content content = Content.random(random);
+        S3Client s3 = deployment.s3(deployment.anyHealthy(random));
+        String acl = random.nextBoolean() ? "public-read" : "private";
+        List<String> encryption = Model.anyOf(ENCRYPTION_HEADERS, random);
+        S3Answer answer = Deployment.answer(() -> s3.object("PUT", BUCKET, key)
+                .header("x-amz-acl", acl)
+                .headers(encryption.toArray(String[]::new))
+                .body(content.bytes()));
+        String done = "put over S3 " + key + ", " + content + ", " + acl + ", " + encryption;
+        if (answer.status() != 200) {
+            if (!answer.text("Code").contains("Quota")) {
+                model.noteRefusal(answer.text("Message"));
+            }
+            return done + ", refused";
+        }
+        FileInfo file = insist(() -> deployment.bucket().find(key)).orElseThrow();
+        assertThat(file.isEncrypted() || encryption.isEmpty())
+                .as("%s is encrypted", key)
+                .isTrue();
+        record(file, content);
+        return done;
+    }
+
+    private void record(FileInfo file, Content content) {
+        assertThat(file.isEncrypted()
+                        || new SettingSteps(deployment, BUCKET)
+                                .read()
+                                .encryptionKey()
+                                .isEmpty())
+                .as("%s is encrypted, as its bucket says", file.key())
+                .isTrue();
+        model.files.put(file.key(), content);
+        model.versions.add(new Model.Version(file, content));
     }
 
     String delete(Random random) {

@@ -69,7 +69,7 @@ record FolderSteps(Deployment deployment, Model model, FileSteps files, Path wor
     /** Always into the same directory, so that files there are replaced and deleted. */
     String syncDown(Random random) throws IOException {
         Path directory = work.resolve("down");
-        Folder folder = Folder.of(deployment.anyHealthyNode(random).bucket(BUCKET));
+        Folder folder = Folder.of(deployment.anyReader(random).bucket(BUCKET));
         patiently().ignoreException(FolderException.class).until(() -> folder.syncTo(directory, DELETING), any -> true);
         Map<String, Content> local = new TreeMap<>();
         try (Stream<Path> tree = Files.walk(directory)) {
