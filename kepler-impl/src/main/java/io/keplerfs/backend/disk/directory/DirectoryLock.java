@@ -159,9 +159,9 @@ public final class DirectoryLock implements Closeable {
         return tryLock(free.channel());
     }
 
-    /** False if the system does not tell. In a container, this process may have the id of the one that has crashed. */
+    /** False if the system does not tell. In a container, this process or one of its threads may have the id of the one that has crashed. */
     private static boolean hasOpen(String pid, Path file) {
-        if (pid.equals(Long.toString(ProcessHandle.current().pid()))) {
+        if (Files.exists(Path.of("/proc/self/task", pid))) {
             return false;
         }
         try {

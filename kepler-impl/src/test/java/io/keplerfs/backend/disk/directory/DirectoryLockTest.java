@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -51,6 +52,19 @@ class DirectoryLockTest {
         }
         assertThat(failure.reason().orElseThrow()).contains("process 7 (node-b");
         assertThat(file).content().contains("node-b");
+    }
+
+    /** A container numbers its processes and threads from 1 at each start, so this is likely there. */
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void aStoreStartsIfOneOfItsThreadsHasTheIdOfTheCrashedProcess() throws Exception {
+        Path thread = Path.of("/proc/thread-self").toRealPath().getFileName();
+        Path file =
+                Files.writeString(root.resolve(DirectoryLock.FILE), "process " + thread + " (node-a, since today)\n");
+
+        DirectoryLock.take(root, "node-a", 0).close();
+
+        assertThat(file).isEmptyFile();
     }
 
     private Closeable takeWith(ClassLoader loader) throws Exception {
