@@ -161,12 +161,14 @@ final class JavaCalls {
                 call(
                         "KeplerCluster.listBuckets",
                         node -> node.cluster.listBuckets(PAGE).iterator().next()),
+                // The first step accounts for the key of every pending fast write.
                 call(
-                        "DataKeys.rewrapStep",
-                        node -> node.admin
-                                .dataKeys()
-                                .rewrapStepAsync(Optional.empty())
-                                .get()),
+                                "DataKeys.rewrapStep",
+                                node -> node.admin
+                                        .dataKeys()
+                                        .rewrapStepAsync(Optional.empty())
+                                        .get())
+                        .ofAll(),
                 call("DataKeys.rewrap", node -> node.admin.dataKeys().rewrap(counts -> {}))
                         .ofAll(),
                 call("Quotas.usage", node -> node.admin.quotas().usage("box")),

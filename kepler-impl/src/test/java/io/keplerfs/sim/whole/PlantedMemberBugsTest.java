@@ -23,7 +23,7 @@ class PlantedMemberBugsTest {
     @CsvSource({
         "STUCK_OWNER_NEVER_WITHDRAWS, OVERFILL, 6, an order neither ends nor is cancelled",
         "ORDERS_IGNORE_DISKS, OVERFILL, 1, an order that cannot fit",
-        "FORMER_OWNERS_RECEIPT_COUNTS, SHRINK, 20, a file is lost",
+        "FORMER_OWNERS_RECEIPT_COUNTS, REPLACE_ALL, 0, a file is lost",
         "DRAIN_TRUSTS_CHUNKS, SHRINK, 2, a file is lost",
         "DRAIN_TRUSTS_REGISTERS, SHRINK, 10, an order does not end",
         "NO_REPAIR_FROM_DRAINING_NODES, SHRINK, 4, an order does not end",
