@@ -51,7 +51,10 @@ public record ViewStatus(
                 .orElseThrow(() -> new NotFoundException("'" + name + "' matches " + found.size() + " members of view "
                         + epoch
                         + (found.isEmpty() ? ". A node that owns no data is in no view, and can simply be stopped" : "")
-                        + (departed.isEmpty() ? "" : ". Removed nodes are found by their id: " + departed)));
+                        + (departed.isEmpty()
+                                ? ""
+                                : ". Removed nodes are found by their id, as in 'kepler drain ID --cancel', which takes one back: "
+                                        + departed)));
     }
 
     /** The role of a member in the view. */

@@ -104,6 +104,9 @@ public record ViewAdmin(
                 throw new PreconditionFailedException("name at least one node that keeps the data");
             }
             for (NodeId node : kept) {
+                if (!current.has(node) && current.departed().contains(node)) {
+                    throw hasLeft(node, current);
+                }
                 required(current, node);
             }
             List<ViewMember> next = current.members().stream()
@@ -114,6 +117,17 @@ public record ViewAdmin(
             }
             return current.successor(next);
         });
+    }
+
+    /** The operator probably wants to cancel a shrink, and must learn that it continues. */
+    private static PreconditionFailedException hasLeft(NodeId node, View current) {
+        String remaining = current.members().stream().map(ViewMember::label).collect(Collectors.joining(","));
+        boolean shrinks = current.members().stream().anyMatch(ViewMember::draining);
+        return new PreconditionFailedException("node " + node + " has left the cluster, so nothing has changed. "
+                + (shrinks
+                        ? "The running shrink continues until you run 'kepler shrink --keep " + remaining + "'. "
+                        : "")
+                + "To take the node back, restart it, or run 'kepler drain " + node + " --cancel'");
     }
 
     /** With an absent member, a drain would never end, or leave the files without a majority. */

@@ -3,7 +3,10 @@ package io.keplerfs.sim.whole;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.values.NodeId;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -33,6 +36,20 @@ class OutdatedOrderStoryTest {
         CompletableFuture<Void> cancel = story.views(1).cancelDrainAsync(draining.id());
 
         story.world.await(cancel);
+        story.awaitSettled(5, 5);
+    }
+
+    @Test
+    void aCancelThatComesAfterTheNodeHasLeftSaysHowToTakeItBack() {
+        story.world.meet();
+        story.awaitSettled(4, 4);
+        List<NodeId> all = story.world.nodes.stream().map(WholeNode::id).toList();
+
+        assertThatThrownBy(() -> story.world.await(story.views(0).drainAllButAsync(all)))
+                .hasCauseInstanceOf(PreconditionFailedException.class)
+                .hasMessageContainingAll("has left the cluster", "kepler drain " + draining.id() + " --cancel");
+
+        story.world.await(story.views(0).cancelDrainAsync(draining.id()));
         story.awaitSettled(5, 5);
     }
 
