@@ -156,8 +156,8 @@ public final class ImportRun {
     /** The objects of a backup have escaped names, and may be cipher text. */
     private boolean refuseBackup() throws IOException {
         if (SiteKeys.CLAIM.startsWith(options.prefix()) && source.lists(SiteKeys.CLAIM)) {
-            throw new InvalidRequestException(
-                    "the source is the backup of a mirror. Fetch its files with 'kepler mirror restore'");
+            throw new InvalidRequestException("the source is the backup of a mirror, because it has the object "
+                    + SiteKeys.CLAIM + ". Fetch its files with 'kepler mirror restore'");
         }
         return true;
     }
