@@ -187,7 +187,21 @@ record CapacityCheck(Rpc rpc, Store store, ClusterRepair repair) {
         return disks.entrySet().stream()
                 .filter(disk -> view.has(disk.getKey()))
                 .mapToDouble(disk -> disk.getValue().usedBytes())
-                .reduce(byShare, Math::max);
+                .reduce(Math.max(byShare, byNewestMembers(view, disks)), Math::max);
+    }
+
+    /** Members that joined with this view have no surplus, so their sum counts. With few files, the emptiest one alone tells too little. */
+    private static double byNewestMembers(View view, Map<NodeId, Disk> disks) {
+        List<NodeId> newest = view.members().stream()
+                .filter(member -> member.joinedEpoch() == view.epoch())
+                .map(ViewMember::id)
+                .filter(disks::containsKey)
+                .toList();
+        double shares = newest.stream().mapToDouble(node -> share(view, node)).sum();
+        double bytes = Maps.filterKeys(disks, newest::contains).values().stream()
+                .mapToDouble(Disk::usedBytes)
+                .sum();
+        return shares > 0 ? bytes / shares : 0;
     }
 
     /** The part of all partitions that the node owns, 0 to 1. */

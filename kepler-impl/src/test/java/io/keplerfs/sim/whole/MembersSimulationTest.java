@@ -23,6 +23,16 @@ class MembersSimulationTest {
         }));
     }
 
+    /** This seed has so few files that one of five nodes holds far less than its share. */
+    @Test
+    void anUnevenSpreadDoesNotHideThatAShrinkCannotFit() {
+        MembersSimulation simulation = new MembersSimulation(121);
+
+        SeedRuns.quietly(() -> assertThat(simulation.run()).isEmpty());
+
+        assertThat(simulation.story).anyMatch(line -> line.contains("the data does not fit"));
+    }
+
     @Test
     void theSameSeedGivesTheSameRun() {
         assertThat(sumOf(1)).isNotZero().isEqualTo(sumOf(1));
