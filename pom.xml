@@ -302,7 +302,7 @@
                                encoding="${project.build.sourceEncoding}" createMissingPackageInfoClass="false" includeantruntime="false" fork="true">
                           <compilerarg value="-Xlint:all,-processing,-serial,-exports,-classfile,-path${lint.extra}"/>
                           <compilerarg value="-Werror"/>
-                          <compilerarg line="-J-XX:FreqInlineSize=50 -J-XX:InlineSmallCode=500 -J-XX:MaxInlineLevel=6 -J-XX:+UseSerialGC -J-Xms1g"/>
+                          <compilerarg line="-J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -J-Xms512m"/>
                           <compilerarg value="-processorpath"/>
                           <compilerarg pathref="maven.plugin.classpath"/>
                           <compilerarg value="-XDcompilePolicy=simple"/>
