@@ -108,9 +108,15 @@ class NonOwnerCacheTest {
                 .hasCauseInstanceOf(NotFoundException.class);
     }
 
-    /** The simulated nodes have no keys, so a put that follows the setting is refused. */
+    /** Only the owners get a key, so a put that follows the setting is refused. */
     @Test
     void noPutIsStoredInTheClearAfterEncryptionWasTurnedOn() {
+        for (WholeNode node : owners) {
+            node.crash();
+            node.hasKeys = true;
+            node.start();
+            world.pass(Duration.ofSeconds(5));
+        }
         List<Supplier<CompletableFuture<?>>> writes = List.of(
                 () -> files.putAsync("small", new byte[1]),
                 () -> files.putAsync("large", new byte[2 * WholeNode.CHUNK]),
