@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 /**
  * Keeps the copy of a file from being more public than its original. Immutable.
  *
- * <p>The S3 endpoint keeps the owner and the S3Notes.ACL of a file in its {@link Notes}, and the settings of its bucket may take their effect
+ * <p>The S3 endpoint keeps the owner and the ACL of a file in its {@link Notes}, and the settings of its bucket may take their effect
  * away. In another bucket they would count again. So a copy gets only the grants that count for the original:
  *
  * <ul>
@@ -72,12 +72,12 @@ public final class CopyAccess {
         return new CopyAccess(kept, kept);
     }
 
-    /** Whether the notes have an owner or an S3Notes.ACL. Other notes are the same under every rule, so they need no look at the buckets. */
+    /** Whether the notes have an owner or an ACL. Other notes are the same under every rule, so they need no look at the buckets. */
     public static boolean hasGrants(Notes notes) {
         return notes.pairs().containsKey(S3Notes.ACL) || notes.pairs().containsKey(S3Notes.OWNER);
     }
 
-    /** Whether any rule gives a copy of the original this owner and this S3Notes.ACL. For a caller that does not know the buckets. */
+    /** Whether any rule gives a copy of the original this owner and this ACL. For a caller that does not know the buckets. */
     public static boolean canResultIn(Notes original, Notes copy) {
         return Arrays.stream(Kept.values())
                 .map(kept -> keep(kept, original).pairs())
@@ -125,7 +125,7 @@ public final class CopyAccess {
         };
     }
 
-    /** An S3Notes.ACL is a list such as {@code READ:*all,FULL_CONTROL:ann}, in which only groups have a star. */
+    /** An ACL is a list such as {@code READ:*all,FULL_CONTROL:ann}, in which only groups have a star. */
     private static String withoutGroups(String acl) {
         return Arrays.stream(acl.split(","))
                 .filter(grant -> !grant.contains("*"))
