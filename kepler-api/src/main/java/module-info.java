@@ -30,6 +30,8 @@ module io.keplerfs {
     uses io.keplerfs.KeplerProvider;
     uses io.keplerfs.admin.SalvageProvider;
 
+    provides java.net.spi.URLStreamHandlerProvider with
+            io.keplerfs.nio.KeplerUrlHandlerProvider;
     provides java.nio.file.spi.FileSystemProvider with
             io.keplerfs.nio.KeplerFileSystemProvider;
 }

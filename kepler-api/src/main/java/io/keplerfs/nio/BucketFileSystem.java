@@ -25,7 +25,8 @@ import java.util.stream.Stream;
 
 /** The file system of one bucket. It caches nothing, and knows only its open channels. Thread-safe. */
 final class BucketFileSystem extends FileSystem {
-    private final String label;
+    private final UriLabel label;
+    private final WatchFeed watchFeed;
     private final Bucket bucket;
     private final FileStore store;
 
@@ -36,7 +37,8 @@ final class BucketFileSystem extends FileSystem {
 
     /** @param label of the node that URIs name. Empty for none */
     BucketFileSystem(String label, Bucket bucket) {
-        this.label = label;
+        this.label = new UriLabel(label, bucket.name(), this);
+        this.watchFeed = new WatchFeed(bucket);
         this.bucket = bucket;
         this.store = new BucketFileStore(bucket.name());
     }
@@ -55,7 +57,8 @@ final class BucketFileSystem extends FileSystem {
 
     URI uriOf(String absolutePath) {
         try {
-            return new URI(KeplerFileSystemProvider.SCHEME, label, "/" + bucket.name() + absolutePath, null, null);
+            return new URI(
+                    KeplerFileSystemProvider.SCHEME, label.get(), "/" + bucket.name() + absolutePath, null, null);
         } catch (URISyntaxException impossible) { // the constructor quotes what a URI does not allow
             throw new IllegalStateException(impossible);
         }
@@ -80,6 +83,8 @@ final class BucketFileSystem extends FileSystem {
             open = false;
             left = List.copyOf(channels);
         }
+        watchFeed.close();
+        label.release();
         for (Channel channel : left) {
             end(channel);
         }
@@ -161,7 +166,11 @@ final class BucketFileSystem extends FileSystem {
 
     @Override
     public WatchService newWatchService() {
-        throw new UnsupportedOperationException("a bucket has no watch service");
+        return watchFeed.newService();
+    }
+
+    WatchFeed watchFeed() {
+        return watchFeed;
     }
 
     @Override

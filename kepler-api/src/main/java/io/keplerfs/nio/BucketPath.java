@@ -218,8 +218,9 @@ final class BucketPath implements Path {
     }
 
     @Override
-    public WatchKey register(WatchService watcher, WatchEvent.Kind<?>[] events, WatchEvent.Modifier... modifiers) {
-        throw new ProviderMismatchException("a bucket has no watch service");
+    public WatchKey register(WatchService watcher, WatchEvent.Kind<?>[] events, WatchEvent.Modifier... modifiers)
+            throws IOException {
+        return BucketWatchService.register(this, watcher, events, modifiers);
     }
 
     @Override

@@ -34,7 +34,7 @@ public final class KeplerFileSystems {
 
     /**
      * Makes a thread-safe file system over a bucket of a node or of a remote client. Does no I/O. Closing it discards what open
-     * writers have written, and leaves the node or the client open. Its URIs name no node, so they do not lead back to a path.
+     * writers have written, and leaves the node or the client open. Its URIs and URLs work in this JVM while it is open.
      */
     public static FileSystem of(Bucket bucket) {
         return new BucketFileSystem("", bucket);

@@ -73,10 +73,12 @@ final class RegisteredNode implements Closeable {
             throw new IllegalArgumentException(uri + " does not have the form kepler://<label>/<bucket>/<key>");
         }
         RegisteredNode registered = withBucket.isEmpty() ? BY_LABEL.get(authority) : withBucket.get(0);
-        if (registered == null) {
-            throw notRegistered(uri.toString());
-        }
-        return registered.open(parts[1], onlyIfNew).getPath("/", parts.length == 3 ? parts[2] : "");
+        FileSystem files = registered == null
+                ? UriLabel.find(authority, parts[1])
+                        .filter(open -> !onlyIfNew)
+                        .orElseThrow(() -> notRegistered(uri.toString()))
+                : registered.open(parts[1], onlyIfNew);
+        return files.getPath("/", parts.length == 3 ? parts[2] : "");
     }
 
     private boolean hasBucket(String name) {
@@ -104,7 +106,7 @@ final class RegisteredNode implements Closeable {
 
     private static FileSystemNotFoundException notRegistered(String name) {
         return new FileSystemNotFoundException(
-                name + " names no registered node. Call KeplerFileSystems.register first");
+                name + " names no open file system and no registered node. Call KeplerFileSystems.register first");
     }
 
     @Override

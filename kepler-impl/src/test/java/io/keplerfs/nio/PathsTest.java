@@ -202,7 +202,8 @@ class PathsTest {
 
     @Test
     void aUriWithoutANodeOrABucketIsRefused() {
-        assertThatThrownBy(() -> Path.of(FILES.path("a").toUri())).isInstanceOf(FileSystemNotFoundException.class);
+        assertThatThrownBy(() -> Path.of(URI.create("kepler:///unknown/a")))
+                .isInstanceOf(FileSystemNotFoundException.class);
         for (String uri : List.of("kepler://node_a/", "kepler:files/a", "kepler://node_a/files/a?b")) {
             assertThatThrownBy(() -> Path.of(URI.create(uri))).isInstanceOf(IllegalArgumentException.class);
         }

@@ -3,6 +3,7 @@ package io.keplerfs.nio;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.Bucket;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
@@ -11,9 +12,14 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.work.PartBuffer;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardWatchEventKinds;
+import java.nio.file.WatchKey;
+import java.nio.file.WatchService;
 import java.util.Arrays;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -64,6 +70,28 @@ class RemoteFilesTest {
             Files.writeString(file, "new");
 
             assertThatThrownBy(in::read).isInstanceOf(UnavailableException.class);
+        }
+    }
+
+    @Test
+    void aWatchServiceSeesTheWritesOfOthersUntilItsClientIsClosed() throws Exception {
+        Bucket bucket = node.cluster().createBucket("watched");
+        KeplerCluster client =
+                KeplerCluster.connect(node.httpUri().orElseThrow().toString());
+        try (FileSystem files = KeplerFileSystems.of(client.bucket("watched"));
+                WatchService service = files.newWatchService()) {
+            WatchKey key;
+            try (client) {
+                key = files.getPath("/").register(service, StandardWatchEventKinds.ENTRY_CREATE);
+
+                bucket.put("a", new byte[1]);
+
+                assertThat(service.poll(1, TimeUnit.MINUTES)).isSameAs(key);
+                assertThat(key.pollEvents().get(0).context()).isEqualTo(files.getPath("a"));
+                assertThat(key.reset()).isTrue();
+            }
+            assertThat(service.poll(1, TimeUnit.MINUTES)).isSameAs(key);
+            assertThat(key.isValid()).isFalse();
         }
     }
 

@@ -163,10 +163,6 @@ class SameOutcomeTest {
                         "create a link",
                         in -> Files.createSymbolicLink(in.at("new"), in.at("a.txt"))
                                 .getFileName(),
-                        UnsupportedOperationException.class),
-                new Difference(
-                        "watch",
-                        in -> closed(in.root().getFileSystem().newWatchService()) != null,
                         UnsupportedOperationException.class));
     }
 

@@ -1,0 +1,234 @@
+package io.keplerfs.nio;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.Change;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.folder.PrefixWatch;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.System.Logger.Level;
+import java.nio.file.ClosedFileSystemException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.WatchService;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Subscribes to the change feed while a file system has a watch key, and passes each change to the directories above it. Thread-safe.
+ *
+ * <p>A directory is listed after the cursor of the subscription was taken, and while no change is passed on. So each change is in
+ * the listing, or arrives after it.
+ */
+final class WatchFeed {
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
+
+    private static final System.Logger log = System.getLogger(WatchFeed.class.getName());
+
+    private final Bucket bucket;
+
+    /** Guards the state of the directories, and is held during calls to the cluster. It is taken before the lock of this object. */
+    private final Object dispatch = new Object();
+
+    // Guarded by this, which is never held during a call to the cluster. So closing and cancelling do not wait.
+    private final Map<String, List<WatchedDirectory>> byPrefix = new HashMap<>();
+    private final Set<BucketWatchService> services = new HashSet<>();
+    private @Nullable Subscriber subscriber;
+    private boolean open = true;
+
+    WatchFeed(Bucket bucket) {
+        this.bucket = bucket;
+    }
+
+    synchronized WatchService newService() {
+        if (!open) {
+            throw new ClosedFileSystemException();
+        }
+        BucketWatchService service = new BucketWatchService(this);
+        services.add(service);
+        return service;
+    }
+
+    synchronized void forget(BucketWatchService service) {
+        services.remove(service);
+    }
+
+    void close() {
+        List<BucketWatchService> left;
+        synchronized (this) {
+            open = false;
+            left = List.copyOf(services);
+        }
+        left.forEach(BucketWatchService::close);
+    }
+
+    /** The key gets every change that is made after this call. */
+    void add(BucketWatchKey key) throws IOException {
+        WatchedDirectory directory = new WatchedDirectory(key);
+        synchronized (dispatch) {
+            Subscriber running = current();
+            Position position = (running == null ? Position.ofNow(bucket) : running.position).withTimeOf(bucket);
+            if (!directory.list(position.time())) {
+                throw new NoSuchFileException(key.watchable().toString());
+            }
+            synchronized (this) {
+                byPrefix.computeIfAbsent(key.watchable().prefix(), prefix -> new ArrayList<>())
+                        .add(directory);
+                if (subscriber == null) {
+                    subscribe(position);
+                }
+            }
+        }
+    }
+
+    synchronized void remove(BucketWatchKey key) {
+        byPrefix.computeIfPresent(key.watchable().prefix(), (prefix, directories) -> {
+            directories.removeIf(directory -> directory.key() == key);
+            return directories.isEmpty() ? null : directories;
+        });
+        if (byPrefix.isEmpty() && subscriber != null) {
+            subscriber.cancel();
+            subscriber = null;
+        }
+    }
+
+    private synchronized @Nullable Subscriber current() {
+        return subscriber;
+    }
+
+    private synchronized void subscribe(Position position) {
+        subscriber = new Subscriber(position);
+        bucket.changes(Optional.of(position.cursor())).subscribe(subscriber);
+    }
+
+    private synchronized List<WatchedDirectory> all() {
+        return byPrefix.values().stream().flatMap(List::stream).toList();
+    }
+
+    private synchronized List<WatchedDirectory> above(String key) {
+        List<WatchedDirectory> found = new ArrayList<>();
+        int length = 0;
+        do {
+            found.addAll(byPrefix.getOrDefault(key.substring(0, length), List.of()));
+            length = key.indexOf('/', length) + 1;
+        } while (length > 0);
+        return found;
+    }
+
+    /** Continues behind a gap. {@code OVERFLOW} comes after the new listing, so an application that then lists misses nothing. */
+    private void restart(Subscriber ended) throws IOException {
+        synchronized (dispatch) {
+            Position position = Position.ofNow(bucket).withTimeOf(bucket);
+            for (WatchedDirectory directory : all()) {
+                directory.list(position.time());
+                directory.key().reportOverflow();
+                directory.endIfDeleted();
+            }
+            synchronized (this) {
+                if (subscriber == ended) {
+                    subscribe(position);
+                }
+            }
+        }
+    }
+
+    /** A cursor of the feed, and the latest time of the cluster that is known to have passed. */
+    private record Position(String cursor, Instant time) {
+        static Position ofNow(Bucket bucket) throws IOException {
+            return new Position(new PrefixWatch(bucket, "").cursorOfNow(), Instant.EPOCH);
+        }
+
+        Position withTimeOf(Bucket bucket) throws IOException {
+            try {
+                return at(cursor, bucket.changePage(Optional.of(cursor)).caughtUpAt());
+            } catch (PreconditionFailedException gap) {
+                return this; // the subscriber meets the gap too, and reports it
+            }
+        }
+
+        Position at(String newCursor, Optional<Instant> newTime) {
+            return new Position(newCursor, newTime.filter(time::isBefore).orElse(time));
+        }
+    }
+
+    private final class Subscriber implements Flow.Subscriber<Change> {
+        private final CompletableFuture<Flow.Subscription> subscription = new CompletableFuture<>();
+
+        /** Guarded by the dispatch lock. */
+        private Position position;
+
+        Subscriber(Position position) {
+            this.position = position;
+        }
+
+        void cancel() {
+            subscription.thenAccept(Flow.Subscription::cancel);
+        }
+
+        @Override
+        public void onSubscribe(Flow.Subscription given) {
+            given.request(Long.MAX_VALUE);
+            subscription.complete(given);
+        }
+
+        @Override
+        public void onNext(Change change) {
+            synchronized (dispatch) {
+                if (current() != this) {
+                    return;
+                }
+                position = position.at(change.cursor(), change.newestSince());
+                try {
+                    for (WatchedDirectory directory : above(change.key())) {
+                        directory.apply(change);
+                    }
+                } catch (IOException failure) {
+                    throw new UncheckedIOException(failure); // comes back to onError
+                }
+            }
+        }
+
+        /** Runs on the thread of the subscription, which may wait until the cluster is back. */
+        @Override
+        public void onError(Throwable thrown) {
+            Throwable failure = thrown instanceof UncheckedIOException own ? own.getCause() : thrown;
+            while (current() == this && isRecoverable(failure)) {
+                try {
+                    pause();
+                    restart(this);
+                } catch (IOException | InterruptedException | RuntimeException next) {
+                    failure = next;
+                }
+            }
+            if (current() == this) {
+                log.log(Level.WARNING, "the watch keys of " + bucket.name() + " are cancelled: " + failure);
+            }
+            while (current() == this) { // a directory may be registered meanwhile
+                all().forEach(directory -> directory.key().end());
+            }
+        }
+
+        private static boolean isRecoverable(@Nullable Throwable failure) {
+            return failure instanceof PreconditionFailedException
+                    || (failure instanceof UnavailableException outage && !outage.isClosed());
+        }
+
+        private synchronized void pause() throws InterruptedException {
+            TimeUnit.NANOSECONDS.timedWait(this, RETRY_PAUSE.toNanos());
+        }
+
+        @Override
+        public void onComplete() {}
+    }
+}
