@@ -106,6 +106,17 @@ public final class KeplerAutoConfiguration {
                 : null);
     }
 
+    @Bean
+    static BeanFactoryPostProcessor keplerPathEditor(ConfigurableApplicationContext context) {
+        return beans -> beans.addPropertyEditorRegistrar(new BucketPaths.Registrar(context));
+    }
+
+    @Bean
+    @Lazy
+    BucketPaths keplerPaths(KeplerCluster cluster) {
+        return new BucketPaths(cluster);
+    }
+
     /** Reads the mode as every other choice is read. */
     static final class IsClient implements Condition {
         @Override

@@ -50,7 +50,7 @@ class LayersTest {
             entry("settings", List.of("values", "spi")),
             entry("admin", List.of("values")),
             entry("lock", List.of("values")),
-            entry("nio", List.of("values")),
+            entry("nio", List.of("values", "folder")),
             entry("folder", List.of("values")),
             entry("profile", List.of()),
             entry("jdbc", List.of()));
@@ -131,7 +131,7 @@ class LayersTest {
         layers.put("gateway.web", with(base, "cluster.monitor"));
         layers.put("gateway.http", with(base, "gateway.web", "access", "json", "cluster.monitor"));
         layers.put("gateway.s3", with(base, "gateway.web", "access", "base.encryption"));
-        layers.put("spring", List.of("node", "micrometer", "base.wire", "json", "settings", "spi"));
+        layers.put("spring", List.of("node", "micrometer", "base.wire", "json", "settings", "spi", "nio"));
         return layers;
     }
 
