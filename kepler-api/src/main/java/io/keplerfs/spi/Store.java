@@ -550,6 +550,19 @@ public interface Store extends AutoCloseable {
             return range.firstOf(pendingWrites(range.bucket()).stream().map(PendingWriteRow::key));
         }
 
+        /**
+         * Registers with pending writes above the cursor, in the order of {@link RegisterKey}. Null from the start. The default reads
+         * all pending writes.
+         */
+        default List<RegisterKey> pendingKeysAfter(@Nullable RegisterKey cursor, int limit) {
+            return pendingWrites((String) null).stream()
+                    .map(PendingWriteRow::key)
+                    .filter(key -> cursor == null || key.compareTo(cursor) > 0)
+                    .distinct()
+                    .limit(limit)
+                    .toList();
+        }
+
         /** The members that the node knew last. */
         List<MemberInfo> peers();
 

@@ -53,6 +53,7 @@ import io.keplerfs.files.write.RoomCheck;
 import io.keplerfs.values.NodeId;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -109,7 +110,7 @@ public final class FileServices {
         chunks = node.chunkReader();
         partLists = new PartLists(chunks);
         Supplier<Set<NodeId>> otherNodes = () -> otherNodes(node, peers.get());
-        keyComparison = new KeyComparison(node, otherNodes);
+        keyComparison = new KeyComparison(node, otherNodes, this::keysOfPendingWrites);
         keyComparison.serve();
         encryption = new FileEncryption(node.wrappingKeys(), keyComparison, views::level);
         keyNames = new KeyNameCheck(node, keyComparison);
@@ -176,5 +177,9 @@ public final class FileServices {
 
     StreamCalls streams(AsyncCalls async) {
         return new StreamCalls(workers, async, workerUploadPermits);
+    }
+
+    private CompletableFuture<Set<String>> keysOfPendingWrites() {
+        return fastWrites.keysInUse();
     }
 }

@@ -11,13 +11,11 @@ import io.keplerfs.base.encryption.KeyFingerprints;
 import io.keplerfs.base.encryption.KeyLoader;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.base.wire.FormatLevel;
-import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.files.KeyMessages.Request;
 import io.keplerfs.files.KeyMessages.Response;
 import io.keplerfs.files.content.MemberKeys;
 import io.keplerfs.files.context.NodeContext;
-import io.keplerfs.files.format.Manifest;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -66,6 +64,7 @@ final class KeyComparison implements MemberKeys {
     private final Loop loop;
     private final WrappingKeys keys;
     private final Supplier<Set<NodeId>> others;
+    private final Supplier<CompletableFuture<Set<String>>> pendingKeys;
     private final KeyLoader loader;
     private final Map<NodeId, Peer> peers = new TreeMap<>();
     private KeyFingerprints told;
@@ -101,8 +100,13 @@ final class KeyComparison implements MemberKeys {
         long askedNanos;
     }
 
-    /** @param others the other nodes that may serve calls, also those that own nothing */
-    KeyComparison(NodeContext node, Supplier<Set<NodeId>> others) {
+    /**
+     * @param others the other nodes that may serve calls, also those that own nothing
+     * @param pendingKeys finds the fingerprints of the keys that pending fast writes need
+     */
+    KeyComparison(
+            NodeContext node, Supplier<Set<NodeId>> others, Supplier<CompletableFuture<Set<String>>> pendingKeys) {
+        this.pendingKeys = pendingKeys;
         this.node = node;
         this.loop = node.loop();
         this.keys = node.wrappingKeys();
@@ -335,19 +339,10 @@ final class KeyComparison implements MemberKeys {
                 .handle((loaded, failure) -> failure == null ? "" : CANNOT_LOAD)
                 .thenCompose(failure -> {
                     Set<String> unfinished = new TreeSet<>(keys.ofRunningWrites());
-                    return node.store()
-                            .read(tables -> tables.pendingWrites((String) null))
-                            .thenApply(pending -> {
-                                pending.stream()
-                                        .map(row -> RegisterValue.decode(row.value()))
-                                        .filter(value -> !value.absent())
-                                        .flatMap(value -> keys
-                                                .fingerprintIn(
-                                                        Manifest.of(value).notes())
-                                                .stream())
-                                        .forEach(unfinished::add);
-                                return response(List.copyOf(unfinished), failure);
-                            });
+                    return pendingKeys.get().thenApply(pending -> {
+                        unfinished.addAll(pending);
+                        return response(List.copyOf(unfinished), failure);
+                    });
                 });
     }
 

@@ -161,14 +161,12 @@ final class JavaCalls {
                 call(
                         "KeplerCluster.listBuckets",
                         node -> node.cluster.listBuckets(PAGE).iterator().next()),
-                // The first step accounts for the key of every pending fast write.
                 call(
-                                "DataKeys.rewrapStep",
-                                node -> node.admin
-                                        .dataKeys()
-                                        .rewrapStepAsync(Optional.empty())
-                                        .get())
-                        .ofAll(),
+                        "DataKeys.rewrapStep",
+                        node -> node.admin
+                                .dataKeys()
+                                .rewrapStepAsync(Optional.empty())
+                                .get()),
                 call("DataKeys.rewrap", node -> node.admin.dataKeys().rewrap(counts -> {}))
                         .ofAll(),
                 call("Quotas.usage", node -> node.admin.quotas().usage("box")),

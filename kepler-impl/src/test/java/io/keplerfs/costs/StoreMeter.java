@@ -12,16 +12,20 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Counts what nodes read from their stores and write to them. Thread-safe. */
-final class StoreMeter {
+public final class StoreMeter {
 
     /** What an argument without content counts as. */
     private static final long FIELD_BYTES = 32;
+
+    /** They read every task, however short their result is. */
+    private static final Set<String> SCANS_OF_THE_QUEUE = Set.of("queued", "backlog", "backlogOf");
 
     private final AtomicLong rowsRead = new AtomicLong();
     private final AtomicLong liveRegistersRead = new AtomicLong();
@@ -29,7 +33,7 @@ final class StoreMeter {
     private final AtomicLong bytesWritten = new AtomicLong();
 
     /** @param rowsRead a chunk, and a query that finds nothing, count as one */
-    record Cost(long rowsRead, long bytesRead, long bytesWritten) {
+    public record Cost(long rowsRead, long bytesRead, long bytesWritten) {
 
         Cost since(Cost earlier) {
             return new Cost(
@@ -51,7 +55,7 @@ final class StoreMeter {
         }
     }
 
-    Cost total() {
+    public Cost total() {
         return new Cost(rowsRead.get(), bytesRead.get(), bytesWritten.get());
     }
 
@@ -61,7 +65,7 @@ final class StoreMeter {
     }
 
     @SuppressWarnings("unchecked") // the types of Store.read and Store.write
-    Store counted(Store store) {
+    public Store counted(Store store) {
         return Reflection.newProxy(Store.class, (self, method, given) -> {
             switch (method.getName()) {
                 case "read" -> {
@@ -86,6 +90,8 @@ final class StoreMeter {
             if (method.getDeclaringClass() == Store.Transaction.class) {
                 Stream.of(Objects.requireNonNullElse(given, new Object[0]))
                         .forEach(argument -> bytesWritten.addAndGet(bytesOf(argument)));
+            } else if (SCANS_OF_THE_QUEUE.contains(method.getName())) {
+                rowsRead.addAndGet(((Store.Snapshot) tables).queued());
             } else {
                 countRead(result instanceof Map<?, ?> map ? map.values() : result);
             }

@@ -230,6 +230,24 @@ interface TableContract extends StoreUnderTest {
     }
 
     @Test
+    default void keysWithPendingWritesOfAllBucketsComeInPages() {
+        List<RegisterKey> keys = List.of(
+                new RegisterKey("notes", 7, "x"),
+                new RegisterKey("photos", 0, "\uE000"),
+                new RegisterKey("photos", 0, "\uD83D\uDE00"),
+                new RegisterKey("photos", 1, "a"));
+        write(transaction -> keys.forEach(key -> {
+            transaction.putPendingWrite(pendingWrite(key, version(1), 1));
+            transaction.putPendingWrite(pendingWrite(key, version(2), 2));
+        }));
+
+        assertThat(this.<List<RegisterKey>>read(snapshot -> snapshot.pendingKeysAfter(null, 2)))
+                .isEqualTo(keys.subList(0, 2));
+        assertThat(this.<List<RegisterKey>>read(snapshot -> snapshot.pendingKeysAfter(keys.get(1), 10)))
+                .isEqualTo(keys.subList(2, 4));
+    }
+
+    @Test
     default void keysWithPendingWritesComeInPagesAcrossShards() {
         RegisterKey first = new RegisterKey("photos", 1, "a/1");
         RegisterKey second = new RegisterKey("photos", 0, "a/\uE000");

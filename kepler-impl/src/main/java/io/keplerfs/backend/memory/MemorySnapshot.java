@@ -322,6 +322,16 @@ public class MemorySnapshot implements Store.Snapshot {
         return range.firstOf(keys.stream());
     }
 
+    @Override
+    public final List<RegisterKey> pendingKeysAfter(@Nullable RegisterKey cursor, int limit) {
+        return pendingWritesFrom(cursor == null ? new RegisterKey("", 0, "") : cursor)
+                .map(PendingWriteRow::key)
+                .filter(key -> !key.equals(cursor))
+                .distinct()
+                .limit(limit)
+                .toList();
+    }
+
     /** The stream of a view of a tree would first count all its entries. */
     private Stream<PendingWriteRow> pendingWritesFrom(RegisterKey key) {
         PendingWriteId lowest = new PendingWriteId(key, new VersionId(new UUID(0, 0)));

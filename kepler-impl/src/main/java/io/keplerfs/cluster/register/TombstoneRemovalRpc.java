@@ -21,7 +21,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -181,15 +180,10 @@ public record TombstoneRemovalRpc(
 
     private WireWriter decide(
             Store.Transaction tables, boolean remove, List<Tombstone> tombstones, Set<RegisterKey> ownShards) {
-        Set<RegisterKey> pending = new HashSet<>();
-        tombstones.stream()
-                .map(one -> one.key().bucket())
-                .distinct()
-                .forEach(bucket -> tables.pendingWrites(bucket).forEach(write -> pending.add(write.key())));
         List<Boolean> agreed = new ArrayList<>();
         List<RegisterRow> removable = new ArrayList<>();
         for (Tombstone tombstone : tombstones) {
-            boolean agrees = !pending.contains(tombstone.key());
+            boolean agrees = tables.pendingWrites(tombstone.key()).isEmpty();
             if (agrees && ownShards.contains(shardOf(tombstone.key()))) {
                 RegisterRow row = tables.register(tombstone.key());
                 agrees = hasOrHad(tables, row, tombstone.accepted()) && isBehindAllCursors(tables.stampOf(row.key()));
@@ -203,15 +197,15 @@ public record TombstoneRemovalRpc(
         }
         removeRows(tables, removable);
         boolean concerned = tombstones.isEmpty()
-                || isConcerned(tables, tombstones.get(tombstones.size() - 1).key(), ownShards, pending);
+                || isConcerned(tables, tombstones.get(tombstones.size() - 1).key(), ownShards);
         return new WireWriter().bool(true).list(agreed, WireWriter::bool).bool(concerned);
     }
 
-    private static boolean isConcerned(
-            Store.Snapshot tables, RegisterKey last, Set<RegisterKey> ownShards, Set<RegisterKey> pending) {
+    private static boolean isConcerned(Store.Snapshot tables, RegisterKey last, Set<RegisterKey> ownShards) {
         RegisterKey shard = shardOf(last);
         return ownShards.contains(shard)
-                || pending.stream().anyMatch(key -> shardOf(key).equals(shard))
+                || tables.pendingKeysAfter(shard, 1).stream()
+                        .anyMatch(key -> shardOf(key).equals(shard))
                 || tables.registersAfter(shard, 1).stream()
                         .anyMatch(row -> shardOf(row.key()).equals(shard));
     }

@@ -4,41 +4,58 @@ import io.keplerfs.base.async.Loop;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.Backlog;
+import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
 
-/** Counts the tasks of the {@link ReplicationQueue} that wait and that are done. Confined to the loop, except where a method says so. */
+/**
+ * Counts the tasks of the {@link ReplicationQueue} that wait and that are done. Confined to the loop, except where a method says so.
+ *
+ * <p>A count reads every task. So it runs beside the deliveries, never for a single new task, and the more seldom the longer it takes.
+ */
 public final class QueueCounts {
-    /** Up to this number of tasks, the backlog is computed in every period. */
+    /** Up to this number of tasks, they are counted in every period. */
     private static final long FEW = 1_000;
-    /**
-     * With more tasks, the backlog is computed after this time, and after ten times as long as it took. That is 0.2 s for
-     * 100,000 tasks, and seconds for a million.
-     */
-    private static final Duration BACKLOG_PERIOD = Duration.ofSeconds(5);
 
-    private static final int BACKLOG_SHARE = 10;
+    /** More tasks are counted after this time at the earliest, unless half of them have changed. */
+    private static final Duration SHORTEST_REST = Duration.ofSeconds(5);
+
+    /** The rest is also so many times as long as the count took. That is 0.2 s for 100,000 copies, and seconds for a million. */
+    private static final int REST_PER_COUNT = 50;
 
     private final Loop loop;
     private final Store store;
+    private final Supplier<Set<NodeId>> reachable;
     private volatile long waiting;
     private volatile boolean isLong;
     private volatile List<Backlog> backlog = List.of();
-    private boolean updatingBacklog;
-    private long nextBacklogNanos;
+    private boolean counting;
+    private boolean isEmpty = true;
+    private long nextCountNanos;
+    /** Tasks that were added or delivered since the last count began. */
+    private long changes;
+    /** The targets for which {@link #isLong} holds. Empty while the queue is short for any. */
+    private Set<NodeId> countedFor = Set.of();
+
     private long copiesDone;
     private long bytesDone;
     private final Map<String, Long> bytesDoneByKind = new HashMap<>();
 
-    QueueCounts(Loop loop, Store store) {
+    private record Count(List<Backlog> backlog, boolean isLong) {}
+
+    /** @param reachable the targets that can be reached, called on the loop */
+    QueueCounts(Loop loop, Store store, Supplier<Set<NodeId>> reachable) {
         this.loop = loop;
         this.store = store;
-        this.nextBacklogNanos = loop.nanoTime();
+        this.reachable = reachable;
+        this.nextCountNanos = loop.nanoTime();
     }
 
-    /** Number of tasks, as of the last period. Thread-safe. */
+    /** Number of tasks, as of the last period. Older if there are many, but 0 as soon as there is none. Thread-safe. */
     public long waiting() {
         return waiting;
     }
@@ -74,30 +91,55 @@ public final class QueueCounts {
         bytesDoneByKind.merge(task.kind(), task.bytes(), Long::sum);
     }
 
-    void update(long queued, boolean manyCopies) {
-        waiting = queued;
-        isLong = manyCopies;
-        updateBacklog();
+    /** Notes that so many tasks were added or delivered. */
+    void changed(int tasks) {
+        changes += tasks;
     }
 
-    /** Runs beside the deliveries, because they must not wait for it. */
-    private void updateBacklog() {
+    /** Notes whether the table has any task. The first ones are counted at once. */
+    void seen(boolean any) {
+        isEmpty = !any;
+        if (isEmpty && waiting > 0) {
+            publish(new Count(List.of(), false));
+        } else if (waiting == 0) {
+            countIfDue();
+        }
+    }
+
+    /** Called once in each period. */
+    void countIfDue() {
+        if (counting || isEmpty) {
+            return;
+        }
+        Set<NodeId> targets = Backlog.copies(backlog) < ReplicationQueue.LONG_QUEUE ? Set.of() : reachable.get();
+        long began = loop.nanoTime();
+        if (waiting > FEW && 2 * changes < waiting && began - nextCountNanos < 0 && targets.equals(countedFor)) {
+            return;
+        }
+        counting = true;
+        changes = 0;
+        countedFor = targets;
+        loop.when(store.read(tables -> count(tables, targets)), (count, failure) -> {
+            counting = false;
+            long now = loop.nanoTime();
+            nextCountNanos = now + Math.max(SHORTEST_REST.toNanos(), REST_PER_COUNT * (now - began));
+            if (count != null && !isEmpty) {
+                publish(count);
+            }
+        });
+    }
+
+    private static Count count(Store.Snapshot tables, Set<NodeId> targets) {
+        long most = ReplicationQueue.LONG_QUEUE;
+        return new Count(tables.backlog(), !targets.isEmpty() && tables.copiesQueued(targets, most) >= most);
+    }
+
+    private void publish(Count count) {
         if (Backlog.copies(backlog) == 0) {
             bytesDoneByKind.clear();
         }
-        if (waiting == 0) {
-            backlog = List.of();
-        } else if (!updatingBacklog && (waiting <= FEW || loop.nanoTime() - nextBacklogNanos >= 0)) {
-            updatingBacklog = true;
-            long began = loop.nanoTime();
-            loop.when(store.read(Store.Snapshot::backlog), (seen, failure) -> {
-                updatingBacklog = false;
-                long now = loop.nanoTime();
-                nextBacklogNanos = now + Math.max(BACKLOG_PERIOD.toNanos(), BACKLOG_SHARE * (now - began));
-                if (seen != null) {
-                    backlog = waiting == 0 ? List.of() : seen;
-                }
-            });
-        }
+        backlog = count.backlog();
+        waiting = backlog.stream().mapToLong(Backlog::tasks).sum();
+        isLong = count.isLong();
     }
 }

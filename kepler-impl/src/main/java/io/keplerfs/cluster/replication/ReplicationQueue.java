@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicationQueue {
     /**
      * With so many copies for reachable targets the queue is long. Jobs that scan a disk for missing copies then add no more,
-     * and continue later from where they were. A row and its two index entries take some 500 bytes, and all due rows are read
+     * and continue later from where they were. A row and its two index entries take some 500 bytes, and all rows are counted
      * every few seconds. Copies for other targets do not count, because it is unknown when they will become fewer.
      */
     public static final long LONG_QUEUE = 100_000;
@@ -100,16 +100,6 @@ public final class ReplicationQueue {
         CompletableFuture<Void> handle(QueueRow task);
     }
 
-    /** What one look at the table finds. */
-    private record Queued(long tasks, boolean isLong, Set<NodeId> targets) {
-        static Queued at(Store.Snapshot tables, Set<NodeId> reachable) {
-            long tasks = tables.queued();
-            Set<NodeId> targets = new TreeSet<>(tables.queuedTargets());
-            return new Queued(
-                    tasks, tasks >= LONG_QUEUE && tables.copiesQueued(reachable, LONG_QUEUE) >= LONG_QUEUE, targets);
-        }
-    }
-
     /**
      * @param targets the nodes to serve, called on the loop
      * @param mostTasks {@link #add} drops its tasks while so many wait
@@ -121,7 +111,7 @@ public final class ReplicationQueue {
         this.store = store;
         this.targets = targets;
         this.rows = new StoredTasks(loop);
-        this.counts = new QueueCounts(loop, store);
+        this.counts = new QueueCounts(loop, store, () -> Set.copyOf(Sets.filter(served(), rpc::reachable)));
         this.absent = new AbsentTargets(loop, rpc, store);
     }
 
@@ -166,6 +156,7 @@ public final class ReplicationQueue {
 
     private void look() {
         deliverDue();
+        counts.countIfDue();
         if (counts.waiting() > 0 || idleLooks++ % IDLE_LOOKS == 0) {
             Set<NodeId> served = served();
             absent.noteReachable(served);
@@ -223,9 +214,17 @@ public final class ReplicationQueue {
         }
         for (List<QueueRow> some : Lists.partition(tasks, ADDED_TOGETHER)) {
             added = added.thenCompose(before -> store.write(tables -> rows.enqueue(tables, some)))
-                    .thenRun(this::wakeUp);
+                    .thenRun(() -> loop.execute(() -> afterAdding(some)));
         }
         return added;
+    }
+
+    /** Each put adds a hint while an owner is down. The next period finds out when that owner returns. */
+    private void afterAdding(List<QueueRow> tasks) {
+        counts.changed(tasks.size());
+        if (counts.waiting() == 0 || tasks.stream().anyMatch(task -> rpc.reachable(task.target()))) {
+            deliverDue();
+        }
     }
 
     /** A new task, due at once. Thread-safe. */
@@ -248,14 +247,12 @@ public final class ReplicationQueue {
             return;
         }
         reading = true;
-        Set<NodeId> reachable =
-                counts.waiting() < LONG_QUEUE ? Set.of() : Set.copyOf(Sets.filter(served(), rpc::reachable));
-        loop.when(store.read(tables -> Queued.at(tables, reachable)), (queued, failure) -> {
+        loop.when(store.read(tables -> new TreeSet<>(tables.queuedTargets())), (queued, failure) -> {
             reading = false;
             if (queued != null) {
-                counts.update(queued.tasks(), queued.isLong());
-                if (queued.tasks() > 0) {
-                    queued.targets().stream()
+                counts.seen(!queued.isEmpty());
+                if (!queued.isEmpty()) {
+                    queued.stream()
                             .filter(served()::contains)
                             .filter(rpc::reachable)
                             .forEach(this::serve);
@@ -376,6 +373,7 @@ public final class ReplicationQueue {
         Consumer<@Nullable Throwable> ended = optional.contains(task.kind()) ? failure -> {} : watcher.apply(task);
         loop.when(deliverOne(task), (nothing, failure) -> {
             ended.accept(failure);
+            counts.changed(failure == null ? 1 : 0);
             loop.when(
                     store.write(tables -> rows.finish(tables, task, failure)),
                     (stored, storeFailure) -> done.complete(failure == null && storeFailure == null));

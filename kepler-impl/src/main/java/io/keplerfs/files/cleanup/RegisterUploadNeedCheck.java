@@ -75,8 +75,7 @@ public record RegisterUploadNeedCheck(
 
     @Override
     public Predicate<VersionId> neededHere(Store.Snapshot tables) {
-        Set<VersionId> needed = new HashSet<>(uploads.ids());
-        needed.addAll(FastWriteReferences.uploadsIn(tables));
-        return upload -> needed.contains(upload) || fastWrites.formerClusterMayNeed(upload);
+        Set<VersionId> running = new HashSet<>(uploads.ids());
+        return upload -> running.contains(upload) || fastWrites.keeps(tables, upload);
     }
 }

@@ -30,6 +30,7 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -155,10 +156,18 @@ public record BucketRemoval(
 
     /** A file that was written fast on this node, and that its owners may not know yet. */
     private static Optional<String> undelivered(Store.Snapshot tables, String space) {
-        return tables.pendingWrites(space).stream()
-                .filter(pending -> !RegisterValue.decode(pending.value()).absent())
-                .map(pending -> pending.key().key())
-                .findFirst();
+        RegisterKey cursor = new RegisterKey(space, 0, "");
+        while (true) {
+            List<RegisterKey> next = tables.pendingKeysAfter(cursor, 1);
+            if (next.isEmpty() || !next.get(0).bucket().equals(space)) {
+                return Optional.empty();
+            }
+            cursor = next.get(0);
+            if (tables.pendingWrites(cursor).stream()
+                    .anyMatch(pending -> !RegisterValue.decode(pending.value()).absent())) {
+                return Optional.of(cursor.key());
+            }
+        }
     }
 
     /**

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * one. The chunks are still here, because a node keeps those of its own pending writes. Those of a former cluster may be on
  * other nodes ({@link FormerClusterFiles#mayNeed}). Thread-safe.
  */
-record FastWriteReupload(NodeContext node, HybridClock clock, FastWriteReferences uploads) {
+record FastWriteReupload(NodeContext node, HybridClock clock, PendingWriteIndex index) {
     private static final String REASON = "fast write that waited too long";
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Logger log = LoggerFactory.getLogger(FastWriteReupload.class);
@@ -103,7 +103,7 @@ record FastWriteReupload(NodeContext node, HybridClock clock, FastWriteReference
             // A write through this node has overwritten it. It must not come back.
             return Optional.empty();
         }
-        uploads.add(RegisterValue.decode(row.value()));
+        index.add(row);
         tables.putPendingWrite(row);
         String name = ManifestCommitter.name(row.key());
         log.info("fast write {} of {} waited too long for its delivery. Its chunks are sent again", row.id(), name);

@@ -34,6 +34,7 @@ import io.keplerfs.spi.Store;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -69,6 +70,11 @@ public final class FastWrites {
     /** A first delivery within this time was not held up. An ordinary put may wait as long for a slow owner. */
     private static final Duration AT_ONCE = Duration.ofSeconds(2);
 
+    /** A start loads the pending writes of so many registers at a time. */
+    private static final int LOADED_TOGETHER = 200;
+
+    private static final Duration LOAD_AGAIN = Duration.ofMinutes(1);
+
     private static final Logger log = LoggerFactory.getLogger(FastWrites.class);
 
     private final NodeContext node;
@@ -92,6 +98,7 @@ public final class FastWrites {
     /** Keys with a pending write, and perhaps some without. It saves ordinary puts a look into the store. */
     private final Set<RegisterKey> keysWithPending = ConcurrentHashMap.newKeySet();
 
+    private final PendingWriteIndex index;
     private final FastWriteReferences uploads;
 
     /**
@@ -129,9 +136,10 @@ public final class FastWrites {
         this.target = target;
         this.node = node;
         this.clock = clock;
+        this.index = new PendingWriteIndex(node.wrappingKeys());
         this.uploads =
-                new FastWriteReferences(node.loop(), node.views(), node.limits().conflictRetention());
-        this.reupload = new FastWriteReupload(node, clock, uploads);
+                new FastWriteReferences(node.loop(), node.views(), node.limits().conflictRetention(), index);
+        this.reupload = new FastWriteReupload(node, clock, index);
         this.membershipCheck = new FastWriteAgeCheck(
                 node.loop(), node.views(), node.rpc().self(), node.limits().tombstoneRetention());
         this.conflicts = conflicts;
@@ -158,24 +166,52 @@ public final class FastWrites {
         return membershipCheck;
     }
 
+    /** The fingerprints of the encryption keys that pending writes need. A transaction sees a write that moves to another register once. */
+    public CompletableFuture<Set<String>> keysInUse() {
+        return node.store().write(index::fingerprints);
+    }
+
     /** Queues every pending write of earlier runs, even if its task was lost. Thread-safe. Called once. */
     public void start() {
-        CompletableFuture<Integer> queued = node.store().write(tables -> {
-            List<PendingWriteRow> allPending = tables.pendingWrites((String) null);
-            allPending.forEach(pending -> tables.enqueue(task(pending.key(), pending.id())));
-            allPending.forEach(pending -> keysWithPending.add(pending.key()));
-            allPending.forEach(pending -> uploads.add(RegisterValue.decode(pending.value())));
-            uploads.loaded();
-            return allPending.size();
-        });
-        queued.whenComplete((found, failure) -> {
-            if (failure != null) {
+        load(null, 0);
+    }
+
+    private record Loaded(List<RegisterKey> keys, List<QueueRow> tasks) {}
+
+    private void load(@Nullable RegisterKey cursor, long foundBefore) {
+        node.loop().when(node.store().read(tables -> loadPage(tables, cursor)), (page, failure) -> {
+            if (page == null) {
                 log.warn("fast writes of earlier runs cannot be read. Check this node's disk and restart it", failure);
-            } else if (found > 0) {
-                log.info("{} fast writes of earlier runs wait for their delivery", found);
-                node.queue().wakeUp();
+                node.loop().schedule(LOAD_AGAIN, () -> load(cursor, foundBefore));
+                return;
             }
+            long found = foundBefore + page.tasks().size();
+            // On a full disk the writes still have the tasks that were stored with them.
+            node.loop().when(node.queue().add(page.tasks()), (queued, notQueued) -> {
+                if (page.keys().size() == LOADED_TOGETHER) {
+                    load(page.keys().get(LOADED_TOGETHER - 1), found);
+                } else if (found > 0) {
+                    log.info("{} fast writes of earlier runs wait for their delivery", found);
+                }
+            });
         });
+    }
+
+    /** The store may run it twice, which does no harm. */
+    private Loaded loadPage(Store.Snapshot tables, @Nullable RegisterKey cursor) {
+        List<RegisterKey> keys = tables.pendingKeysAfter(cursor, LOADED_TOGETHER);
+        List<QueueRow> tasks = new ArrayList<>();
+        for (RegisterKey key : keys) {
+            keysWithPending.add(key);
+            for (PendingWriteRow pending : tables.pendingWrites(key)) {
+                index.add(pending);
+                tasks.add(task(key, pending.id()));
+            }
+        }
+        if (keys.size() < LOADED_TOGETHER) {
+            index.complete();
+        }
+        return new Loaded(keys, tasks);
     }
 
     /**
@@ -200,7 +236,7 @@ public final class FastWrites {
                 RegisterValue value =
                         new RegisterValue(version, ballot.time(), known, 0, write.tombstone(), write.payload());
                 removeOverwritten(tables, key, pending -> value.descendsFrom(pending.id()));
-                uploads.add(value);
+
                 takenJustNow.add(version);
                 FastWriteAgeCheck.note(tables, ballot.time());
                 add(tables, new PendingWriteRow(key, version, ballot, value.encode()));
@@ -218,6 +254,7 @@ public final class FastWrites {
 
     /** Makes a value a pending write, and queues its delivery. */
     void add(Store.Transaction tables, PendingWriteRow pending) {
+        index.add(pending);
         keysWithPending.add(pending.key());
         tables.putPendingWrite(pending);
         tables.enqueue(task(pending.key(), pending.id()));
@@ -237,7 +274,7 @@ public final class FastWrites {
     /** An ordinary write through this node is now the newest version. It has overwritten the pending writes before it. */
     public CompletableFuture<Void> overwritten(RegisterKey key, RegisterValue newest) {
         seen.note(key, newest);
-        if (!keysWithPending.contains(key)) {
+        if (index.isComplete() && !keysWithPending.contains(key)) {
             return completedFuture(null);
         }
         CompletableFuture<Void> removed = node.disk().write(tables -> {
@@ -280,7 +317,10 @@ public final class FastWrites {
                         .map(pending -> Attempt.of(membershipCheck, tables, pending, task)))
                 .thenCompose(Futures.ifPresent(
                         attempt -> target.spaceOf(key, Manifest.writtenOf(attempt.value()), !isAtOnce(attempt))
-                                .thenCompose(space -> deliverTo(space, attempt))));
+                                .thenCompose(space -> deliverTo(space, attempt))))
+                .thenCompose(ended -> index.has(key, version)
+                        ? node.disk().write(tables -> index.removeUnlessPending(tables, key, version))
+                        : completedFuture(null));
     }
 
     /** @param space of the bucket that the write belongs to, empty if that is deleted */
@@ -328,7 +368,7 @@ public final class FastWrites {
         return pinned.thenCompose(moved -> node.disk().write(tables -> {
                     if (CurrentVersionReader.pendingWrite(tables, pending.key(), pending.id())
                             .isPresent()) {
-                        uploads.add(moved);
+
                         add(tables, new PendingWriteRow(to, pending.id(), pending.ballot(), moved.encode()));
                         abandon(tables, pending);
                     }
@@ -502,11 +542,9 @@ public final class FastWrites {
     }
 
     private CompletableFuture<Void> remove(PendingWriteRow pending) {
-        return node.disk()
-                .write(tables -> {
-                    tables.removePendingWrite(pending.key(), pending.id());
-                    forgetKeyIfIdle(tables, pending.key());
-                })
-                .thenRun(() -> uploads.remove(pending));
+        return node.disk().write(tables -> {
+            tables.removePendingWrite(pending.key(), pending.id());
+            forgetKeyIfIdle(tables, pending.key());
+        });
     }
 }

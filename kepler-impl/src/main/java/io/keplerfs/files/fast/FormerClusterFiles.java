@@ -101,7 +101,7 @@ public final class FormerClusterFiles {
                 .onLoop(node.store()
                         .read(tables -> new Left(
                                 FormerClusterRows.first(tables),
-                                tables.pendingWrites((String) null).size())))
+                                tables.pendingKeysAfter(null, MOST_PENDING).size())))
                 .thenCompose(left -> {
                     long now = node.loop().nanoTime();
                     if (left.page().isEmpty() && (left.pending() == 0 || now - lastPageNanos > PATIENCE.toNanos())) {

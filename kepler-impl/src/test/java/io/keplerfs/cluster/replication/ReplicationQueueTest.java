@@ -498,8 +498,8 @@ class ReplicationQueueTest {
         queue.add(List.of(queue.task("greet", new byte[] {99}, OTHER, 1, "test")));
         pass(Duration.ofSeconds(1));
         assertThat(numbersUnderWay()).hasSize(5).contains(99);
-        pass(Duration.ofMinutes(2));
-        assertThat(sums).as("once in 33 seconds").hasSizeBetween(3, 4);
+        pass(Duration.ofMinutes(9));
+        assertThat(sums).as("once in 153 seconds").hasSizeBetween(3, 4);
     }
 
     @Test
@@ -516,5 +516,29 @@ class ReplicationQueueTest {
         endAll();
         pass(Duration.ofSeconds(2));
         assertThat(queue.counts().backlog()).isEmpty();
+    }
+
+    @Test
+    void aLongQueueIsCountedAgainWhenHalfOfItIsDelivered() {
+        SimProcess loop = new SimProcess(world, 0);
+        ReplicationQueue queue = new ReplicationQueue(
+                loop,
+                rpc(loop),
+                slowSums(new ArrayList<>(), Duration.ofSeconds(1)),
+                () -> Set.of(OTHER),
+                Long.MAX_VALUE);
+        queue.handle("copy", this::hold);
+        enqueue(30 * ReplicationQueue.SMALL_BATCH, OTHER, Priority.SMALL);
+        queue.start();
+        pass(Duration.ofSeconds(2));
+        assertThat(queue.counts().waiting()).isEqualTo(30 * ReplicationQueue.SMALL_BATCH);
+
+        for (int batch = 0; batch < 15; batch++) {
+            endAll();
+            pass(Duration.ofMillis(200));
+        }
+        pass(Duration.ofSeconds(2));
+
+        assertThat(queue.counts().waiting()).isEqualTo(15 * ReplicationQueue.SMALL_BATCH);
     }
 }

@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,6 +31,7 @@ public final class PendingWriteTable {
             "bucket, shard, key, id, ballot_time, ballot_node, value, checksum, log_position, log_bytes";
     public static final String THIS_WRITE = RegisterTable.THIS_KEY + " AND id = ?4";
     private static final String SELECT = "SELECT " + COLUMNS + " FROM intents ";
+    private static final String KEYS = "SELECT DISTINCT bucket, shard, key FROM intents WHERE ";
     private static final String ORDER = " ORDER BY bucket, shard, key, ballot_time, ballot_node, id";
 
     private final SqlConnection sql;
@@ -66,16 +68,34 @@ public final class PendingWriteTable {
         return bucket == null ? whole("") : whole("WHERE bucket = ?", bucket);
     }
 
-    /** Asks each shard that has any for one key more than the limit, because the first one may be that of the cursor. Damaged rows count too. */
+    /** Damaged rows count too. */
+    List<RegisterKey> keysAfter(@Nullable RegisterKey cursor, int limit) {
+        String query = KEYS + "(bucket, shard, key) > (?, ?, ?) ORDER BY bucket, shard, key LIMIT ?";
+        return sql.list(query, row -> row.register(1), cursor == null ? new RegisterKey("", 0, "") : cursor, limit);
+    }
+
+    /**
+     * Asks each shard that has any for one key more than the limit, because the first one may be that of the cursor. Once the page is
+     * full, only keys below its end are read. Damaged rows count too.
+     */
     List<RegisterKey> keys(RegisterRange range) {
-        String query =
-                "SELECT DISTINCT bucket, shard, key FROM intents WHERE bucket = ? AND shard = ? AND key >= ? ORDER BY key LIMIT ?";
-        List<RegisterKey> keys = new ArrayList<>();
+        String from = KEYS + "bucket = ? AND shard = ? AND key >= ?";
+        String first = " ORDER BY key LIMIT ?";
+        long most = range.limit() + 1L;
+        List<RegisterKey> page = List.of();
         for (int shard = shardAbove(range, -1); shard >= 0; shard = shardAbove(range, shard)) {
             RegisterKey begin = new RegisterKey(range.bucket(), shard, range.begin());
-            keys.addAll(sql.list(query, row -> row.register(1), begin, range.limit() + 1L));
+            List<RegisterKey> more = page.isEmpty() || page.size() < range.limit()
+                    ? sql.list(from + first, row -> row.register(1), begin, most)
+                    : sql.list(
+                            from + " AND key < ?" + first,
+                            row -> row.register(1),
+                            begin,
+                            page.get(page.size() - 1).key(),
+                            most);
+            page = more.isEmpty() ? page : range.firstOf(Stream.concat(page.stream(), more.stream()));
         }
-        return range.firstOf(keys.stream());
+        return page;
     }
 
     /** -1 if there is none. */

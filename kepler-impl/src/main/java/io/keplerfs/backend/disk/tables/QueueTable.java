@@ -5,6 +5,7 @@ import io.keplerfs.values.Backlog;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -20,9 +21,9 @@ interface QueueTable extends SqlTable {
     String PUT = "INSERT OR REPLACE INTO replication_queue(" + COLUMNS + ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
 
     /** The id of a task that copies a chunk begins with the 32 bytes of the chunk's id. */
-    String BACKLOG = """
-            SELECT priority, count(*), count(DISTINCT CASE WHEN priority <> 'SMALL' THEN substr(id, 1, 32) END), sum(bytes)
-              FROM replication_queue WHERE ? IN ('', kind) GROUP BY priority""";
+    String SUMS_OF_COPIES = """
+            SELECT priority, count(*), count(DISTINCT substr(id, 1, 32)), sum(bytes)
+              FROM replication_queue WHERE priority <> 'SMALL'""";
 
     String COPIES_FOR = """
             SELECT count(*) FROM (SELECT 1 FROM replication_queue
@@ -56,18 +57,38 @@ interface QueueTable extends SqlTable {
                         limit);
     }
 
+    /** Counts small tasks in an index. An outage leaves a million of them, and their sums are 0. */
     @Override
     default List<Backlog> backlog() {
-        return backlogOf("");
+        Set<NodeId> targets = queuedTargets();
+        String query = "SELECT count(*) FROM replication_queue WHERE target_node_id = ? AND priority = 'SMALL'";
+        long small = targets.stream()
+                .mapToLong(target -> sql().number(query, target))
+                .sum();
+        return withSmall(
+                small,
+                copiesQueued(targets, 1) == 0
+                        ? List.of()
+                        : sql().list(SUMS_OF_COPIES + " GROUP BY priority", QueueTable::sums));
     }
 
-    /** @param kind empty for all kinds */
     @Override
     default List<Backlog> backlogOf(String kind) {
-        return sql().list(
-                        BACKLOG,
-                        row -> new Backlog(row.constant(1, Priority.class), row.int64(2), row.int64(3), row.int64(4)),
-                        kind);
+        return withSmall(
+                sql().number("SELECT count(*) FROM replication_queue WHERE kind = ? AND priority = 'SMALL'", kind),
+                sql().list(SUMS_OF_COPIES + " AND kind = ? GROUP BY priority", QueueTable::sums, kind));
+    }
+
+    private static List<Backlog> withSmall(long small, List<Backlog> copies) {
+        List<Backlog> all = new ArrayList<>(copies);
+        if (small > 0) {
+            all.add(new Backlog(Priority.SMALL, small, 0, 0));
+        }
+        return all;
+    }
+
+    private static Backlog sums(SqlRow row) throws SQLException {
+        return new Backlog(row.constant(1, Priority.class), row.int64(2), row.int64(3), row.int64(4));
     }
 
     @Override

@@ -209,6 +209,11 @@ public sealed class SqlTransaction implements ChunkTable, ReferenceTable, QueueT
     }
 
     @Override
+    public List<RegisterKey> pendingKeysAfter(@Nullable RegisterKey cursor, int limit) {
+        return tables().pendingWrites().keysAfter(cursor, limit);
+    }
+
+    @Override
     public void putPendingWrite(PendingWriteRow write) {
         tables().registers().cache().notePendingWrites(true);
         changing(write.key()).pendingWrites().put(write);
