@@ -1,31 +1,47 @@
 package io.keplerfs.nio;
 
 import io.keplerfs.FileInfo;
+import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
+import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.text.Excerpt;
+import java.io.IOException;
 import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.GroupPrincipal;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipal;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Names attributes as {@link java.nio.file.Files} does: {@code size}, {@code basic:*} or {@code kepler:etag,meta:author}. */
 record AttributeNames(String view, List<String> names) {
     private static final String BASIC = "basic";
     private static final String KEPLER = "kepler";
-    static final Set<String> VIEWS = Set.of(BASIC, KEPLER);
+    private static final String POSIX = "posix";
+    private static final String OWNER = "owner";
+    static final Set<String> VIEWS = Set.of(BASIC, POSIX, OWNER, KEPLER);
 
     private static final String ETAG = "etag";
     private static final String CONTENT_TYPE = "contentType";
     private static final String META = "meta:";
-    private static final List<String> TIMES = List.of("lastModifiedTime", "lastAccessTime", "creationTime");
+    private static final String MODIFIED = "lastModifiedTime";
+    private static final String ACCESSED = "lastAccessTime";
+    private static final String CREATED = "creationTime";
+    private static final String GROUP = "group";
+    private static final String PERMISSIONS = "permissions";
 
     static AttributeNames parse(String text) {
         int colon = text.indexOf(':');
         String view = colon < 0 ? BASIC : text.substring(0, colon);
         if (!VIEWS.contains(view)) {
-            throw new UnsupportedOperationException("a bucket has the views basic and kepler, not " + view);
+            throw new UnsupportedOperationException(
+                    "a bucket has the views basic, posix, owner and kepler, not " + view);
         }
         return new AttributeNames(view, List.of(text.substring(colon + 1).split(",", -1)));
     }
@@ -38,9 +54,32 @@ record AttributeNames(String view, List<String> names) {
             return options.withContentType((String) attribute.value());
         } else if (name.startsWith(meta)) {
             return options.withMetadata(name.substring(meta.length()), (String) attribute.value());
+        } else if (isPermissions(attribute)) {
+            return options.withNotes(ofNewEntry(attribute));
         }
         throw new UnsupportedOperationException(
-                "a new file can have kepler:contentType and kepler:meta:<name>, not " + name);
+                "a new file can have posix:permissions, kepler:contentType and kepler:meta:<name>, not " + name);
+    }
+
+    /** The notes of a new directory or file with these attributes. */
+    static Notes ofNewEntry(FileAttribute<?>... attributes) {
+        Notes notes = Notes.NONE;
+        for (FileAttribute<?> attribute : attributes) {
+            if (!isPermissions(attribute)) {
+                throw new UnsupportedOperationException(
+                        "a new directory can have posix:permissions, not " + attribute.name());
+            }
+            notes = notes.with(FileNotes.PERMISSIONS, PosixFilePermissions.toString(permissions(attribute.value())));
+        }
+        return notes;
+    }
+
+    private static boolean isPermissions(FileAttribute<?> attribute) {
+        return List.of("posix:permissions", "unix:permissions").contains(attribute.name());
+    }
+
+    private static Set<PosixFilePermission> permissions(Object value) {
+        return ((Set<?>) value).stream().map(PosixFilePermission.class::cast).collect(Collectors.toSet());
     }
 
     /** Leaves out those attributes of the view {@code kepler} that the entry lacks. */
@@ -62,7 +101,18 @@ record AttributeNames(String view, List<String> names) {
 
     private Map<String, Object> all(Entry entry) {
         Map<String, Object> all = new HashMap<>();
-        TIMES.forEach(name -> all.put(name, entry.lastModifiedTime()));
+        if (hasOwner()) {
+            all.put(OWNER, entry.owner());
+        }
+        if (view.equals(OWNER)) {
+            return all;
+        } else if (view.equals(POSIX)) {
+            all.put(GROUP, entry.group());
+            all.put(PERMISSIONS, entry.permissions());
+        }
+        all.put(MODIFIED, entry.lastModifiedTime());
+        all.put(ACCESSED, entry.lastAccessTime());
+        all.put(CREATED, entry.creationTime());
         all.put("size", entry.size());
         all.put("isRegularFile", entry.isRegularFile());
         all.put("isDirectory", entry.isDirectory());
@@ -82,12 +132,29 @@ record AttributeNames(String view, List<String> names) {
         return view.equals(KEPLER) && (name.equals(ETAG) || name.equals(CONTENT_TYPE) || name.startsWith(META));
     }
 
-    /** Refuses to set anything but a time. */
-    void requireTime() {
+    private boolean hasOwner() {
+        return view.equals(POSIX) || view.equals(OWNER);
+    }
+
+    /** Sets the one attribute that is named. */
+    void set(BucketPath path, Object value) throws IOException {
         String name = String.join(",", names);
+        AttributeView attributes = new AttributeView(path, view);
         if (isOfPut(name)) {
             throw new UnsupportedOperationException(name + " changes only when the file is written");
-        } else if (!TIMES.contains(name)) {
+        } else if (name.equals(OWNER) && hasOwner()) {
+            attributes.setOwner((UserPrincipal) value);
+        } else if (name.equals(GROUP) && view.equals(POSIX)) {
+            attributes.setGroup((GroupPrincipal) value);
+        } else if (name.equals(PERMISSIONS) && view.equals(POSIX)) {
+            attributes.setPermissions(permissions(value));
+        } else if (List.of(MODIFIED, ACCESSED, CREATED).contains(name) && !view.equals(OWNER)) {
+            FileTime time = (FileTime) value;
+            attributes.setTimes(
+                    name.equals(MODIFIED) ? time : null,
+                    name.equals(ACCESSED) ? time : null,
+                    name.equals(CREATED) ? time : null);
+        } else {
             throw new IllegalArgumentException(
                     "the view " + view + " has no attribute '" + Excerpt.of(name) + "' to set");
         }

@@ -1,7 +1,6 @@
 package io.keplerfs.nio;
 
 import java.nio.file.FileStore;
-import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.FileAttributeView;
 import java.nio.file.attribute.FileStoreAttributeView;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +45,7 @@ final class BucketFileStore extends FileStore {
 
     @Override
     public boolean supportsFileAttributeView(Class<? extends FileAttributeView> type) {
-        return type.equals(BasicFileAttributeView.class);
+        return AttributeView.NAMES.containsKey(type);
     }
 
     @Override

@@ -1,7 +1,12 @@
 package io.keplerfs.nio;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.nio.protocol.AtomicMoves;
+import io.keplerfs.nio.protocol.Environment;
+import io.keplerfs.nio.protocol.FileLocks;
+import io.keplerfs.nio.protocol.Repeats;
 import io.keplerfs.text.Glob;
+import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -19,16 +24,28 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The file system of one bucket. It caches nothing, and knows only its open channels. Thread-safe. */
+/** The file system of one bucket. It knows only its open channels and their locks. Thread-safe. */
 final class BucketFileSystem extends FileSystem {
+    /** Appends to different files rarely share one. */
+    private static final int APPEND_TURNS = 256;
+
     private final UriLabel label;
     private final WatchFeed watchFeed;
     private final Bucket bucket;
     private final FileStore store;
+    private final Repeats repeats;
+    private final FileLocks locks;
+
+    /** Counts the writes of this file system. */
+    private final AtomicLong changes = new AtomicLong();
+
+    private final Object[] appendTurns =
+            Stream.generate(Object::new).limit(APPEND_TURNS).toArray();
 
     /** Weak, so that a channel that nobody closes does not keep its memory. Guarded by itself. */
     private final Set<Channel> channels = Collections.newSetFromMap(new WeakHashMap<>());
@@ -37,8 +54,14 @@ final class BucketFileSystem extends FileSystem {
 
     /** @param label of the node that URIs name. Empty for none */
     BucketFileSystem(String label, Bucket bucket) {
+        this(label, bucket, Environment.PROCESS);
+    }
+
+    BucketFileSystem(String label, Bucket bucket, Environment environment) {
         this.label = new UriLabel(label, bucket.name(), this);
         this.watchFeed = new WatchFeed(bucket);
+        this.repeats = new Repeats(environment);
+        this.locks = new FileLocks(bucket, repeats);
         this.bucket = bucket;
         this.store = new BucketFileStore(bucket.name());
     }
@@ -49,6 +72,49 @@ final class BucketFileSystem extends FileSystem {
             throw new ClosedFileSystemException();
         }
         return bucket;
+    }
+
+    Repeats repeats() {
+        return repeats;
+    }
+
+    AtomicMoves moves() {
+        return new AtomicMoves(bucket(), repeats);
+    }
+
+    FileLocks locks() {
+        return locks;
+    }
+
+    /** The monitor under which appends to a file run, so that those of one process do not race. */
+    Object appendTurn(BucketPath path) {
+        return appendTurns[Math.floorMod(path.key().hashCode(), APPEND_TURNS)];
+    }
+
+    /** Runs a write, after which no walk trusts its listing. */
+    <T> T change(Retry.Call<T> write) throws IOException {
+        try {
+            return write.run();
+        } finally {
+            changes.incrementAndGet();
+        }
+    }
+
+    long changeCount() {
+        return changes.get();
+    }
+
+    /** The open channels that write this file. */
+    List<OpenFile> writersOf(BucketPath path) {
+        String key = path.key();
+        synchronized (channels) {
+            return channels.stream()
+                    .flatMap(channel -> channel instanceof OpenFile file ? Stream.of(file) : Stream.empty())
+                    .filter(file -> file.isLinkedWriter()
+                            && file.path().getFileSystem().equals(this)
+                            && file.path().key().equals(key))
+                    .toList();
+        }
     }
 
     FileStore store() {
@@ -92,8 +158,10 @@ final class BucketFileSystem extends FileSystem {
 
     /** Closing a writer would store half of a file. */
     private static void end(Channel channel) throws IOException {
-        if (channel instanceof WriteChannel writer) {
-            writer.discard(new ClosedFileSystemException());
+        if (channel instanceof OpenFile file) {
+            file.discard(new ClosedFileSystemException());
+        } else if (channel instanceof BucketFileChannel fileChannel) {
+            fileChannel.discard(new ClosedFileSystemException());
         } else {
             channel.close();
         }
@@ -161,7 +229,7 @@ final class BucketFileSystem extends FileSystem {
 
     @Override
     public UserPrincipalLookupService getUserPrincipalLookupService() {
-        throw new UnsupportedOperationException("files in a bucket have no owner");
+        return Principals.LOOKUP;
     }
 
     @Override

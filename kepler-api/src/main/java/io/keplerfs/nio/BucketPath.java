@@ -1,6 +1,7 @@
 package io.keplerfs.nio;
 
 import io.keplerfs.Bucket;
+import java.io.File;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.InvalidPathException;
@@ -17,13 +18,16 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A path with the rules of Unix. A relative one begins at the root. Immutable. */
+/** A path with the rules of Unix. A relative one begins at the root. Its names are immutable. */
 final class BucketPath implements Path {
     private final BucketFileSystem fileSystem;
     private final boolean absolute;
 
     /** None is empty. The root and the empty path have none. */
     private final List<String> names;
+
+    /** What the listing of a walk knows of this entry, while the walk is at it. */
+    volatile DirectoryListing.@Nullable Listed listed;
 
     private BucketPath(BucketFileSystem fileSystem, boolean absolute, List<String> names) {
         this.fileSystem = fileSystem;
@@ -73,6 +77,13 @@ final class BucketPath implements Path {
     /** Whether this path leads to the root, as {@code /}, {@code .} and {@code /a/..} do. */
     boolean isRoot() {
         return key().isEmpty();
+    }
+
+    /** The entry with this {@linkplain #isName name} in this directory. */
+    BucketPath child(String name) {
+        List<String> longer = new ArrayList<>(names);
+        longer.add(name);
+        return with(absolute, longer);
     }
 
     /** The directory that contains the entry at this path. */
@@ -204,6 +215,12 @@ final class BucketPath implements Path {
     @Override
     public URI toUri() {
         return fileSystem.uriOf("/" + key());
+    }
+
+    @Override
+    public File toFile() {
+        throw new UnsupportedOperationException(this + " is in a bucket, and a java.io.File is always on a local disk."
+                + " Pass the path or a stream instead, or copy the file to the disk");
     }
 
     @Override

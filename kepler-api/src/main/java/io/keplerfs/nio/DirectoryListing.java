@@ -3,12 +3,16 @@ package io.keplerfs.nio;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
+import io.keplerfs.nio.protocol.MoveClaim;
+import io.keplerfs.nio.protocol.ReservedKeys;
+import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
@@ -18,60 +22,142 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Lists a directory, and reads one page at a time. It leaves out keys that no path can name. Thread-safe. */
+/**
+ * Lists a directory, and reads one page at a time. It leaves out keys that no path can name. Thread-safe.
+ *
+ * <p>A walk of the JDK asks for the attributes of each entry. It gets them from the page, for as long as it is at that entry. Other
+ * callers, and those that keep a path for later, get fresh attributes.
+ */
 final class DirectoryListing implements DirectoryStream<Path> {
+    /** As long as an NFS client trusts attributes at least. Beside the work of a slower walk, a lookup does not count. */
+    private static final Duration PAGE_TRUSTED_FOR = Duration.ofSeconds(3);
+
+    /** The JDK tells a provider in no other way that a listing is part of a walk. */
+    private static final String WALKER = "java.nio.file.FileTreeWalker";
+
+    private static final int FRAMES_TO_WALKER = 6;
+
     private final BucketPath directory;
+    private final BucketFileSystem fileSystem;
     private final Filter<? super Path> filter;
     private final ListOptions options;
+    private final boolean isOfWalk;
 
     /** The entries that were read and not yet returned. */
-    private final Deque<Path> entries = new ArrayDeque<>();
+    private final Deque<Listed> entries = new ArrayDeque<>();
 
     /** Keys of files that a directory of the same name may still follow. Such a name is listed once. */
     private final Set<String> files = new HashSet<>();
 
     private Optional<String> nextPage = Optional.empty();
-    private @Nullable Path accepted;
+    private @Nullable Listed accepted;
+    private @Nullable BucketPath returned;
     private boolean iterated;
     private boolean open = true;
 
+    /**
+     * An entry as its page shows it.
+     *
+     * @param file empty for a directory
+     * @param changeCount that of the file system before the page was read
+     */
+    record Listed(BucketPath path, Optional<FileInfo> file, long changeCount, long readNanos) {
+        boolean isTrusted() {
+            BucketFileSystem fileSystem = path.getFileSystem();
+            return fileSystem.isOpen()
+                    && changeCount == fileSystem.changeCount()
+                    && fileSystem.repeats().environment().nanoTime() - readNanos < PAGE_TRUSTED_FOR.toNanos();
+        }
+    }
+
     private DirectoryListing(BucketPath directory, Filter<? super Path> filter) {
         this.directory = directory;
+        this.fileSystem = directory.getFileSystem();
         this.filter = filter;
         this.options = ListOptions.prefix(directory.prefix()).withDelimiter("/");
+        this.isOfWalk = StackWalker.getInstance()
+                .walk(frames -> frames.limit(FRAMES_TO_WALKER)
+                        .anyMatch(frame -> frame.getClassName().equals(WALKER)));
     }
 
     static DirectoryListing open(BucketPath directory, Filter<? super Path> filter) throws IOException {
-        if (FileTree.findFile(directory).isPresent()) {
+        boolean isListedAsDirectory =
+                trusted(directory).filter(listed -> listed.file.isEmpty()).isPresent();
+        if (!isListedAsDirectory && FileTree.findFile(directory).isPresent()) {
             throw new NotDirectoryException(directory.toString());
         }
         DirectoryListing listing = new DirectoryListing(directory, filter);
-        ListPage first = FileTree.list(directory, listing.options);
-        if (first.files().isEmpty() && first.commonPrefixes().isEmpty() && !directory.isRoot()) {
+        if (!listing.read(listing.options) && !directory.isRoot()) {
             throw new NoSuchFileException(directory.toString());
         }
-        listing.add(first);
         return listing;
     }
 
-    private synchronized void add(ListPage page) {
-        for (FileInfo file : page.files()) {
-            files.add(file.key());
-            add(file.key());
+    /** Finds an entry, without a lookup if a walk is at it. A page does not have the attributes of a directory. */
+    static Entry attributesOf(BucketPath path) throws IOException {
+        Optional<Listed> listed = trusted(path);
+        Optional<Entry> known = listed.isPresent() && listed.get().file.isEmpty()
+                ? FileTree.findDirectory(path)
+                : listed.flatMap(Listed::file).map(file -> Entry.file(path, file));
+        return known.isPresent() ? known.get() : FileTree.require(path);
+    }
+
+    private static Optional<Listed> trusted(BucketPath path) {
+        return Optional.ofNullable(path.listed).filter(Listed::isTrusted);
+    }
+
+    /** Reads one page, and returns whether it had a key. */
+    private synchronized boolean read(ListOptions wanted) throws IOException {
+        long changeCount = fileSystem.changeCount();
+        ListPage page = FileTree.list(directory, wanted);
+        boolean hasKeys = !page.files().isEmpty() || !page.commonPrefixes().isEmpty();
+        Set<VersionId> moved = completeMoves(page);
+        if (!moved.isEmpty()) {
+            // Their targets may belong on this page.
+            changeCount = fileSystem.changeCount();
+            page = FileTree.list(directory, wanted);
+            moved.addAll(completeMoves(page));
         }
-        page.commonPrefixes().stream()
-                .map(prefix -> prefix.substring(0, prefix.length() - 1))
-                .filter(key -> !files.contains(key))
-                .forEach(this::add);
+        long readNanos = fileSystem.repeats().environment().nanoTime();
+        for (FileInfo file : page.files()) {
+            if (!moved.contains(file.version())) {
+                files.add(file.key());
+                add(file.key(), Optional.of(file), changeCount, readNanos);
+            }
+        }
+        for (String prefix : page.commonPrefixes()) {
+            String key = prefix.substring(0, prefix.length() - 1);
+            if (!files.contains(key) && !key.equals(ReservedKeys.DIRECTORY)) {
+                add(key, Optional.empty(), changeCount, readNanos);
+            }
+        }
         nextPage = page.next();
         // Every key between "a" and "a/" begins with "a".
         files.removeIf(key -> !nextPage.orElse("").startsWith(key));
+        return hasKeys;
     }
 
-    private void add(String key) {
-        String name = key.substring(options.prefix().length());
+    /** Returns the versions of the page that have moved away, and left nothing in their place. */
+    private Set<VersionId> completeMoves(ListPage page) throws IOException {
+        Set<VersionId> moved = new HashSet<>();
+        for (FileInfo file : page.files()) {
+            if (MoveClaim.on(file).isPresent()
+                    && FileTree.settle(directory.child(nameOf(file.key())), file)
+                            .isEmpty()) {
+                moved.add(file.version());
+            }
+        }
+        return moved;
+    }
+
+    private String nameOf(String key) {
+        return key.substring(options.prefix().length());
+    }
+
+    private void add(String key, Optional<FileInfo> file, long changeCount, long readNanos) {
+        String name = nameOf(key);
         if (BucketPath.isName(name)) {
-            entries.add(directory.resolve(name));
+            entries.add(new Listed(directory.child(name), file, changeCount, readNanos));
         }
     }
 
@@ -98,10 +184,10 @@ final class DirectoryListing implements DirectoryStream<Path> {
     private synchronized boolean findNext() {
         try {
             while (accepted == null && open && (!entries.isEmpty() || nextPage.isPresent())) {
-                Path entry = entries.poll();
+                Listed entry = entries.poll();
                 if (entry == null) {
-                    add(FileTree.list(directory, options.withAfter(nextPage.orElseThrow())));
-                } else if (filter.accept(entry)) {
+                    read(options.withAfter(nextPage.orElseThrow()));
+                } else if (filter.accept(entry.path)) {
                     accepted = entry;
                 }
             }
@@ -112,16 +198,28 @@ final class DirectoryListing implements DirectoryStream<Path> {
     }
 
     private synchronized Path takeNext() {
-        Path next = findNext() ? accepted : null;
+        Listed next = findNext() ? accepted : null;
         if (next == null) {
             throw new NoSuchElementException();
         }
         accepted = null;
-        return next;
+        leaveEntry();
+        if (isOfWalk) {
+            returned = next.path;
+            returned.listed = next;
+        }
+        return next.path;
+    }
+
+    private void leaveEntry() {
+        if (returned != null) {
+            returned.listed = null;
+        }
     }
 
     @Override
     public synchronized void close() {
         open = false;
+        leaveEntry();
     }
 }

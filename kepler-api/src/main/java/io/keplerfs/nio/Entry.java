@@ -2,10 +2,17 @@ package io.keplerfs.nio;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.Piece;
-import java.nio.file.attribute.BasicFileAttributes;
+import io.keplerfs.nio.protocol.FileNotes;
 import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.GroupPrincipal;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipal;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,7 +22,12 @@ import org.jspecify.annotations.Nullable;
  * @param hasChildren whether other keys than the marker lie below the directory
  */
 record Entry(BucketPath path, boolean isDirectory, Optional<FileInfo> stored, boolean hasChildren)
-        implements BasicFileAttributes {
+        implements PosixFileAttributes {
+    /** The owner and the group of an entry that was given none. */
+    private static final String NOBODY = "kepler";
+
+    private static final Pattern PERMISSIONS = Pattern.compile("([r-][w-][x-]){3}");
+
     static Entry file(BucketPath path, FileInfo version) {
         return new Entry(path, false, Optional.of(version), false);
     }
@@ -29,17 +41,44 @@ record Entry(BucketPath path, boolean isDirectory, Optional<FileInfo> stored, bo
 
     @Override
     public FileTime lastModifiedTime() {
-        return FileTime.from(stored.map(FileInfo::modifiedAt).orElse(Instant.EPOCH));
+        return FileTime.from(stored.map(FileNotes::modifiedAt).orElse(Instant.EPOCH));
     }
 
     @Override
     public FileTime lastAccessTime() {
-        return lastModifiedTime();
+        return time(FileNotes.ACCESSED_AT);
     }
 
     @Override
     public FileTime creationTime() {
-        return lastModifiedTime();
+        return time(FileNotes.CREATED_AT);
+    }
+
+    private FileTime time(String note) {
+        return stored.flatMap(file -> FileNotes.time(file.notes(), note))
+                .map(FileTime::from)
+                .orElseGet(this::lastModifiedTime);
+    }
+
+    @Override
+    public UserPrincipal owner() {
+        return new Principals.User(note(FileNotes.OWNER).orElse(NOBODY));
+    }
+
+    @Override
+    public GroupPrincipal group() {
+        return new Principals.Group(note(FileNotes.GROUP).orElse(NOBODY));
+    }
+
+    @Override
+    public Set<PosixFilePermission> permissions() {
+        return PosixFilePermissions.fromString(note(FileNotes.PERMISSIONS)
+                .filter(PERMISSIONS.asMatchPredicate())
+                .orElse(isDirectory ? "rwxr-xr-x" : "rw-r--r--"));
+    }
+
+    private Optional<String> note(String name) {
+        return stored.map(file -> file.notes().pairs().get(name));
     }
 
     @Override

@@ -6,8 +6,10 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.nio.protocol.MoveClaim;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
@@ -23,7 +25,7 @@ import java.util.Optional;
  * has no entries. If the key {@code a} exists too, the path names that file.
  */
 final class FileTree {
-    private static final PutOptions MARKER = PutOptions.ifAbsent().withContentType("application/x-directory");
+    private static final PutOptions MARKER = PutOptions.defaults().withContentType("application/x-directory");
 
     private FileTree() {}
 
@@ -37,10 +39,43 @@ final class FileTree {
     }
 
     static Optional<Entry> findFile(BucketPath path) throws IOException {
-        return path.isRoot() ? Optional.empty() : path.bucket().find(path.key()).map(file -> Entry.file(path, file));
+        Optional<FileInfo> found =
+                path.isRoot() ? Optional.empty() : path.bucket().find(path.key());
+        return (found.isPresent() ? settle(path, found.get()) : found).map(file -> Entry.file(path, file));
     }
 
-    private static Optional<Entry> findDirectory(BucketPath path) throws IOException {
+    /** Completes the move that has claimed a file, and returns what is left at its path. */
+    static Optional<FileInfo> settle(BucketPath path, FileInfo file) throws IOException {
+        if (MoveClaim.on(file).isEmpty()) {
+            return Optional.of(file);
+        }
+        Optional<FileInfo> left =
+                path.getFileSystem().change(() -> path.getFileSystem().moves().settle(file));
+        if (left.isEmpty()) {
+            keep(path.directory());
+        }
+        return left;
+    }
+
+    /** As {@link #find}, for a caller that will change, replace or delete what it finds. */
+    static Optional<Entry> findToChange(BucketPath path) throws IOException {
+        Optional<Entry> file = findFileToChange(path).map(version -> Entry.file(path, version));
+        return file.isPresent() ? file : findDirectory(path);
+    }
+
+    static Entry requireToChange(BucketPath path) throws IOException {
+        return findToChange(path).orElseThrow(() -> new NoSuchFileException(path.toString()));
+    }
+
+    static Optional<FileInfo> findFileToChange(BucketPath path) throws IOException {
+        Optional<FileInfo> file = findFile(path).flatMap(Entry::stored);
+        if (file.isPresent()) {
+            path.getFileSystem().moves().finishArrival(file.get());
+        }
+        return file;
+    }
+
+    static Optional<Entry> findDirectory(BucketPath path) throws IOException {
         String prefix = path.prefix();
         // The marker comes first. A second key shows that the directory has entries.
         List<FileInfo> first =
@@ -73,19 +108,50 @@ final class FileTree {
         }
     }
 
-    static void createDirectory(BucketPath path) throws IOException {
+    static void createDirectory(BucketPath path, Notes attributes) throws IOException {
         if (find(path).isPresent()) {
             throw new FileAlreadyExistsException(path.toString());
         }
         requireParent(path);
-        putMarker(path);
+        putMarker(path, attributes);
     }
 
-    static void putMarker(BucketPath directory) throws IOException {
+    static void putMarker(BucketPath directory, Notes attributes) throws IOException {
+        putEmpty(directory, directory.prefix(), MARKER.withNotes(attributes));
+    }
+
+    /** Creates the empty file or the marker of a path. */
+    static FileInfo putEmpty(BucketPath path, String key, PutOptions description) throws IOException {
+        BucketFileSystem files = path.getFileSystem();
         try {
-            directory.bucket().put(directory.prefix(), new byte[0], MARKER);
+            return files.change(() -> files.repeats()
+                    .untilKnown(
+                            description.withIfAbsent(), options -> path.bucket().put(key, new byte[0], options)));
         } catch (KeplerException failure) {
-            throw translate(failure, directory, true);
+            throw translate(failure, path, true);
+        }
+    }
+
+    /** Deletes what a path names. The writers that this file system has open for it store nothing any more. */
+    static void delete(BucketPath path) throws IOException {
+        List<OpenFile> writers = path.getFileSystem().writersOf(path);
+        Optional<Entry> entry = findToChange(path);
+        if (entry.isPresent()) {
+            delete(entry.get());
+        } else if (writers.isEmpty()) {
+            throw new NoSuchFileException(path.toString());
+        }
+        writers.forEach(OpenFile::unlink);
+    }
+
+    static void deleteFileIfExists(BucketPath path) throws IOException {
+        try {
+            Optional<FileInfo> file = findFileToChange(path);
+            if (file.isPresent()) {
+                delete(Entry.file(path, file.get()));
+            }
+        } catch (NoSuchFileException gone) {
+            // Somebody else was faster.
         }
     }
 
@@ -97,7 +163,8 @@ final class FileTree {
     static void delete(Entry entry, DeleteOptions options) throws IOException {
         requireRemovable(entry);
         BucketPath path = entry.path();
-        if (!path.bucket().delete(entry.stored().orElseThrow().key(), options)) {
+        if (!path.getFileSystem()
+                .change(() -> path.bucket().delete(entry.stored().orElseThrow().key(), options))) {
             throw new NoSuchFileException(path.toString());
         }
         keep(path.directory());
@@ -112,10 +179,10 @@ final class FileTree {
     }
 
     /** Gives a directory a marker if it has lost its last key. Code that deletes a tree expects to find it empty. */
-    private static void keep(BucketPath directory) {
+    static void keep(BucketPath directory) {
         try {
             if (!directory.isRoot() && find(directory).isEmpty()) {
-                putMarker(directory);
+                putMarker(directory, Notes.NONE);
             }
         } catch (IOException ignored) {
             // The delete has happened, so it must not fail. Only an empty directory is lost, as after Bucket.delete.

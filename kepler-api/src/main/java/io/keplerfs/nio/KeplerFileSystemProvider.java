@@ -1,7 +1,16 @@
 package io.keplerfs.nio;
 
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.URI;
+import java.nio.channels.AsynchronousFileChannel;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.file.AccessDeniedException;
@@ -13,16 +22,18 @@ import java.nio.file.FileSystem;
 import java.nio.file.LinkOption;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.FileAttributeView;
-import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.spi.FileSystemProvider;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,15 +73,39 @@ public final class KeplerFileSystemProvider extends FileSystemProvider {
     @Override
     public SeekableByteChannel newByteChannel(
             Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes) throws IOException {
-        OpenRequest request = new OpenRequest(BucketPath.of(path), options);
-        return request.writes() ? request.write(attributes) : request.read();
+        return new OpenRequest(BucketPath.of(path), options, OpenRequest.Kind.BYTE_CHANNEL).openByteChannel(attributes);
     }
 
-    /** Opens a temporary copy on the local disk, for reading only. */
+    @Override
+    public OutputStream newOutputStream(Path path, OpenOption... options) throws IOException {
+        Set<OpenOption> all =
+                new HashSet<>(options.length == 0 ? List.of(CREATE, TRUNCATE_EXISTING) : List.of(options));
+        if (all.contains(READ)) {
+            throw new IllegalArgumentException("an output stream cannot be opened with READ");
+        }
+        all.add(WRITE);
+        return Channels.newOutputStream(
+                new OpenRequest(BucketPath.of(path), all, OpenRequest.Kind.OUTPUT_STREAM).openByteChannel());
+    }
+
     @Override
     public FileChannel newFileChannel(Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
             throws IOException {
-        return new OpenRequest(BucketPath.of(path), options).readLocalCopy();
+        return new OpenRequest(BucketPath.of(path), options, OpenRequest.Kind.FILE_CHANNEL).openFileChannel(attributes);
+    }
+
+    @Override
+    public AsynchronousFileChannel newAsynchronousFileChannel(
+            Path path,
+            Set<? extends OpenOption> options,
+            @Nullable ExecutorService executor,
+            FileAttribute<?>... attributes)
+            throws IOException {
+        if (options.contains(APPEND)) {
+            throw new UnsupportedOperationException("an asynchronous channel cannot append. Use FileChannel.open");
+        }
+        OpenRequest request = new OpenRequest(BucketPath.of(path), options, OpenRequest.Kind.FILE_CHANNEL);
+        return new BucketAsyncChannel(request.openFileChannel(attributes), executor);
     }
 
     @Override
@@ -81,15 +116,32 @@ public final class KeplerFileSystemProvider extends FileSystemProvider {
 
     @Override
     public void createDirectory(Path directory, FileAttribute<?>... attributes) throws IOException {
-        if (attributes.length > 0) {
-            throw new UnsupportedOperationException("a directory cannot have the attribute " + attributes[0].name());
-        }
-        FileTree.createDirectory(BucketPath.of(directory));
+        FileTree.createDirectory(BucketPath.of(directory), AttributeNames.ofNewEntry(attributes));
+    }
+
+    @Override
+    public void createSymbolicLink(Path link, Path target, FileAttribute<?>... attributes) {
+        throw noLinks();
+    }
+
+    @Override
+    public void createLink(Path link, Path existing) {
+        throw noLinks();
+    }
+
+    @Override
+    public Path readSymbolicLink(Path link) {
+        throw noLinks();
+    }
+
+    private static UnsupportedOperationException noLinks() {
+        return new UnsupportedOperationException(
+                "a bucket has no links. Use Files.copy, which moves no byte and takes no room");
     }
 
     @Override
     public void delete(Path path) throws IOException {
-        FileTree.delete(entry(path));
+        FileTree.delete(BucketPath.of(path));
     }
 
     @Override
@@ -122,7 +174,10 @@ public final class KeplerFileSystemProvider extends FileSystemProvider {
     /** Does not look at the rights of an access key. */
     @Override
     public void checkAccess(Path path, AccessMode... modes) throws IOException {
-        if (entry(path).isRegularFile() && List.of(modes).contains(AccessMode.EXECUTE)) {
+        Entry entry = entry(path);
+        if (List.of(modes).contains(AccessMode.EXECUTE)
+                && entry.isRegularFile()
+                && !entry.permissions().contains(PosixFilePermission.OWNER_EXECUTE)) {
             throw new AccessDeniedException(path.toString());
         }
     }
@@ -130,49 +185,31 @@ public final class KeplerFileSystemProvider extends FileSystemProvider {
     @Override
     public <V extends FileAttributeView> @Nullable V getFileAttributeView(
             Path path, Class<V> type, LinkOption... options) {
-        return type.equals(BasicFileAttributeView.class) ? type.cast(new BasicView(BucketPath.of(path))) : null;
+        String name = AttributeView.NAMES.get(type);
+        return name == null ? null : type.cast(new AttributeView(BucketPath.of(path), name));
     }
 
     @Override
     public <A extends BasicFileAttributes> A readAttributes(Path path, Class<A> type, LinkOption... options)
             throws IOException {
-        if (!type.equals(BasicFileAttributes.class)) {
-            throw new UnsupportedOperationException("a bucket has no " + type.getSimpleName());
+        if (!type.equals(BasicFileAttributes.class) && !type.equals(PosixFileAttributes.class)) {
+            throw new UnsupportedOperationException(
+                    "a bucket has no " + type.getSimpleName() + ". Ask for PosixFileAttributes");
         }
-        return type.cast(entry(path));
+        return type.cast(DirectoryListing.attributesOf(BucketPath.of(path)));
     }
 
     @Override
     public Map<String, Object> readAttributes(Path path, String attributes, LinkOption... options) throws IOException {
-        return AttributeNames.parse(attributes).read(entry(path));
+        return AttributeNames.parse(attributes).read(DirectoryListing.attributesOf(BucketPath.of(path)));
     }
 
     @Override
     public void setAttribute(Path path, String attribute, Object value, LinkOption... options) throws IOException {
-        AttributeNames.parse(attribute).requireTime();
-        new BasicView(BucketPath.of(path)).setTimes((FileTime) value, null, null);
+        AttributeNames.parse(attribute).set(BucketPath.of(path), value);
     }
 
     private static Entry entry(Path path) throws IOException {
         return FileTree.require(BucketPath.of(path));
-    }
-
-    private record BasicView(BucketPath path) implements BasicFileAttributeView {
-        @Override
-        public String name() {
-            return "basic";
-        }
-
-        @Override
-        public BasicFileAttributes readAttributes() throws IOException {
-            return FileTree.require(path);
-        }
-
-        /** Changes nothing. It must not refuse, because the JDK then undoes every move from another file system. */
-        @Override
-        public void setTimes(@Nullable FileTime modified, @Nullable FileTime accessed, @Nullable FileTime created)
-                throws IOException {
-            FileTree.require(path);
-        }
     }
 }

@@ -5,7 +5,6 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.KeplerNode;
 import java.io.Closeable;
 import java.nio.file.FileSystem;
-import java.nio.file.FileSystemAlreadyExistsException;
 import java.nio.file.attribute.FileAttribute;
 
 /**
@@ -19,14 +18,15 @@ import java.nio.file.attribute.FileAttribute;
  * }
  * }</pre>
  *
- * <p>A reader sees one version of a file, and can seek in it. A writer writes from the start to the end, and its file appears at
- * {@code close()} as one atomic put. If a call of the writer fails, the old version stays.
+ * <p>A reader sees one version of a file, and can seek in it. A writer can write anywhere, and others see its changes after
+ * {@code close()} or {@code force()}, as one atomic put. If a call of the writer fails, the old version stays. Appends, atomic moves and
+ * locks work across the cluster.
  *
  * <p><b>A writer does not see the exceptions of its caller.</b> So try-with-resources stores what was written before such an
  * exception, as it does on a disk. To replace a file only by a complete one, write under another name and move, or call {@link
  * Bucket#put(String, java.io.InputStream)}.
  *
- * <p>Calls throw the exceptions of the JDK, and a {@link KeplerException} for trouble in the cluster. docs/java/nio.md lists the
+ * <p>Calls throw the exceptions of the JDK, and a {@link KeplerException} for trouble in the cluster. docs/reference/nio.md lists the
  * differences from a disk.
  */
 public final class KeplerFileSystems {

@@ -5,119 +5,211 @@ import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
+import static java.nio.file.StandardOpenOption.DSYNC;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.SPARSE;
+import static java.nio.file.StandardOpenOption.SYNC;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.nio.content.Draft;
+import io.keplerfs.nio.content.ReadChannel;
+import io.keplerfs.nio.protocol.MoveClaim;
+import io.keplerfs.nio.protocol.Repeats;
+import io.keplerfs.work.FleetingSnapshot;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.nio.channels.FileChannel;
+import java.nio.channels.NonReadableChannelException;
+import java.nio.channels.NonWritableChannelException;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
-import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.util.Optional;
 import java.util.Set;
 
-/** Opens a file as its options ask. It refuses those whose promise a bucket cannot keep. */
-record OpenRequest(BucketPath path, Set<? extends OpenOption> options) {
-    private static final Set<OpenOption> SUPPORTED =
-            Set.of(READ, WRITE, CREATE, CREATE_NEW, TRUNCATE_EXISTING, SPARSE, NOFOLLOW_LINKS);
+/** Opens a file as its options ask. */
+record OpenRequest(BucketPath path, Set<? extends OpenOption> options, Kind kind) {
+    private static final Set<OpenOption> PLAIN =
+            Set.of(WRITE, CREATE, CREATE_NEW, TRUNCATE_EXISTING, SPARSE, NOFOLLOW_LINKS);
+
+    /** A file channel that only reads fetches a file of up to this size at once, because its reads tend to be small and scattered. */
+    private static final int MOST_COPIED_BYTES = 16 << 20;
+
+    /** What the caller gets. */
+    enum Kind {
+        OUTPUT_STREAM,
+        BYTE_CHANNEL,
+        FILE_CHANNEL
+    }
 
     OpenRequest {
         options = Set.copyOf(options);
         if (options.contains(APPEND) && (options.contains(READ) || options.contains(TRUNCATE_EXISTING))) {
             throw new IllegalArgumentException("APPEND excludes READ and TRUNCATE_EXISTING");
-        } else if (!SUPPORTED.containsAll(options) || (options.contains(READ) && options.contains(WRITE))) {
-            throw new UnsupportedOperationException(path + " cannot be opened with " + options
-                    + ". A file in a bucket is either read, or written as a whole and stored at close()");
+        }
+        for (OpenOption option : options) {
+            if (!(option instanceof StandardOpenOption) && option != NOFOLLOW_LINKS) {
+                throw new UnsupportedOperationException(
+                        path + " cannot be opened with " + option + ". Use only the options of StandardOpenOption");
+            }
         }
     }
 
     boolean writes() {
-        return options.contains(WRITE);
+        return options.contains(WRITE) || appends();
     }
 
-    SeekableByteChannel read() throws IOException {
-        return path.getFileSystem().track(new ReadChannel(snapshot()));
+    boolean reads() {
+        return options.contains(READ) || !writes();
     }
 
-    FileChannel readLocalCopy() throws IOException {
-        if (writes()) {
-            throw new UnsupportedOperationException(
-                    "a FileChannel can only read " + path + ". Use Files.newByteChannel");
-        }
-        FileSnapshot file = snapshot();
-        Path copy = Files.createTempFile("kepler-", ".copy");
-        try {
-            // Files.copy would make the file anew, readable for other users.
-            try (InputStream in = file.stream();
-                    OutputStream out = Files.newOutputStream(copy)) {
-                in.transferTo(out);
-            }
-            return path.getFileSystem().track(FileChannel.open(copy, READ, DELETE_ON_CLOSE));
-        } catch (IOException | RuntimeException failure) {
-            Files.deleteIfExists(copy);
-            throw failure;
+    /** Refuses to read, or else to write, unless the options allow it. */
+    void require(boolean toRead) {
+        if (toRead && !reads()) {
+            throw new NonReadableChannelException();
+        } else if (!toRead && !writes()) {
+            throw new NonWritableChannelException();
         }
     }
 
-    private FileSnapshot snapshot() throws IOException {
-        if (path.isRoot()) {
+    boolean appends() {
+        return options.contains(APPEND);
+    }
+
+    boolean creates() {
+        return options.contains(CREATE) || options.contains(CREATE_NEW);
+    }
+
+    boolean truncates() {
+        return options.contains(TRUNCATE_EXISTING);
+    }
+
+    boolean syncs() {
+        return options.contains(SYNC) || options.contains(DSYNC);
+    }
+
+    boolean deletesOnClose() {
+        return options.contains(DELETE_ON_CLOSE);
+    }
+
+    /** Whether the caller writes a whole file and can only close it. That costs one put, so even a new file appears only then. */
+    boolean isPlain(Optional<FileInfo> found) {
+        return kind != Kind.FILE_CHANNEL && PLAIN.containsAll(options) && (truncates() || !hasContent(found));
+    }
+
+    /** A writer that comes back to parts under the key of its file stores twice. That must not put old content at risk. */
+    Draft.Parts parts(Optional<FileInfo> found) {
+        if (appends()) {
+            return Draft.Parts.HELD;
+        } else if (kind == Kind.OUTPUT_STREAM && isPlain(found)) {
+            return Draft.Parts.DIRECT_IN_TURN;
+        }
+        return isPlain(found) && !hasContent(found) ? Draft.Parts.DIRECT : Draft.Parts.HIDDEN;
+    }
+
+    private static boolean hasContent(Optional<FileInfo> file) {
+        return file.isPresent() && file.get().sizeBytes() > 0;
+    }
+
+    /** A file channel that only reads must go on when its file is replaced, also on a remote client. */
+    Draft draftOf(FileSnapshot version) throws IOException {
+        boolean isFleeting =
+                version instanceof FleetingSnapshot && !version.info().versioned();
+        boolean copies = kind == Kind.FILE_CHANNEL
+                && !writes()
+                && (isFleeting || version.info().sizeBytes() <= MOST_COPIED_BYTES);
+        Repeats repeats = path.getFileSystem().repeats();
+        return copies ? Draft.copyOf(path.bucket(), repeats, version) : Draft.of(path.bucket(), repeats, version);
+    }
+
+    SeekableByteChannel openByteChannel(FileAttribute<?>... attributes) throws IOException {
+        return writes() || deletesOnClose()
+                ? new BucketByteChannel(open(attributes))
+                : path.getFileSystem().track(new ReadChannel(snapshot().orElseThrow(this::isDirectory)));
+    }
+
+    BucketFileChannel openFileChannel(FileAttribute<?>... attributes) throws IOException {
+        return path.getFileSystem().track(new BucketFileChannel(open(attributes)));
+    }
+
+    private OpenFile open(FileAttribute<?>... attributes) throws IOException {
+        PutOptions description = PutOptions.defaults();
+        for (FileAttribute<?> attribute : attributes) {
+            description = AttributeNames.add(description, attribute);
+        }
+        return path.getFileSystem().track(writes() ? openToWrite(description) : openToRead());
+    }
+
+    private OpenFile openToRead() throws IOException {
+        Optional<FileSnapshot> file = snapshot();
+        if (file.isEmpty() && (kind != Kind.FILE_CHANNEL || deletesOnClose())) {
             throw isDirectory();
         }
+        return new OpenFile(this, file);
+    }
+
+    /** Empty for a directory. */
+    private Optional<FileSnapshot> snapshot() throws IOException {
+        if (path.isRoot()) {
+            return Optional.empty();
+        }
         try {
-            return path.bucket().snapshot(path.key(), GetOptions.defaults());
+            FileSnapshot file = path.bucket().snapshot(path.key(), GetOptions.defaults());
+            if (MoveClaim.on(file.info()).isEmpty()) {
+                return Optional.of(file);
+            }
+            Entry settled = FileTree.require(path);
+            return settled.isDirectory()
+                    ? Optional.empty()
+                    : Optional.of(path.bucket().snapshot(path.key(), GetOptions.defaults()));
         } catch (NotFoundException missing) {
-            throw FileTree.find(path).filter(Entry::isDirectory).isPresent()
-                    ? isDirectory()
-                    : FileTree.translate(missing, path, false);
+            if (FileTree.find(path).filter(Entry::isDirectory).isPresent()) {
+                return Optional.empty();
+            }
+            throw FileTree.translate(missing, path, false);
         }
     }
 
-    SeekableByteChannel write(FileAttribute<?>... attributes) throws IOException {
-        Optional<Entry> old = FileTree.find(path);
-        PutOptions put = old.isPresent() ? toReplace(old.get()) : toCreate();
-        for (FileAttribute<?> attribute : attributes) {
-            put = AttributeNames.add(put, attribute);
-        }
-        return path.getFileSystem().track(new WriteChannel(path, put.withContentTypeOf(path.key())));
+    private OpenFile openToWrite(PutOptions description) throws IOException {
+        return path.getFileSystem().repeats().untilWon(path, () -> {
+            Optional<Entry> old = FileTree.findToChange(path);
+            if (old.isEmpty()) {
+                return tryCreate(description);
+            } else if (options.contains(CREATE_NEW)) {
+                throw new FileAlreadyExistsException(path.toString());
+            } else if (old.get().isDirectory()) {
+                throw isDirectory();
+            }
+            return Optional.of(new OpenFile(this, old.get().stored(), false, description));
+        });
     }
 
-    private PutOptions toCreate() throws IOException {
-        if (!options.contains(CREATE) && !options.contains(CREATE_NEW)) {
+    /** Empty if somebody else has just created the file. */
+    private Optional<OpenFile> tryCreate(PutOptions description) throws IOException {
+        if (!creates()) {
             throw new NoSuchFileException(path.toString());
         }
         FileTree.requireParent(path);
-        boolean mayReplace = options.contains(TRUNCATE_EXISTING) && !options.contains(CREATE_NEW);
-        return mayReplace ? PutOptions.defaults() : PutOptions.ifAbsent();
-    }
-
-    private PutOptions toReplace(Entry old) throws IOException {
-        if (options.contains(CREATE_NEW)) {
-            throw new FileAlreadyExistsException(path.toString());
-        } else if (old.isDirectory()) {
-            throw isDirectory();
-        } else if (options.contains(TRUNCATE_EXISTING)) {
-            return PutOptions.defaults();
-        } else if (old.size() == 0) { // as after Files.createTempFile
-            return PutOptions.ifMatch(old.stored().orElseThrow().etag());
+        if (isPlain(Optional.empty())) {
+            return Optional.of(new OpenFile(this, Optional.empty(), false, description));
         }
-        throw new UnsupportedOperationException(
-                path + " cannot be changed in place. Add TRUNCATE_EXISTING to replace it");
+        try {
+            FileInfo created = FileTree.putEmpty(path, path.key(), description.withContentTypeOf(path.key()));
+            return Optional.of(new OpenFile(this, Optional.of(created), true, description));
+        } catch (FileAlreadyExistsException lostRace) {
+            return Optional.empty();
+        }
     }
 
-    private FileSystemException isDirectory() {
+    FileSystemException isDirectory() {
         return new FileSystemException(path.toString(), null, "this is a directory");
     }
 }

@@ -7,6 +7,7 @@ import io.keplerfs.Change;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
+import io.keplerfs.nio.protocol.ReservedKeys;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Instant;
@@ -79,7 +80,8 @@ final class WatchedDirectory {
     private Optional<String> nameOf(String fileKey) {
         int slash = fileKey.indexOf('/', prefix.length());
         return Optional.of(fileKey.substring(prefix.length(), slash < 0 ? fileKey.length() : slash))
-                .filter(BucketPath::isName);
+                .filter(BucketPath::isName)
+                .filter(name -> !prefix.isEmpty() || !name.equals(ReservedKeys.DIRECTORY));
     }
 
     /** Takes a change of any key that begins with the prefix of the directory. */

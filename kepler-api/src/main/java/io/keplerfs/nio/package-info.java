@@ -3,8 +3,9 @@
  * io.keplerfs.nio.KeplerFileSystems}.
  *
  * <p>The provider hands each call to one class: {@code FileTree} finds, creates and deletes, {@code FileCopy} copies and moves,
- * {@code OpenRequest} opens a {@code ReadChannel} or a {@code WriteChannel}, and {@code DirectoryListing} lists. They use only the
- * public calls of {@link io.keplerfs.Bucket}.
+ * {@code DirectoryListing} lists, and {@code AttributeView} sets attributes. {@code OpenRequest} opens an {@code OpenFile}, which all kinds
+ * of channels use. The package {@code content} reads and changes bytes, and {@code protocol} has the rules of moves and locks. They use
+ * only the public calls of {@link io.keplerfs.Bucket}.
  */
 @NullMarked
 package io.keplerfs.nio;

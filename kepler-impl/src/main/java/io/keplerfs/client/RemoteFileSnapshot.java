@@ -3,6 +3,7 @@ package io.keplerfs.client;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.PartInfo;
+import io.keplerfs.work.FleetingSnapshot;
 import java.io.InputStream;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -12,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>Once the bucket no longer has the version, its streams throw UnavailableException when they request more bytes.
  */
-record RemoteFileSnapshot(FileInfo info, RemoteFile source) implements FileSnapshot {
+record RemoteFileSnapshot(FileInfo info, RemoteFile source) implements FileSnapshot, FleetingSnapshot {
     @Override
     public InputStream stream(long offset, long length) {
         if (offset < 0 || length < 0 || offset > info.sizeBytes() - length) {

@@ -50,7 +50,7 @@ class LayersTest {
             entry("settings", List.of("values", "spi")),
             entry("admin", List.of("values")),
             entry("lock", List.of("values")),
-            entry("nio", List.of("values", "folder")),
+            entry("nio", List.of("values", "folder", "lock")),
             entry("folder", List.of("values")),
             entry("profile", List.of()),
             entry("jdbc", List.of()));
@@ -212,7 +212,7 @@ class LayersTest {
         Map<String, Long> sizes = MAIN.stream()
                 .filter(LayersTest::isTopLevel)
                 .map(LayersTest::packageOf)
-                .filter(name -> !name.isEmpty() && !API_LAYERS.containsKey(name) && !name.equals("junit"))
+                .filter(name -> !name.isEmpty() && !API_LAYERS.containsKey(layerOf(name)) && !name.equals("junit"))
                 .collect(Collectors.groupingBy(name -> name, Collectors.counting()));
 
         assertThat(sizes)
@@ -288,7 +288,7 @@ class LayersTest {
     };
 
     private static final String[] API_PACKAGES = Stream.concat(
-                    Stream.of("io.keplerfs"), API_LAYERS.keySet().stream().map(name -> "io.keplerfs." + name))
+                    Stream.of("io.keplerfs"), API_LAYERS.keySet().stream().map(name -> "io.keplerfs." + name + ".."))
             .toArray(String[]::new);
 
     @Test
@@ -306,9 +306,13 @@ class LayersTest {
                     .and(DescribedPredicate.not(resideInAPackage("io.keplerfs.node.jfr")))))
             // Stands above the node, as an application does.
             .and(DescribedPredicate.not(resideInAPackage("io.keplerfs.spring..")))
-            // Supplies time and randomness to leases, the only part of kepler-api that acts by itself.
+            // Supplies time and randomness to leases, which act by themselves.
             .and(DescribedPredicate.describe(
                     "not LeaseEnvironment", type -> !type.getName().startsWith("io.keplerfs.lock.LeaseEnvironment")))
+            // Does the same for file systems.
+            .and(DescribedPredicate.describe(
+                    "not ProcessEnvironment",
+                    type -> !type.getName().equals("io.keplerfs.nio.protocol.ProcessEnvironment")))
             // Names a temporary file beside the target of a download, on the caller's own disk.
             .and(DescribedPredicate.describe(
                     "not LocalFile", type -> !type.getName().equals("io.keplerfs.LocalFile")))

@@ -7,6 +7,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.PartInfo;
+import io.keplerfs.nio.content.ReadChannel;
 import io.keplerfs.values.ChunkId;
 import java.io.IOException;
 import java.io.InputStream;

@@ -19,6 +19,7 @@ import com.google.common.jimfs.Jimfs;
 import java.io.ByteArrayInputStream;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
@@ -29,6 +30,7 @@ import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileSystem;
 import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.Comparator;
@@ -60,7 +62,9 @@ class SameOutcomeTest {
             "write below a file",
             "move a directory into itself",
             "move with COPY_ATTRIBUTES",
-            "iterate after close");
+            "iterate after close",
+            "read with DELETE_ON_CLOSE",
+            "lock a region twice");
 
     @TempDir
     private Path disk;
@@ -90,7 +94,7 @@ class SameOutcomeTest {
         }
     }
 
-    /** docs/java/nio.md has the same list. */
+    /** docs/reference/nio.md has the same list. */
     @ParameterizedTest
     @MethodSource("differences")
     void aBucketDiffersOnPurpose(Difference difference) throws IOException {
@@ -109,50 +113,29 @@ class SameOutcomeTest {
 
     static List<Difference> differences() {
         return List.of(
-                new Difference(
-                        "append",
-                        in -> Files.writeString(in.at("a.txt"), "!", APPEND),
-                        UnsupportedOperationException.class),
-                new Difference(
-                        "change in place",
-                        in -> Files.writeString(in.at("a.txt"), "j", WRITE),
-                        UnsupportedOperationException.class),
-                new Difference(
-                        "read and write at once",
-                        in -> closed(Files.newByteChannel(in.at("a.txt"), READ, WRITE))
-                                .isOpen(),
-                        UnsupportedOperationException.class),
-                new Difference(
-                        "seek in a writer",
-                        in -> in.writing(out -> out.position(3).position()),
-                        UnsupportedOperationException.class),
-                new Difference(
-                        "write with SYNC",
-                        in -> Files.writeString(in.at("new"), "text", CREATE, SYNC),
-                        UnsupportedOperationException.class),
-                new Difference(
-                        "open with DELETE_ON_CLOSE",
-                        in -> closed(Files.newInputStream(in.at("a.txt"), DELETE_ON_CLOSE)) != null,
-                        UnsupportedOperationException.class),
-                new Difference(
-                        "write a FileChannel",
-                        in -> closed(FileChannel.open(in.at("empty"), WRITE)).isOpen(),
-                        UnsupportedOperationException.class),
                 new Difference("see a file before close", in -> in.writing(out -> Files.exists(in.at("new"))), false),
                 new Difference(
-                        "move with ATOMIC_MOVE",
-                        in -> Files.move(in.at("a.txt"), in.at("new"), ATOMIC_MOVE),
+                        "move a directory with ATOMIC_MOVE",
+                        in -> Files.move(in.at("hollow"), in.at("new"), ATOMIC_MOVE),
                         AtomicMoveNotSupportedException.class),
                 new Difference(
                         "move a directory with entries",
                         in -> Files.move(in.at("dir"), in.at("new")),
                         DirectoryNotEmptyException.class),
                 new Difference(
-                        "set a time",
-                        in -> Files.getLastModifiedTime(
-                                                Files.setLastModifiedTime(in.at("a.txt"), FileTime.fromMillis(0)))
-                                        .toMillis()
-                                == 0,
+                        "read below a file", in -> Files.readString(in.at("a.txt/b")), NoSuchFileException.class),
+                new Difference(
+                        "map a channel that writes",
+                        in -> SampleTree.with(
+                                FileChannel.open(in.at("a.txt"), READ, WRITE),
+                                ch -> ch.map(FileChannel.MapMode.READ_WRITE, 0, 1)
+                                        .get()),
+                        UnsupportedOperationException.class),
+                new Difference(
+                        "take a shared lock",
+                        in -> SampleTree.with(
+                                FileChannel.open(in.at("a.txt")),
+                                ch -> ch.lock(0, 1, true).isShared()),
                         false),
                 new Difference("go up from a missing directory", in -> Files.exists(in.at("no/../a.txt")), true),
                 new Difference(
@@ -243,6 +226,42 @@ class SameOutcomeTest {
                 new Call(
                         "close a writer twice",
                         in -> in.writing(out -> closed(closed(out)).isOpen())),
+                new Call("append", in -> Files.writeString(in.at("a.txt"), "!", APPEND)),
+                new Call("append to a new file", in -> Files.writeString(in.at("new"), "!", CREATE, APPEND)),
+                new Call("change in place", in -> Files.writeString(in.at("a.txt"), "j", WRITE)),
+                new Call(
+                        "seek in a writer",
+                        in -> in.writing(out -> out.position(3).write(ByteBuffer.allocate(1)))),
+                new Call("read from a writer", in -> in.writing(out -> out.read(ByteBuffer.allocate(1)))),
+                new Call("write with SYNC", in -> Files.writeString(in.at("new"), "text", CREATE, SYNC)),
+                new Call(
+                        "read with DELETE_ON_CLOSE",
+                        in -> SampleTree.with(
+                                Files.newInputStream(in.at("a.txt"), DELETE_ON_CLOSE), InputStream::read)),
+                new Call(
+                        "see a new file while its FileChannel is open",
+                        in -> SampleTree.with(
+                                FileChannel.open(in.at("new"), CREATE_NEW, WRITE), ch -> Files.exists(in.at("new")))),
+                new Call(
+                        "write to a FileChannel that reads",
+                        in -> SampleTree.with(
+                                FileChannel.open(in.at("a.txt")), ch -> ch.write(ByteBuffer.allocate(1)))),
+                new Call(
+                        "lock a region twice",
+                        in -> SampleTree.with(
+                                FileChannel.open(in.at("a.txt"), WRITE),
+                                ch -> List.of(ch.lock(), ch.tryLock(1, 1, false)))),
+                new Call(
+                        "lock a reader exclusively",
+                        in -> SampleTree.with(FileChannel.open(in.at("a.txt")), FileChannel::lock)),
+                new Call("move with ATOMIC_MOVE", in -> Files.move(in.at("a.txt"), in.at("dir/new"), ATOMIC_MOVE)),
+                new Call(
+                        "move over a file with ATOMIC_MOVE",
+                        in -> Files.move(in.at("dir/sub/c.md"), in.at("a.txt"), ATOMIC_MOVE)),
+                new Call(
+                        "set a time",
+                        in -> Files.getLastModifiedTime(
+                                Files.setLastModifiedTime(in.at("a.txt"), FileTime.fromMillis(1000)))),
                 new Call("create a file", in -> Files.createFile(in.at("new"))),
                 new Call("create a file that exists", in -> Files.createFile(in.at("a.txt"))),
                 new Call("create a file where a directory is", in -> Files.createFile(in.at("dir"))),

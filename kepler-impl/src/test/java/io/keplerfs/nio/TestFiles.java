@@ -3,8 +3,10 @@ package io.keplerfs.nio;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.FileInfo;
 import io.keplerfs.InMemoryNetwork;
+import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.UnavailableException;
@@ -26,6 +28,7 @@ import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.StreamSupport;
+import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
@@ -64,10 +67,7 @@ final class TestFiles implements BeforeAllCallback, BeforeEachCallback, AfterAll
                 chunkReads.add((ChunkId) arguments[0]);
             }
         });
-        node = KeplerNode.start(KeplerOptions.inMemory("node_a", network)
-                .chunkSizeBytes(CHUNK_BYTES)
-                .store(() -> store)
-                .build());
+        node = KeplerNode.start(options("node_a", network).store(() -> store).build());
     }
 
     @Override
@@ -85,6 +85,22 @@ final class TestFiles implements BeforeAllCallback, BeforeEachCallback, AfterAll
     @Override
     public void afterAll(ExtensionContext context) {
         node.close();
+    }
+
+    /** Those of a node with small chunks and an encryption key. */
+    static KeplerOptions.Builder options(String label, InMemoryNetwork network) {
+        return KeplerOptions.inMemory(label, network)
+                .chunkSizeBytes(CHUNK_BYTES)
+                .encryptionKeys(() -> Map.of("default", List.of(new SecretKeySpec(new byte[32], "AES"))));
+    }
+
+    /** Creates a bucket that is plain, versioned, encrypted, or both, for the numbers 0 to 3 and so on. */
+    static Bucket create(KeplerCluster cluster, String name, long number) throws IOException {
+        BucketSettings settings = number % 2 == 0
+                ? BucketSettings.DEFAULTS
+                : BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON);
+        cluster.createBucket(name, number % 4 < 2 ? settings : settings.withEncryption());
+        return cluster.bucket(name);
     }
 
     Bucket newBucket() throws IOException {

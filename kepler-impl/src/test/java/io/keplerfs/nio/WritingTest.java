@@ -131,15 +131,6 @@ class WritingTest {
     }
 
     @Test
-    void aRefusedSeekDiscardsTheFile() throws IOException {
-        SeekableByteChannel out = Files.newByteChannel(path, WRITE, TRUNCATE_EXISTING);
-        out.write(ByteBuffer.allocate(5));
-
-        assertThatThrownBy(() -> out.position(0)).isInstanceOf(UnsupportedOperationException.class);
-        assertDiscarded(out);
-    }
-
-    @Test
     void aFailedPutFailsTheClose() throws IOException {
         OutputStream out = writerWith(5);
         FILES.fail("put");
@@ -227,6 +218,7 @@ class WritingTest {
     @Test
     void aWriterWithoutTruncateExistingReplacesNoContent() throws IOException {
         OutputStream out = Files.newOutputStream(Files.createFile(FILES.path("new")), WRITE);
+        out.write(1);
         FILES.put("new");
 
         assertThatThrownBy(out::close)

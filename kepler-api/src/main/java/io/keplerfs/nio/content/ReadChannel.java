@@ -1,4 +1,4 @@
-package io.keplerfs.nio;
+package io.keplerfs.nio.content;
 
 import io.keplerfs.FileSnapshot;
 import java.io.IOException;
@@ -14,7 +14,7 @@ import java.nio.channels.SeekableByteChannel;
  * <p>After a seek it asks only for the blocks that the read touches. When the caller reads on, it asks for as many bytes as the
  * caller has read in a row. So small reads of a whole file need few requests, and at most half of the fetched blocks go unused.
  */
-final class ReadChannel implements SeekableByteChannel {
+public final class ReadChannel implements SeekableByteChannel {
     /** A node reads and checks at least this much of a chunk. */
     private static final int BLOCK_BYTES = 64 << 10;
 
@@ -38,7 +38,7 @@ final class ReadChannel implements SeekableByteChannel {
     private long position;
     private boolean open = true;
 
-    ReadChannel(FileSnapshot file) {
+    public ReadChannel(FileSnapshot file) {
         this.file = file;
         this.sizeBytes = file.info().sizeBytes();
         this.block = new byte[(int) Math.min(BLOCK_BYTES, sizeBytes)];

@@ -1,0 +1,131 @@
+package io.keplerfs.nio;
+
+import io.keplerfs.FileInfo;
+import io.keplerfs.Notes;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.nio.protocol.FileNotes;
+import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.attribute.BasicFileAttributeView;
+import java.nio.file.attribute.FileOwnerAttributeView;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.GroupPrincipal;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.attribute.UserPrincipal;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Reads and sets the attributes of a path. They are notes, so setting one makes no new version. */
+record AttributeView(BucketPath path, String name) implements PosixFileAttributeView {
+    static final Map<Class<?>, String> NAMES = Map.of(
+            BasicFileAttributeView.class,
+            "basic",
+            FileOwnerAttributeView.class,
+            "owner",
+            PosixFileAttributeView.class,
+            "posix");
+
+    @Override
+    public PosixFileAttributes readAttributes() throws IOException {
+        return DirectoryListing.attributesOf(path);
+    }
+
+    @Override
+    public UserPrincipal getOwner() throws IOException {
+        return readAttributes().owner();
+    }
+
+    @Override
+    public void setOwner(UserPrincipal owner) throws IOException {
+        if (owner instanceof GroupPrincipal) {
+            throw new FileSystemException(
+                    path.toString(), null, "the group " + owner + " cannot be its owner. Use setGroup");
+        }
+        set(Map.of(FileNotes.OWNER, owner.getName()));
+    }
+
+    @Override
+    public void setGroup(GroupPrincipal group) throws IOException {
+        set(Map.of(FileNotes.GROUP, group.getName()));
+    }
+
+    @Override
+    public void setPermissions(Set<PosixFilePermission> permissions) throws IOException {
+        set(Map.of(FileNotes.PERMISSIONS, PosixFilePermissions.toString(Set.copyOf(permissions))));
+    }
+
+    @Override
+    public void setTimes(@Nullable FileTime modified, @Nullable FileTime accessed, @Nullable FileTime created)
+            throws IOException {
+        Map<String, String> notes = new HashMap<>();
+        put(notes, FileNotes.MODIFIED_AT, modified);
+        put(notes, FileNotes.ACCESSED_AT, accessed);
+        put(notes, FileNotes.CREATED_AT, created);
+        set(notes);
+    }
+
+    private static void put(Map<String, String> notes, String note, @Nullable FileTime time) {
+        if (time != null) {
+            notes.put(note, time.toInstant().toString());
+        }
+    }
+
+    /** A file that a writer of this file system has yet to store counts as existing. */
+    private void set(Map<String, String> notes) throws IOException {
+        BucketFileSystem files = path.getFileSystem();
+        List<OpenFile> writers = files.writersOf(path);
+        writers.forEach(writer -> writer.keepAttributes(notes));
+        boolean exists = files.change(() -> files.repeats().untilWon(path, () -> trySet(notes)));
+        if (!exists && writers.isEmpty()) {
+            throw new NoSuchFileException(path.toString());
+        }
+    }
+
+    /** Tells whether the path exists. Empty if somebody else has changed it meanwhile. */
+    private Optional<Boolean> trySet(Map<String, String> notes) throws IOException {
+        Optional<Entry> entry = FileTree.find(path);
+        // The root has no key. It must not refuse, because programs that copy a tree set its attributes too.
+        if (entry.isEmpty() || path.isRoot() || notes.isEmpty()) {
+            return Optional.of(entry.isPresent());
+        }
+        Optional<FileInfo> stored = entry.get().stored();
+        try {
+            if (stored.isEmpty()) {
+                FileTree.putMarker(path, FileNotes.with(Notes.NONE, notes));
+            } else {
+                annotate(stored.get(), FileNotes.with(stored.get().notes(), notes));
+            }
+            return Optional.of(true);
+        } catch (FileAlreadyExistsException taken) {
+            if (path.bucket()
+                    .find(path.prefix())
+                    .filter(file -> file.sizeBytes() > 0)
+                    .isPresent()) {
+                throw new FileSystemException(
+                        path.toString(),
+                        null,
+                        "the key " + path.prefix() + " has content, so it cannot hold attributes");
+            }
+            return Optional.empty();
+        } catch (PreconditionFailedException changed) {
+            return Optional.empty();
+        }
+    }
+
+    private void annotate(FileInfo file, Notes notes) throws IOException {
+        if (!notes.equals(file.notes())) {
+            path.getFileSystem()
+                    .repeats()
+                    .untilKnown(() -> path.bucket().versions().replaceNotes(file, notes, false));
+        }
+    }
+}

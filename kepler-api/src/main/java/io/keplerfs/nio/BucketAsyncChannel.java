@@ -1,0 +1,173 @@
+package io.keplerfs.nio;
+
+import io.keplerfs.work.Retry;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.AsynchronousCloseException;
+import java.nio.channels.AsynchronousFileChannel;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.CompletionHandler;
+import java.nio.channels.FileLock;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the calls of a {@link BucketFileChannel} on an executor, as the JDK does with those of a file on Unix. Thread-safe. */
+final class BucketAsyncChannel extends AsynchronousFileChannel {
+    private final BucketFileChannel channel;
+    private final OpenFile file;
+    private final Executor executor;
+
+    BucketAsyncChannel(BucketFileChannel channel, @Nullable Executor executor) {
+        this.channel = channel;
+        this.file = channel.file();
+        this.executor = executor == null
+                ? file.path().getFileSystem().repeats().environment().threads()
+                : executor;
+    }
+
+    @Override
+    public Future<Integer> read(ByteBuffer target, long position) {
+        return submit(reading(target, position));
+    }
+
+    @Override
+    public <A> void read(
+            ByteBuffer target, long position, A attachment, CompletionHandler<Integer, ? super A> handler) {
+        submit(reading(target, position), attachment, handler);
+    }
+
+    private Retry.Call<Integer> reading(ByteBuffer target, long position) {
+        OpenFile.notNegative("position", position);
+        if (target.isReadOnly()) {
+            throw new IllegalArgumentException("the buffer is read-only");
+        }
+        file.request().require(true);
+        return () -> channel.read(target, position);
+    }
+
+    @Override
+    public Future<Integer> write(ByteBuffer source, long position) {
+        return submit(writing(source, position));
+    }
+
+    @Override
+    public <A> void write(
+            ByteBuffer source, long position, A attachment, CompletionHandler<Integer, ? super A> handler) {
+        submit(writing(source, position), attachment, handler);
+    }
+
+    private Retry.Call<Integer> writing(ByteBuffer source, long position) {
+        OpenFile.notNegative("position", position);
+        Objects.requireNonNull(source, "source");
+        file.request().require(false);
+        return () -> channel.write(source, position);
+    }
+
+    @Override
+    public Future<FileLock> lock(long position, long size, boolean shared) {
+        CompletableFuture<FileLock> result = new CompletableFuture<>();
+        lock(position, size, shared, result, new Completion<>() {
+            @Override
+            public void completed(FileLock lock, CompletableFuture<FileLock> future) {
+                if (!future.complete(lock)) {
+                    releaseUnwanted(lock);
+                }
+            }
+        });
+        return result;
+    }
+
+    /** Its future was cancelled, so nobody else can release it. */
+    private static void releaseUnwanted(FileLock lock) {
+        try {
+            lock.release();
+        } catch (IOException closed) {
+            // The channel has ended, and its locks with it.
+        }
+    }
+
+    @Override
+    public <A> void lock(
+            long position, long size, boolean shared, A attachment, CompletionHandler<FileLock, ? super A> handler) {
+        Objects.requireNonNull(handler, "handler");
+        BucketFileLock lock = new BucketFileLock(this, file, position, size, shared);
+        try {
+            submit(() -> lock.take(true).orElseThrow(), attachment, handler);
+        } catch (RejectedExecutionException shutDown) {
+            lock.giveUp();
+            throw shutDown;
+        }
+    }
+
+    @Override
+    public @Nullable FileLock tryLock(long position, long size, boolean shared) throws IOException {
+        file.requireOpen();
+        return new BucketFileLock(this, file, position, size, shared)
+                .take(false)
+                .orElse(null);
+    }
+
+    private <T> Future<T> submit(Retry.Call<T> call) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        submit(call, result, new Completion<>());
+        return result;
+    }
+
+    private <T, A> void submit(Retry.Call<T> call, A attachment, CompletionHandler<T, ? super A> handler) {
+        Objects.requireNonNull(handler, "handler");
+        boolean wasOpen = isOpen();
+        executor.execute(() -> {
+            T result;
+            try {
+                result = call.run();
+            } catch (IOException | RuntimeException | Error failure) {
+                boolean wasClosedMeanwhile = wasOpen && !isOpen() && failure.getClass() == ClosedChannelException.class;
+                handler.failed(wasClosedMeanwhile ? new AsynchronousCloseException() : failure, attachment);
+                return;
+            }
+            handler.completed(result, attachment);
+        });
+    }
+
+    private static class Completion<T> implements CompletionHandler<T, CompletableFuture<T>> {
+        @Override
+        public void completed(T result, CompletableFuture<T> future) {
+            future.complete(result);
+        }
+
+        @Override
+        public void failed(Throwable failure, CompletableFuture<T> future) {
+            future.completeExceptionally(failure);
+        }
+    }
+
+    @Override
+    public long size() throws IOException {
+        return file.size();
+    }
+
+    @Override
+    public AsynchronousFileChannel truncate(long size) throws IOException {
+        file.truncate(size);
+        return this;
+    }
+
+    @Override
+    public void force(boolean metaData) throws IOException {
+        file.force();
+    }
+
+    @Override
+    public boolean isOpen() {
+        return channel.isOpen();
+    }
+
+    @Override
+    public void close() throws IOException {
+        channel.close();
+    }
+}

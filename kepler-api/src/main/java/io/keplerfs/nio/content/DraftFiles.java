@@ -1,0 +1,51 @@
+package io.keplerfs.nio.content;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileInfo;
+import io.keplerfs.KeplerException;
+import io.keplerfs.ListOptions;
+import io.keplerfs.PutOptions;
+import io.keplerfs.nio.protocol.Repeats;
+import io.keplerfs.nio.protocol.ReservedKeys;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.UUID;
+
+/** Makes and removes the hidden files in which large drafts wait. */
+record DraftFiles(Bucket bucket, Repeats repeats) {
+    /** As long as an upload may pause. An older file was left by a crash. */
+    private static final Duration ABANDONED_AFTER = Duration.ofDays(7);
+
+    /** Begins a new file, and removes abandoned ones. */
+    PartWriter begin() throws KeplerException {
+        Instant oldest = repeats.environment().now().minus(ABANDONED_AFTER);
+        for (FileInfo file :
+                bucket.listPage(ListOptions.prefix(ReservedKeys.DRAFTS)).files()) {
+            if (file.modifiedAt().isBefore(oldest)) {
+                remove(file);
+            }
+        }
+        return new PartWriter(
+                bucket,
+                ReservedKeys.DRAFTS
+                        + new UUID(
+                                repeats.environment().random(),
+                                repeats.environment().random()),
+                PutOptions.defaults(),
+                repeats);
+    }
+
+    /** Leaves neither an old version nor a delete marker. */
+    void remove(FileInfo file) {
+        try {
+            if (file.versioned()) {
+                bucket.versions().delete(file.key(), file.version(), DeleteOptions.defaults());
+            } else {
+                bucket.delete(file.key());
+            }
+        } catch (KeplerException abandoned) {
+            // A later draft removes it.
+        }
+    }
+}

@@ -1,0 +1,227 @@
+package io.keplerfs.nio.protocol;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.CorruptFileException;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileInfo;
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.Piece;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.values.VersionId;
+import io.keplerfs.work.Retry;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Moves a file within its bucket so that file systems see one step. Thread-safe.
+ *
+ * <ol>
+ *   <li>The mover claims the source by a compare-and-set of its notes. Of several movers, one succeeds.
+ *   <li>It copies the source under the id in the claim, if the target is still as the claim says. The id lets that happen once at most.
+ *   <li>It deletes the source, if that is still the same version.
+ * </ol>
+ *
+ * <p>Whoever meets a claim does steps 2 and 3 too, before it goes on. If somebody else has written the target, it releases the claim
+ * instead, so the move of a crashed process replaces no newer file. Whoever changes or deletes a copy first does step 3 for it. So while
+ * a claimed source exists, its target shows whether step 2 has happened, however long ago that was.
+ */
+public record AtomicMoves(Bucket bucket, Repeats repeats) {
+    /** Far longer than a mover tries. A claim of this age that cannot be completed is released, or it would block its file for good. */
+    private static final Duration STUCK_AFTER = Duration.ofMinutes(5);
+
+    /**
+     * Tries to move a version that nobody has claimed.
+     *
+     * @param replaced the present version of the target
+     * @return the id of the copy. Empty if source or target have changed, and nothing was moved
+     * @throws IndeterminateException if the move may have happened, or may be completed by the next access
+     */
+    public Optional<VersionId> tryMove(FileInfo source, String targetKey, Optional<FileInfo> replaced)
+            throws IOException {
+        MoveClaim claim = new MoveClaim(
+                true,
+                source.key(),
+                source.version(),
+                targetKey,
+                replaced.map(FileInfo::version).orElse(VersionId.NONE),
+                VersionId.notBefore(
+                        repeats.environment().now().toEpochMilli(),
+                        repeats.environment().random()));
+        FileInfo claimed = source.withNotes(claim.addTo(FileNotes.withTimeOf(source)));
+        AtomicInteger sent = new AtomicInteger();
+        try {
+            repeats.untilKnown(() -> {
+                sent.incrementAndGet();
+                return bucket.versions().replaceNotes(source, claimed.notes(), false);
+            });
+        } catch (PreconditionFailedException refused) {
+            if (sent.get() == 1) {
+                return Optional.empty();
+            }
+            // An attempt whose answer was lost may be the reason.
+            return carryOut(claim, () -> isStillOn(claim) ? copyAndDelete(claim, claimed) : wasCopied(claim));
+        }
+        return carryOut(claim, () -> copyAndDelete(claim, claimed));
+    }
+
+    /** Once a claim may be stored, a failure no longer means that nothing will change. */
+    private Optional<VersionId> carryOut(MoveClaim claim, Retry.Call<Boolean> steps) throws IOException {
+        try {
+            return steps.run() ? Optional.of(claim.id()) : Optional.empty();
+        } catch (UnavailableException | IndeterminateException failure) {
+            throw new IndeterminateException(
+                    "the move of " + bucket.name() + "/" + claim.sourceKey() + " to " + claim.targetKey()
+                            + " is unfinished: " + failure.getMessage()
+                            + ". The file is not lost. Look for the source, which completes the move",
+                    claim.id(),
+                    failure);
+        }
+    }
+
+    private boolean isStillOn(MoveClaim claim) throws KeplerException {
+        return bucket.find(claim.sourceKey()).flatMap(MoveClaim::on).equals(Optional.of(claim));
+    }
+
+    private boolean copyAndDelete(MoveClaim claim, FileInfo claimed) throws IOException {
+        boolean isCopied;
+        try {
+            isCopied = repeats.untilKnown(claim.condition().withVersion(claim.id()), options -> copy(claim, options));
+        } catch (PreconditionFailedException | NotFoundException | IndeterminateException maybeByOthers) {
+            isCopied = wasCopied(claim);
+            if (!isCopied && maybeByOthers instanceof IndeterminateException inDoubt) {
+                throw inDoubt;
+            }
+        } catch (ForbiddenException | InvalidRequestException | CorruptFileException refused) {
+            release(claim, claimed);
+            throw refused;
+        }
+        if (isCopied) {
+            deleteSourceIfPossible(claim);
+        } else {
+            release(claim, claimed);
+        }
+        return isCopied;
+    }
+
+    /** Returns false if the copy came too late, and is undone. */
+    private boolean copy(MoveClaim claim, PutOptions options) throws KeplerException {
+        Piece source = new Piece(bucket.name(), claim.sourceKey(), Optional.of(claim.source()), 0, Piece.TO_END);
+        FileInfo copy = bucket.join(claim.targetKey(), List.of(source), options);
+        // A target that came and went lets the copy of a released claim pass. The notes that it has inherited tell.
+        boolean isVoid = claim.replaced().equals(VersionId.NONE)
+                && MoveClaim.in(copy.notes())
+                        .filter(noted -> noted.source().equals(claim.source()) && !noted.equals(claim))
+                        .isPresent();
+        if (isVoid) {
+            delete(claim.targetKey(), claim.id());
+        }
+        return !isVoid;
+    }
+
+    /** Asks the target, or else its owners. They remember the id even if the copy was replaced since. */
+    private boolean wasCopied(MoveClaim claim) throws IOException {
+        if (isAtTarget(claim)) {
+            return true;
+        }
+        try {
+            // No version has this etag. So this put writes nothing, and succeeds only as the repetition of the copy.
+            PutOptions question = PutOptions.ifMatch(VersionId.NONE.toString()).retryOf(claim.id());
+            repeats.untilKnown(question, options -> bucket.put(claim.targetKey(), new byte[0], options));
+            return true;
+        } catch (PreconditionFailedException never) {
+            return false;
+        }
+    }
+
+    private boolean isAtTarget(MoveClaim claim) throws KeplerException {
+        return bucket.find(claim.targetKey())
+                .filter(target -> target.version().equals(claim.id()))
+                .isPresent();
+    }
+
+    /**
+     * Completes or releases the claim on a file, if it has one.
+     *
+     * @return what the key has afterwards. That is still claimed if this caller cannot write now, and the copy does not exist yet
+     */
+    public Optional<FileInfo> settle(FileInfo file) throws IOException {
+        Optional<MoveClaim> found = MoveClaim.on(file);
+        if (found.isEmpty()) {
+            return Optional.of(file);
+        }
+        MoveClaim claim = found.get();
+        boolean isCopied = isAtTarget(claim) || help(claim, file);
+        if (isCopied) {
+            deleteSourceIfPossible(claim);
+        }
+        Optional<FileInfo> now = bucket.find(file.key());
+        if (now.flatMap(MoveClaim::on).equals(found)) {
+            return isCopied ? Optional.empty() : now;
+        }
+        return now.isEmpty() ? now : settle(now.get());
+    }
+
+    /** Returns whether the copy has happened. */
+    private boolean help(MoveClaim claim, FileInfo claimed) throws KeplerException {
+        try {
+            return copy(claim, claim.condition().retryOf(claim.id()));
+        } catch (KeplerException failure) {
+            VersionId target =
+                    bucket.find(claim.targetKey()).map(FileInfo::version).orElse(VersionId.NONE);
+            if (target.equals(claim.id())) {
+                return true;
+            } else if (!target.equals(claim.replaced()) || isStuck(claim)) {
+                release(claim, claimed);
+            }
+            return false;
+        }
+    }
+
+    private boolean isStuck(MoveClaim claim) {
+        Instant made = Instant.ofEpochMilli(claim.id().notBeforeMillis().orElse(0));
+        return Duration.between(made, repeats.environment().now()).abs().compareTo(STUCK_AFTER) > 0;
+    }
+
+    private void release(MoveClaim claim, FileInfo claimed) {
+        try {
+            bucket.versions().replaceNotes(claimed, claim.released().addTo(claimed.notes()), false);
+        } catch (KeplerException leftToOthers) {
+            // Either the claim is gone, or the next access meets it.
+        }
+    }
+
+    /** Deletes the source of the move that has brought this version, if it is still there. Call it before the version changes or goes. */
+    public void finishArrival(FileInfo file) throws IOException {
+        Optional<MoveClaim> claim = MoveClaim.behind(file);
+        if (claim.isPresent() && isStillOn(claim.get())) {
+            repeats.untilKnown(() -> delete(claim.get().sourceKey(), claim.get().source()));
+        }
+    }
+
+    private void deleteSourceIfPossible(MoveClaim claim) {
+        try {
+            delete(claim.sourceKey(), claim.source());
+        } catch (KeplerException leftToOthers) {
+            // The move has happened. No file system shows the source any more, and the next access deletes it.
+        }
+    }
+
+    /** Returns false if the key no longer has this version. */
+    private boolean delete(String key, VersionId version) throws KeplerException {
+        try {
+            return bucket.delete(key, DeleteOptions.ifMatch(version.toString()));
+        } catch (PreconditionFailedException gone) {
+            return false;
+        }
+    }
+}

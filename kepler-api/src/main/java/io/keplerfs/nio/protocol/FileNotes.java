@@ -1,0 +1,115 @@
+package io.keplerfs.nio.protocol;
+
+import io.keplerfs.FileInfo;
+import io.keplerfs.Hold;
+import io.keplerfs.Notes;
+import io.keplerfs.text.S3Notes;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/** Names the notes that hold the attributes of a file, and says which notes outlive a change of its content. */
+public final class FileNotes {
+    /** As in {@code rw-r--r--}. */
+    public static final String PERMISSIONS = "nio-permissions";
+
+    public static final String OWNER = "nio-owner";
+    public static final String GROUP = "nio-group";
+
+    /** In ISO 8601, as the other times. The upload of a folder writes it too, and its download reads it. */
+    public static final String MODIFIED_AT = "folder-modified-at";
+
+    public static final String ACCESSED_AT = "nio-accessed-at";
+    public static final String CREATED_AT = "nio-created-at";
+
+    private static final Set<String> OF_FILE = Set.of(PERMISSIONS, OWNER, GROUP, CREATED_AT, ACCESSED_AT);
+
+    private FileNotes() {}
+
+    /** The time in a note. Empty if the note is missing, or if somebody has written something else into it. */
+    public static Optional<Instant> time(Notes notes, String name) {
+        try {
+            return Optional.ofNullable(notes.pairs().get(name)).map(Instant::parse);
+        } catch (DateTimeException foreignNote) {
+            return Optional.empty();
+        }
+    }
+
+    /** The time that was set, or else that of the write. */
+    public static Instant modifiedAt(FileInfo file) {
+        return time(file.notes(), MODIFIED_AT).orElse(file.modifiedAt());
+    }
+
+    /** The notes with which a copy has the same attributes. */
+    public static Notes withTimeOf(FileInfo file) {
+        return file.notes().with(MODIFIED_AT, modifiedAt(file).toString());
+    }
+
+    /** The notes of a copy that keeps only the permissions, as on a disk. They equal the given ones if those have no other attribute. */
+    public static Notes ofPlainCopy(Notes original, Instant now) {
+        Notes kept = only(original, name -> name.equals(PERMISSIONS) || !isAttribute(name));
+        // Empty notes would tell the node to copy those of the original.
+        return kept.equals(original) ? original : kept.with(MODIFIED_AT, now.toString());
+    }
+
+    /** Only the attributes. */
+    public static Notes attributesIn(Notes notes) {
+        return ofNewContent(only(notes, FileNotes::isAttribute));
+    }
+
+    /** What a file keeps when all its content is replaced. */
+    public static Notes afterReplacement(Notes old) {
+        return ofNewContent(only(old, OF_FILE::contains));
+    }
+
+    /** What a file keeps when a part of it changes: all but the notes that tell of the old content, or of its origin. */
+    public static Notes afterChange(Notes old) {
+        return ofNewContent(only(
+                old,
+                name -> !name.startsWith("folder-")
+                        && !name.startsWith("kepler.")
+                        && !name.equals(MoveClaim.NOTE)
+                        && !S3Notes.OF_STORED_BYTES.contains(name)));
+    }
+
+    /** Replaces all attributes, and keeps the other notes. */
+    public static Notes withAttributes(Notes notes, Notes attributes) {
+        return with(only(notes, name -> !isAttribute(name)), attributes.pairs());
+    }
+
+    /** Adds or replaces these pairs. */
+    public static Notes with(Notes notes, Map<String, String> pairs) {
+        Map<String, String> all = new HashMap<>(notes.pairs());
+        all.putAll(pairs);
+        return new Notes(notes.tag(), all, notes.hold());
+    }
+
+    /**
+     * Returns notes that a caller can send with a copy, in place of those that the node would give it. Empty for a file of the S3
+     * endpoint: the caller may not see all its notes, and only the node knows which grants a copy may keep.
+     */
+    public static Optional<Notes> forCopy(Notes notes) {
+        Notes own = only(notes, name -> !name.equals(S3Notes.ENCRYPTION) && !name.equals(S3Notes.MULTIPART));
+        boolean isOfS3 = MoveClaim.hasTagOfWriter(notes)
+                || own.pairs().keySet().stream().anyMatch(name -> name.startsWith("s3."));
+        return isOfS3 ? Optional.empty() : Optional.of(own.withHold(Hold.NONE));
+    }
+
+    private static boolean isAttribute(String name) {
+        return OF_FILE.contains(name) || name.equals(MODIFIED_AT);
+    }
+
+    private static Notes ofNewContent(Notes notes) {
+        return new Notes("", notes.pairs(), Hold.NONE);
+    }
+
+    private static Notes only(Notes notes, Predicate<String> isKept) {
+        Map<String, String> kept = new HashMap<>(notes.pairs());
+        kept.keySet().removeIf(isKept.negate());
+        return new Notes(notes.tag(), kept, notes.hold());
+    }
+}

@@ -1,0 +1,4 @@
+package io.keplerfs.work;
+
+/** Marks a snapshot whose reads fail as soon as the bucket no longer has its version, as that of a remote client. */
+public interface FleetingSnapshot {}

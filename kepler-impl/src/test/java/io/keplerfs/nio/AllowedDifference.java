@@ -1,0 +1,24 @@
+package io.keplerfs.nio;
+
+/** The rows of the table of differences in docs/reference/nio.md, by their first column. */
+enum AllowedDifference {
+    UNSTORED_WRITES("Looking at a file that is being written"),
+    SECOND_WRITER("Two writers of one file"),
+    REPLACED_WHILE_OPEN("Reading a file that was replaced or deleted meanwhile"),
+    DIRECTORY_WITH_ENTRIES("Moving a directory with entries"),
+    ATOMIC_MOVE_OF_DIRECTORY("`ATOMIC_MOVE` of a directory, or to another bucket"),
+    PERMISSIONS_NOT_ENFORCED("Permissions and owners"),
+    TIMES("Times"),
+    SHARED_LOCKS("Shared locks, and locks of a region"),
+    BELOW_A_FILE("A path below a file"),
+    DOTS("`missing/../a`"),
+    URI_OF_DIRECTORY("The URI of a directory"),
+    MAP("`map`"),
+    LINKS("Links and `toFile()`");
+
+    final String row;
+
+    AllowedDifference(String row) {
+        this.row = row;
+    }
+}
