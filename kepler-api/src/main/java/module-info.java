@@ -2,6 +2,7 @@
 @SuppressWarnings("module") // the modules that get the settings are compiled after this one
 module io.keplerfs {
     requires static java.sql;
+    requires java.xml;
     requires static org.jspecify;
     requires static org.junit.jupiter.api;
 

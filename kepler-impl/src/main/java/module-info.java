@@ -14,7 +14,6 @@ module io.keplerfs.impl {
     requires static io.netty.transport;
     requires java.net.http;
     requires java.sql;
-    requires java.xml;
     requires static jdk.jfr;
     requires jdk.management;
     requires jdk.unsupported;

@@ -2,12 +2,12 @@ package io.keplerfs;
 
 import io.keplerfs.text.S3Notes;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Keeps the copy of a file from being more public than its original. Immutable.
@@ -18,6 +18,7 @@ import java.util.stream.Collectors;
  * <ul>
  *   <li>none and no owner, if the source has the ownership {@code BucketOwnerEnforced}
  *   <li>none and no owner, if the policy of the source has a {@code Deny} that may not cover the copy
+ *   <li>none and no owner, if a document that decides this does not parse
  *   <li>no public ones, if the source ignores them, or if the target is another bucket that blocks them
  * </ul>
  *
@@ -26,27 +27,13 @@ import java.util.stream.Collectors;
  */
 public final class CopyAccess {
     /** For a source whose settings are unknown. No grant can be trusted then. */
-    public static final CopyAccess UNKNOWN_SOURCE = new CopyAccess(Kept.NONE, Kept.NONE);
+    public static final CopyAccess UNKNOWN_SOURCE =
+            new CopyAccess(CopyAccess::withoutGrants, CopyAccess::withoutGrants);
 
-    private static final String ENFORCED = "BucketOwnerEnforced";
-    private static final String BLOCKS_ACLS = "BlockPublicAcls";
-    private static final String IGNORES_ACLS = "IgnorePublicAcls";
-    private static final List<String> BLOCK_FLAGS =
-            List.of(BLOCKS_ACLS, IGNORES_ACLS, "BlockPublicPolicy", "RestrictPublicBuckets");
+    private final UnaryOperator<Notes> underSameKey;
+    private final UnaryOperator<Notes> underOtherKey;
 
-    private static final Pattern RESOURCE = Pattern.compile("\"arn:aws:s3:::([^\"]*)\"");
-
-    /** Which grants a copy keeps. */
-    private enum Kept {
-        ALL,
-        OF_USERS,
-        NONE
-    }
-
-    private final Kept underSameKey;
-    private final Kept underOtherKey;
-
-    private CopyAccess(Kept underSameKey, Kept underOtherKey) {
+    private CopyAccess(UnaryOperator<Notes> underSameKey, UnaryOperator<Notes> underOtherKey) {
         this.underSameKey = underSameKey;
         this.underOtherKey = underOtherKey;
     }
@@ -59,17 +46,10 @@ public final class CopyAccess {
     /** As {@link #between(BucketInfo, BucketInfo)}, also for a bucket of another cluster or in a backup. */
     public static CopyAccess between(
             String sourceName, BucketSettings source, String targetName, BucketSettings target) {
-        boolean isSameBucket = sourceName.equals(targetName)
-                && List.of(S3Notes.POLICY, S3Notes.OWNERSHIP, S3Notes.BLOCK).stream()
-                        .allMatch(name -> note(source, name).equals(note(target, name)));
-        if (isSameBucket) {
-            return new CopyAccess(
-                    Kept.ALL, mayDeny(source) && mayDependOnKey(sourceName, source) ? Kept.NONE : Kept.ALL);
-        }
-        Kept kept = ignoresAllGrants(source) || mayDeny(source)
-                ? Kept.NONE
-                : isSet(source, IGNORES_ACLS) || isSet(target, BLOCKS_ACLS) ? Kept.OF_USERS : Kept.ALL;
-        return new CopyAccess(kept, kept);
+        KeplerProvider provider = KeplerProvider.find();
+        return new CopyAccess(
+                provider.notesOfCopies(sourceName, source, targetName, target, true),
+                provider.notesOfCopies(sourceName, source, targetName, target, false));
     }
 
     /** Whether the notes have an owner or an ACL. Other notes are the same under every rule, so they need no look at the buckets. */
@@ -79,8 +59,8 @@ public final class CopyAccess {
 
     /** Whether any rule gives a copy of the original this owner and this ACL. For a caller that does not know the buckets. */
     public static boolean canResultIn(Notes original, Notes copy) {
-        return Arrays.stream(Kept.values())
-                .map(kept -> keep(kept, original).pairs())
+        return Stream.of(original, withoutPublicGrants(original), withoutGrants(original))
+                .map(Notes::pairs)
                 .anyMatch(pairs -> Objects.equals(
                                 pairs.get(S3Notes.ACL), copy.pairs().get(S3Notes.ACL))
                         && Objects.equals(pairs.get(S3Notes.OWNER), copy.pairs().get(S3Notes.OWNER)));
@@ -88,12 +68,12 @@ public final class CopyAccess {
 
     /** The notes for a copy that has the key of its original. */
     public Notes notesOf(Notes original) {
-        return keep(underSameKey, original);
+        return underSameKey.apply(original);
     }
 
     /** The notes for a copy with this key. */
     public Notes notesOf(FileInfo original, String key) {
-        return keep(original.key().equals(key) ? underSameKey : underOtherKey, original.notes());
+        return (original.key().equals(key) ? underSameKey : underOtherKey).apply(original.notes());
     }
 
     /**
@@ -102,7 +82,7 @@ public final class CopyAccess {
      */
     public static Notes withoutNewGrants(Notes restored, Optional<Notes> replaced) {
         if (replaced.isEmpty()) {
-            return keep(Kept.OF_USERS, restored);
+            return withoutPublicGrants(restored);
         }
         String ofOwner = ":" + restored.pairs().getOrDefault(S3Notes.OWNER, "");
         Set<String> present = S3Notes.grantsIn(replaced.get().pairs());
@@ -113,16 +93,15 @@ public final class CopyAccess {
         return grants.isEmpty() ? restored.without(S3Notes.ACL) : restored.with(S3Notes.ACL, String.join(",", grants));
     }
 
-    private static Notes keep(Kept kept, Notes notes) {
-        return switch (kept) {
-            case ALL -> notes;
-            case NONE -> notes.without(S3Notes.ACL).without(S3Notes.OWNER);
-            case OF_USERS ->
-                Optional.ofNullable(notes.pairs().get(S3Notes.ACL))
-                        .map(CopyAccess::withoutGroups)
-                        .map(acl -> acl.isEmpty() ? notes.without(S3Notes.ACL) : notes.with(S3Notes.ACL, acl))
-                        .orElse(notes);
-        };
+    private static Notes withoutGrants(Notes notes) {
+        return notes.without(S3Notes.ACL).without(S3Notes.OWNER);
+    }
+
+    private static Notes withoutPublicGrants(Notes notes) {
+        return Optional.ofNullable(notes.pairs().get(S3Notes.ACL))
+                .map(CopyAccess::withoutGroups)
+                .map(acl -> acl.isEmpty() ? notes.without(S3Notes.ACL) : notes.with(S3Notes.ACL, acl))
+                .orElse(notes);
     }
 
     /** An ACL is a list such as {@code READ:*all,FULL_CONTROL:ann}, in which only groups have a star. */
@@ -137,55 +116,6 @@ public final class CopyAccess {
      * away that does not count at the source. They never open what the target has closed.
      */
     public static BucketSettings guarded(BucketSettings source, BucketSettings target) {
-        if (ignoresAllGrants(target)) {
-            return target;
-        } else if (ignoresAllGrants(source) || mayDeny(source)) {
-            return target.withNote(
-                    S3Notes.OWNERSHIP,
-                    element("OwnershipControls", element("Rule", element("ObjectOwnership", ENFORCED))));
-        } else if (!isSet(source, IGNORES_ACLS) || isSet(target, IGNORES_ACLS)) {
-            return target;
-        }
-        String flags = BLOCK_FLAGS.stream()
-                .map(flag -> element(flag, flag.equals(IGNORES_ACLS) || isSet(target, flag)))
-                .collect(Collectors.joining());
-        return target.withNote(S3Notes.BLOCK, element("PublicAccessBlockConfiguration", flags));
-    }
-
-    private static String element(String name, Object content) {
-        return "<" + name + ">" + content + "</" + name + ">";
-    }
-
-    private static boolean ignoresAllGrants(BucketSettings bucket) {
-        return note(bucket, S3Notes.OWNERSHIP).contains(ENFORCED);
-    }
-
-    private static boolean isSet(BucketSettings bucket, String flag) {
-        return Pattern.compile("<" + flag + ">\\s*(?i:true)")
-                .matcher(note(bucket, S3Notes.BLOCK))
-                .find();
-    }
-
-    /** In doubt the answer is yes: an escape could hide the word. */
-    private static boolean mayDeny(BucketSettings bucket) {
-        String policy = note(bucket, S3Notes.POLICY);
-        return policy.contains("\"Deny\"") || hasEscapes(policy);
-    }
-
-    /** A policy that names only the bucket and all of its keys, such as one that demands TLS, treats a copy as it treats the original. */
-    private static boolean mayDependOnKey(String name, BucketSettings bucket) {
-        String policy = note(bucket, S3Notes.POLICY);
-        return hasEscapes(policy)
-                || !RESOURCE.matcher(policy)
-                        .results()
-                        .allMatch(resource -> List.of(name, name + "/*").contains(resource.group(1)));
-    }
-
-    private static boolean hasEscapes(String json) {
-        return json.contains("\\u");
-    }
-
-    private static String note(BucketSettings bucket, String name) {
-        return bucket.notes().getOrDefault(name, "");
+        return KeplerProvider.find().guardedSettings(source, target);
     }
 }

@@ -5,8 +5,10 @@ import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
 import java.io.IOException;
 import java.net.URI;
+import java.time.Instant;
 import java.util.List;
 import java.util.ServiceLoader;
+import java.util.function.UnaryOperator;
 
 /**
  * Connects this API with its implementation. {@link ServiceLoader} finds it, so that an application compiles against
@@ -49,5 +51,21 @@ public interface KeplerProvider {
     /** See {@link BuiltIns#membership}. */
     default Membership gossipMembership() {
         throw new UnsupportedOperationException(getClass().getName() + " has no built-in membership");
+    }
+
+    /** See {@link CopyAccess#between}. An implementation that cannot read the rules of buckets lets a copy keep no grant. */
+    default UnaryOperator<Notes> notesOfCopies(
+            String sourceName, BucketSettings source, String targetName, BucketSettings target, boolean hasSameKey) {
+        return CopyAccess.UNKNOWN_SOURCE::notesOf;
+    }
+
+    /** See {@link CopyAccess#guarded}. */
+    default BucketSettings guardedSettings(BucketSettings source, BucketSettings target) {
+        throw new UnsupportedOperationException(getClass().getName() + " cannot read the rules of buckets");
+    }
+
+    /** Gives the notes of a restored version the default retention of its bucket, unless they have a retention. */
+    default Notes withDefaultRetention(BucketSettings bucket, Notes notes, Instant written) {
+        return notes;
     }
 }

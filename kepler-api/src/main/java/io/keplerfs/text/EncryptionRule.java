@@ -1,8 +1,10 @@
 package io.keplerfs.text;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -17,19 +19,30 @@ public record EncryptionRule(String keyName, boolean isNamed) {
 
     public static final Pattern KEY_NAME = Pattern.compile("[!-~]{1,255}");
 
-    private static final Pattern ALGORITHM = Pattern.compile("<SSEAlgorithm\\b[^>]*>([^<]*)<");
-    private static final Pattern KEY_ID = Pattern.compile("<KMSMasterKeyID\\b[^>]*>([^<]*)<");
-    private static final Pattern BLOCKED = Pattern.compile("(?s)<BlockedEncryptionTypes\\b.*</BlockedEncryptionTypes>");
+    private static final String ROOT = "ServerSideEncryptionConfiguration";
+    private static final String BY_DEFAULT = "ApplyServerSideEncryptionByDefault";
     private static final String KMS = "aws:kms";
 
-    /** @param notes of a bucket. Empty if it does not encrypt */
+    /** @param notes of a bucket. Empty if it does not encrypt. A document that does not parse asks for the default key */
     public static Optional<EncryptionRule> in(Map<String, String> notes) {
-        String document = notes.get(S3Notes.ENCRYPTION);
-        return document == null
-                ? Optional.empty()
-                : text(ALGORITHM, document)
-                        .map(algorithm ->
-                                new EncryptionRule(text(KEY_ID, document).orElse(DEFAULT_KEY), algorithm.equals(KMS)));
+        Optional<Xml> rule = ruleIn(notes);
+        if (rule.isEmpty()) {
+            return Optional.of(new EncryptionRule(DEFAULT_KEY, false))
+                    .filter(inDoubt -> notes.containsKey(S3Notes.ENCRYPTION));
+        }
+        return rule.get()
+                .child(BY_DEFAULT)
+                .flatMap(byDefault -> text(byDefault, "SSEAlgorithm")
+                        .map(algorithm -> new EncryptionRule(
+                                text(byDefault, "KMSMasterKeyID").orElse(DEFAULT_KEY), algorithm.equals(KMS))));
+    }
+
+    /** The kinds of encryption that a bucket refuses, such as {@code SSE-C}. */
+    public static List<String> blockedTypes(Map<String, String> notes) {
+        return blockedIn(notes).stream()
+                .flatMap(types -> types.children("EncryptionType").stream())
+                .map(type -> type.text().strip())
+                .toList();
     }
 
     /**
@@ -50,11 +63,9 @@ public record EncryptionRule(String keyName, boolean isNamed) {
      * @throws IllegalArgumentException if no key can have this name
      */
     public static Optional<String> note(Map<String, String> notes, Optional<String> keyName) {
-        Matcher blocked = BLOCKED.matcher(notes.getOrDefault(S3Notes.ENCRYPTION, ""));
-        String rule = keyName.map(EncryptionRule::byDefault).orElse("") + (blocked.find() ? blocked.group() : "");
-        return rule.isEmpty()
-                ? Optional.empty()
-                : Optional.of(element("ServerSideEncryptionConfiguration", element("Rule", rule)));
+        String rule = keyName.map(EncryptionRule::byDefault).orElse("")
+                + blockedIn(notes).map(Xml::toString).orElse("");
+        return rule.isEmpty() ? Optional.empty() : Optional.of(element(ROOT, element("Rule", rule)));
     }
 
     private static String byDefault(String keyName) {
@@ -63,25 +74,28 @@ public record EncryptionRule(String keyName, boolean isNamed) {
                     "the name of an encryption key needs 1 to 255 ASCII characters without a blank");
         }
         String escaped = keyName.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");
-        return element(
-                "ApplyServerSideEncryptionByDefault",
-                element("SSEAlgorithm", KMS) + element("KMSMasterKeyID", escaped));
+        return element(BY_DEFAULT, element("SSEAlgorithm", KMS) + element("KMSMasterKeyID", escaped));
     }
 
     private static String element(String name, String content) {
         return "<" + name + ">" + content + "</" + name + ">";
     }
 
-    /** The S3 endpoint writes line breaks and tabs as numbers. No value has one inside. */
-    private static Optional<String> text(Pattern element, String document) {
-        Matcher found = element.matcher(document);
-        return Optional.of(found.find() ? found.group(1) : "")
-                .map(text -> text.replaceAll("&#x\\p{XDigit}+;", "")
-                        .replace("&lt;", "<")
-                        .replace("&gt;", ">")
-                        .replace("&quot;", "\"")
-                        .replace("&amp;", "&")
-                        .strip())
-                .filter(text -> !text.isEmpty());
+    /** Empty if the bucket has no document, or one that does not parse. */
+    private static Optional<Xml> ruleIn(Map<String, String> notes) {
+        try {
+            return Optional.ofNullable(notes.get(S3Notes.ENCRYPTION))
+                    .map(document -> Xml.parse(document.getBytes(UTF_8), ROOT).required("Rule"));
+        } catch (MalformedXmlException malformed) {
+            return Optional.empty();
+        }
+    }
+
+    private static Optional<Xml> blockedIn(Map<String, String> notes) {
+        return ruleIn(notes).flatMap(rule -> rule.child("BlockedEncryptionTypes"));
+    }
+
+    private static Optional<String> text(Xml parent, String name) {
+        return parent.text(name).map(String::strip).filter(text -> !text.isEmpty());
     }
 }

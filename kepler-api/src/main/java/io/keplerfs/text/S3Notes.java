@@ -18,6 +18,9 @@ public final class S3Notes {
     public static final String OWNERSHIP = "s3.ownership";
     public static final String BLOCK = "s3.publicAccessBlock";
 
+    /** The ObjectLockConfiguration of a bucket, which has its default retention. */
+    public static final String LOCK = "s3.lock";
+
     /** Of a bucket, its {@link EncryptionRule}. Of a file or an upload, its wrapped data key. */
     public static final String ENCRYPTION = "s3.encryption";
 

@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.base.encryption.KeyAgreement;
+import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.text.EncryptionRule;
@@ -35,7 +36,8 @@ record KeyNameCheck(NodeContext node, KeyComparison comparison) {
     }
 
     private static Optional<String> nameIn(BucketSettings settings) {
-        return EncryptionRule.in(settings.notes())
+        return BucketRules.of(settings)
+                .encryption()
                 .filter(EncryptionRule::isNamed)
                 .map(EncryptionRule::keyName);
     }

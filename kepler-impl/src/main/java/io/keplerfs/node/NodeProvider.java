@@ -1,17 +1,21 @@
 package io.keplerfs.node;
 
+import io.keplerfs.BucketSettings;
 import io.keplerfs.Credentials;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.KeplerProvider;
+import io.keplerfs.Notes;
 import io.keplerfs.backend.disk.DiskStore;
 import io.keplerfs.backend.memory.MemoryNetwork;
 import io.keplerfs.backend.memory.MemoryStore;
 import io.keplerfs.backend.swim.SwimMembership;
 import io.keplerfs.backend.tcp.TcpTransport;
 import io.keplerfs.base.async.ClusterTime;
+import io.keplerfs.base.rules.BucketRules;
+import io.keplerfs.base.rules.CopyGrants;
 import io.keplerfs.client.RemoteCluster;
 import io.keplerfs.node.host.NodeThreads;
 import io.keplerfs.node.host.OptionalLibrary;
@@ -22,8 +26,10 @@ import io.keplerfs.spi.Transport;
 import java.io.IOException;
 import java.net.URI;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /** Starts nodes and connects clients for kepler-api. {@link java.util.ServiceLoader} finds this class. */
 public final class NodeProvider implements KeplerProvider {
@@ -64,6 +70,22 @@ public final class NodeProvider implements KeplerProvider {
     @Override
     public Membership gossipMembership() {
         return new SwimMembership(System::nanoTime, new SecureRandom(), Optional.empty());
+    }
+
+    @Override
+    public UnaryOperator<Notes> notesOfCopies(
+            String sourceName, BucketSettings source, String targetName, BucketSettings target, boolean hasSameKey) {
+        return CopyGrants.between(sourceName, source, targetName, target, hasSameKey);
+    }
+
+    @Override
+    public BucketSettings guardedSettings(BucketSettings source, BucketSettings target) {
+        return CopyGrants.guarded(source, target);
+    }
+
+    @Override
+    public Notes withDefaultRetention(BucketSettings bucket, Notes notes, Instant written) {
+        return BucketRules.of(bucket).withDefaultRetention(notes, written);
     }
 
     @Override

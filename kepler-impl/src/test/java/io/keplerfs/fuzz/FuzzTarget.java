@@ -2,9 +2,9 @@ package io.keplerfs.fuzz;
 
 import com.sun.management.ThreadMXBean;
 import io.keplerfs.backend.disk.CompressedChunkFuzz;
+import io.keplerfs.base.policy.PolicyFuzz;
 import io.keplerfs.files.format.InlineFuzz;
 import io.keplerfs.gateway.s3.browser.FormFuzz;
-import io.keplerfs.gateway.s3.policy.PolicyFuzz;
 import io.keplerfs.gateway.s3.protocol.XmlFuzz;
 import io.keplerfs.gateway.s3.signature.ChunkedFuzz;
 import io.keplerfs.sim.whole.WireFuzz;

@@ -101,10 +101,13 @@ class LayersTest {
         layers.put("base.wire", List.of());
         layers.put("base.net", List.of());
         layers.put("base.s3", List.of("base.wire"));
+        layers.put("base.policy", List.of("base.wire"));
+        layers.put("base.rules", List.of("base.policy"));
         layers.put("base.encryption", List.of("base.async", "base.wire"));
         layers.put("base.notes", List.of("base.wire", "base.s3"));
         layers.put("base.expiry", List.of("base.async", "base.wire"));
-        List<String> base = List.of("base.async", "base.wire", "base.s3", "base.notes", "base.expiry");
+        List<String> base =
+                List.of("base.async", "base.wire", "base.s3", "base.notes", "base.expiry", "base.policy", "base.rules");
         layers.put("backend.swim", with(base, "base.net"));
         layers.put("backend.tcp", with(base, "base.net"));
         layers.put("backend.disk", base);

@@ -3,7 +3,7 @@ package io.keplerfs.base.expiry;
 import com.google.common.hash.Hashing;
 import com.google.common.primitives.Longs;
 import io.keplerfs.base.expiry.RefusedRuleException.Reason;
-import io.keplerfs.base.wire.Xml;
+import io.keplerfs.text.Xml;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;

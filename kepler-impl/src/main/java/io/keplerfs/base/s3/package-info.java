@@ -1,4 +1,4 @@
-/** What the S3 endpoint shares with mirrors, imports and webhooks: signatures, the names of files, and the default retention. */
+/** What the S3 endpoint shares with mirrors, imports and webhooks: signatures and the names of files. */
 @NullMarked
 package io.keplerfs.base.s3;
 

@@ -17,6 +17,7 @@ import io.keplerfs.base.encryption.Keystream;
 import io.keplerfs.base.encryption.WrappedKey;
 import io.keplerfs.base.encryption.WrappingKey;
 import io.keplerfs.base.encryption.WrappingKeys;
+import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.text.EncryptionRule;
@@ -170,7 +171,7 @@ public final class FileEncryption {
 
     /** A node of ded580ac would give its readers the cipher text of a file that they have put in the clear. */
     private Optional<EncryptionRule> ruleOf(BucketRecord bucket) {
-        Optional<EncryptionRule> rule = EncryptionRule.in(bucket.settings().notes());
+        Optional<EncryptionRule> rule = BucketRules.of(bucket.settings()).encryption();
         if (rule.isEmpty() || level.get().has(FormatLevel.THREE)) {
             return rule;
         } else if (!warnedOfLevel.getAndSet(true)) {
@@ -197,16 +198,16 @@ public final class FileEncryption {
     }
 
     private PutOptions sharing(Notes original, BucketRecord target, PutOptions options) {
+        BucketRules rules = BucketRules.of(target.settings());
         Notes stored = WrappedKey.in(original)
                 .flatMap(keys::unwrap)
-                .map(key -> EncryptionRule.in(target.settings().notes())
+                .map(key -> rules.encryption()
                         .flatMap(keys::current)
                         .filter(ofTarget -> !ofTarget.name().isEmpty())
                         // The kind tells whether the ETag, which the copy keeps, is an MD5.
-                        .map(ofTarget ->
-                                EncryptionRule.isNative(target.settings().notes())
-                                        ? ofTarget.as(key.wrapping().kind())
-                                        : ofTarget)
+                        .map(ofTarget -> rules.hasNativeEncryption()
+                                ? ofTarget.as(key.wrapping().kind())
+                                : ofTarget)
                         .map(ofTarget -> new FileKey(ofTarget, key.key()))
                         .orElseGet(() -> keys.renewed(key))
                         .addTo(original))

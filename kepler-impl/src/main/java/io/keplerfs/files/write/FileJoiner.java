@@ -19,6 +19,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.encryption.Keystream;
+import io.keplerfs.base.rules.CopyGrants;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.WriteFateResult.Fate;
 import io.keplerfs.files.content.FileEncryption;
@@ -277,9 +278,15 @@ public final class FileJoiner {
         }
         FileInfo original = source.manifest().info(source.register(), source.version(), false);
         return buckets.describe(original.bucket(), given.timeout())
-                .thenCombine(buckets.describe(bucket, given.timeout()), CopyAccess::between)
-                .thenApply(access ->
-                        options.withNotes(access.notesOf(original, key).withHold(Hold.NONE)));
+                .thenCombine(
+                        buckets.describe(bucket, given.timeout()),
+                        (from, to) -> CopyGrants.between(
+                                from.name(),
+                                from.settings(),
+                                to.name(),
+                                to.settings(),
+                                original.key().equals(key)))
+                .thenApply(grants -> options.withNotes(grants.apply(options.notes())));
     }
 
     private static PutOptions inherit(Manifest source, PutOptions given) {

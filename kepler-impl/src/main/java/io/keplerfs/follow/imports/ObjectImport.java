@@ -1,7 +1,5 @@
 package io.keplerfs.follow.imports;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.DeleteOptions;
@@ -11,13 +9,11 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.admin.BucketImport;
 import io.keplerfs.admin.BucketImport.Outcome;
 import io.keplerfs.admin.BucketImport.Result;
-import io.keplerfs.base.s3.DefaultHold;
+import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.base.s3.S3Names;
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.follow.mirror.Site;
 import io.keplerfs.follow.s3.S3Source;
 import io.keplerfs.follow.targets.FollowClock;
-import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InputStream;
@@ -102,8 +98,12 @@ record ObjectImport(
         }
         try (S3Source.Download object = opened.get()) {
             Optional<ETagCheck> check = options.checksums() ? ETagCheck.of(source, object) : Optional.empty();
-            Notes notes = asTheBucketWants(
-                    notesOf(listed, object).withTag(check.map(ETagCheck::etag).orElse("")));
+            BucketRules rules = BucketRules.of(settings.get());
+            Notes notes = rules.withDefaultRetention(
+                    notesOf(listed, object)
+                            .withTag(
+                                    rules.tagOfImport(check.map(ETagCheck::etag).orElse(""))),
+                    clock.wall());
             VersionId id = newIds.get();
             // The listing is older than the download. So if the two differ, the next import copies again.
             PutOptions put = condition
@@ -116,15 +116,6 @@ record ObjectImport(
             boolean isVerified = check.isPresent() || object.sizeBytes() == 0;
             return new Result(listed.key(), isVerified ? Outcome.COPIED : Outcome.UNVERIFIED, object.sizeBytes(), "");
         }
-    }
-
-    /** Applies the settings that bind a put through the S3 endpoint, and no native one. */
-    private Notes asTheBucketWants(Notes notes) {
-        Map<String, String> ofBucket = settings.get().notes();
-        // An MD5 in the clear would let anybody test guesses about an encrypted content.
-        Notes safe = ofBucket.containsKey(S3Notes.ENCRYPTION) ? notes.withTag("") : notes;
-        String lock = ofBucket.get(DefaultHold.NOTE);
-        return lock == null ? safe : DefaultHold.addTo(safe, Xml.parse(lock.getBytes(UTF_8)), clock.wall());
     }
 
     private void write(S3Source.Download object, InputStream bytes, PutOptions put) throws IOException {

@@ -9,6 +9,7 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.Notes;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.base.encryption.KeyProof;
 import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.io.InputStream;
@@ -105,7 +106,7 @@ record FileRestore(
             return Optional.empty();
         }
         if (isSame) {
-            return KeyProof.canOpen(bucket, info) ? Optional.of(ofEqual(content, info)) : Optional.empty();
+            return KeyProof.obstacle(bucket, info).isEmpty() ? Optional.of(ofEqual(content, info)) : Optional.empty();
         }
         return mayReplace
                 ? Optional.empty()

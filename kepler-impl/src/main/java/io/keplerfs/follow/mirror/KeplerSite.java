@@ -2,7 +2,6 @@ package io.keplerfs.follow.mirror;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
-import io.keplerfs.CopyAccess;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
@@ -22,6 +21,8 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.VersionPage;
 import io.keplerfs.base.encryption.SaltedTag;
+import io.keplerfs.base.rules.BucketRules;
+import io.keplerfs.base.rules.CopyGrants;
 import io.keplerfs.client.TargetClient;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetLink;
@@ -265,8 +266,10 @@ public final class KeplerSite implements Site {
 
     private boolean encrypts() throws KeplerException {
         if (encrypts.isEmpty()) {
-            encrypts = Optional.of(
-                    cluster.bucketInfo(bucket.name()).settings().encryptionKey().isPresent());
+            encrypts =
+                    Optional.of(BucketRules.of(cluster.bucketInfo(bucket.name()).settings())
+                            .encryption()
+                            .isPresent());
         }
         return encrypts.orElseThrow();
     }
@@ -316,13 +319,13 @@ public final class KeplerSite implements Site {
 
     /** The copies keep the ACLs of their originals for a restore. So this bucket must ignore those that the source ignores. */
     private void guardGrants(BucketSettings source) throws KeplerException {
-        if (CopyAccess.guarded(source, BucketSettings.DEFAULTS).equals(BucketSettings.DEFAULTS)) {
+        if (CopyGrants.guarded(source, BucketSettings.DEFAULTS).equals(BucketSettings.DEFAULTS)) {
             return;
         }
         BucketSettings present = cluster.bucketInfo(bucket.name()).settings();
         try {
-            if (!CopyAccess.guarded(source, present).equals(present)) {
-                cluster.changeBucket(bucket.name(), now -> CopyAccess.guarded(source, now));
+            if (!CopyGrants.guarded(source, present).equals(present)) {
+                cluster.changeBucket(bucket.name(), now -> CopyGrants.guarded(source, now));
             }
         } catch (ForbiddenException lacksRights) {
             // Writing an ACL needs the same rights, so this key cannot make a copy public.

@@ -27,7 +27,7 @@ final class SettingsRestore {
             Map.entry("s3.cors", "CORS"),
             Map.entry("s3.website", "website"),
             Map.entry("s3.tagging", "tags"),
-            Map.entry("s3.lock", "object lock"),
+            Map.entry(S3Notes.LOCK, "object lock"),
             Map.entry("s3.location", "region"));
 
     private SettingsRestore() {}

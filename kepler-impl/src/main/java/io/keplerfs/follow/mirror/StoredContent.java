@@ -13,13 +13,13 @@ import io.keplerfs.Notes;
 import io.keplerfs.PartChoice;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PutOptions;
+import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
 
 /** One version of a file in a cluster, as a site takes and gives it. */
 record StoredContent(FileSnapshot file, Site.Description description) implements Site.Content {
@@ -54,9 +54,7 @@ record StoredContent(FileSnapshot file, Site.Description description) implements
     static FileInfo write(
             Bucket bucket, String key, Site.Description description, InputStream bytes, Optional<String> seen)
             throws IOException {
-        UnaryOperator<PutOptions> meaning =
-                isEncrypted(description) ? PutOptions::withStoredBytes : UnaryOperator.identity();
-        PutOptions options = meaning.apply(optionsOf(description, seen));
+        PutOptions options = BucketRules.forBytesOf(description.notes(), optionsOf(description, seen));
         if (description.parts().isEmpty()) {
             return bucket.put(key, bytes, options);
         }
@@ -64,7 +62,8 @@ record StoredContent(FileSnapshot file, Site.Description description) implements
         try {
             List<PartChoice> parts = new ArrayList<>();
             for (Site.Part part : description.parts()) {
-                PutOptions tagged = meaning.apply(PutOptions.defaults()).withNotes(Notes.NONE.withTag(part.tag()));
+                PutOptions tagged = BucketRules.forBytesOf(description.notes(), PutOptions.defaults())
+                        .withNotes(Notes.NONE.withTag(part.tag()));
                 parts.add(upload.put(part.number(), ByteStreams.limit(bytes, part.sizeBytes()), tagged)
                         .choice());
             }

@@ -1,9 +1,9 @@
 package io.keplerfs.follow.s3;
 
 import com.google.common.base.Ascii;
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.follow.mirror.Site.Listed;
 import io.keplerfs.follow.s3.ServerPage.Line;
+import io.keplerfs.text.Xml;
 import java.io.IOException;
 import java.net.http.HttpHeaders;
 import java.time.Instant;

@@ -9,9 +9,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.io.BaseEncoding;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.base.wire.MalformedXmlException;
 import io.keplerfs.follow.s3.ServerPage.Line;
 import io.keplerfs.text.Excerpt;
+import io.keplerfs.text.MalformedXmlException;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.util.Comparator;

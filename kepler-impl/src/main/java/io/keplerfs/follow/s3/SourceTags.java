@@ -1,7 +1,7 @@
 package io.keplerfs.follow.s3;
 
 import io.keplerfs.ForbiddenException;
-import io.keplerfs.base.wire.Xml;
+import io.keplerfs.text.Xml;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.http.HttpResponse;

@@ -1,6 +1,5 @@
 package io.keplerfs.gateway.s3;
 
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.browser.Cors;
 import io.keplerfs.gateway.s3.browser.FormUpload;
 import io.keplerfs.gateway.s3.browser.WebsiteVisit;
@@ -26,6 +25,7 @@ import io.keplerfs.gateway.s3.object.ObjectRead;
 import io.keplerfs.gateway.s3.object.Tagging;
 import io.keplerfs.gateway.s3.protocol.BucketDocument;
 import io.keplerfs.gateway.s3.protocol.S3Error;
+import io.keplerfs.text.Xml;
 
 /** Knows which class serves which operation. */
 final class Handlers {

@@ -5,7 +5,7 @@
  * request:   S3Gateway → S3Exchange → S3Dispatcher (S3Request, Router → Operation, Authentication, bucket, Permissions)
  *            → Handlers → the class of the topic, with a Call
  * sender:    Authentication → Signature (V4 over a CanonicalRequest, or V2) → Requester
- * access:    Permissions → Need, BucketAccess (Acl, ObjectOwnership, PublicAccessBlock, Policy), RequestFacts
+ * access:    Permissions → Need, BucketAccess (Acl, base.rules), RequestFacts
  * browsers:  Cors → CorsRules, WebsiteVisit → Website
  * body:      RequestBody → BodyClaims → VerifiedBody (AwsChunkedStream, ChunkSignatures, ChecksumAlgorithm) → Checksum
  * form:      FormUpload → FormReader → PostForm → PostPolicy
@@ -14,7 +14,7 @@
  * write:     ObjectPuts, ObjectCopy (CopySource) → NewObject (ObjectHeaders, ObjectNote), Writes;  ObjectDeletes
  * multipart: MultipartUploads, PartWrite (PartTag), MultipartCompletion (ChosenParts), UploadListing
  * cipher:    EncryptionKeys (EncryptionHeaders, BucketEncryption) → Encryption → base.encryption
- * lock:      ObjectLock (Retention, DefaultRetention) → the Hold of a version, which the store enforces
+ * lock:      ObjectLock (Retention) → the Hold of a version, which the store enforces
  * lifecycle: BucketLifecycle → base.expiry. The rules are applied by files.expiry
  * answer:    Call.answer → Replies, Xml;  SlowAnswer for long work;  RequestLog counts it
  * error:     S3Exception → S3Error;  Failures translates those of the store, after RepeatedWrite has tried again

@@ -12,7 +12,6 @@ import io.keplerfs.DeleteOptions;
 import io.keplerfs.ExpiredHistory;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
-import io.keplerfs.ForbiddenException;
 import io.keplerfs.Hold;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
@@ -24,7 +23,9 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.Salvage.Outcome;
 import io.keplerfs.admin.Salvage.Result;
+import io.keplerfs.base.encryption.KeyProof;
 import io.keplerfs.base.notes.ReservedNotes;
+import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.files.lookup.SalvagedVersion;
 import io.keplerfs.text.ExpiryNote;
 import io.keplerfs.text.S3Notes;
@@ -184,7 +185,8 @@ record BucketRestore(
                 if (!kept.equals(allowed)) {
                     remarks.add("it has lost its public grants, because the bucket was there before");
                 }
-                whyUndecryptable(file).ifPresent(remarks::add);
+                // The sources may be all that is left of a file, and its key may come later. So it is written first.
+                KeyProof.obstacle(bucket(), file).ifPresent(remarks::add);
                 return new Result(file, Outcome.RESTORED, String.join("; ", remarks));
             }
             return bucket().versions()
@@ -206,19 +208,6 @@ record BucketRestore(
         }
     }
 
-    /** The sources may be all that is left of a file, and its key may come later. So it is written first. */
-    private Optional<String> whyUndecryptable(FileInfo file) throws IOException {
-        if (!S3Notes.needsKeyOfNode(file.notes().pairs())) {
-            return Optional.empty();
-        }
-        try {
-            bucket().open(file.key()).close();
-            return Optional.empty();
-        } catch (ForbiddenException withoutKey) {
-            return Optional.of("the cluster cannot decrypt it: " + withoutKey.getMessage());
-        }
-    }
-
     /** Returns whether the version is versioned now. */
     private boolean write(SalvagedVersion version, Optional<FileVersion> newest, Notes notes) throws IOException {
         FileInfo file = version.info();
@@ -236,9 +225,11 @@ record BucketRestore(
         // Owners cannot tell whether they have forgotten a write with an old id, once they have forgotten any.
         condition = newest.isEmpty() ? condition.retryOf(file.version()) : condition.withVersion(file.version());
         condition = token.isPresent() ? condition.withFencingToken(token.getAsLong()) : condition;
-        // A bucket that has begun to encrypt in this cluster does so with these files too.
-        boolean isStored = file.isEncrypted() || settings.encryptionKey().isPresent();
-        UnaryOperator<PutOptions> meaning = isStored ? PutOptions::withStoredBytes : UnaryOperator.identity();
+        // A file that was plain in an encrypted bucket stays so, because this cluster may not have the key yet.
+        UnaryOperator<PutOptions> meaning =
+                BucketRules.of(settings).encryption().isPresent()
+                        ? PutOptions::withStoredBytes
+                        : options -> BucketRules.forBytesOf(file.notes(), options);
         UnaryOperator<PutOptions> described = options -> meaning.apply(options.withContentType(file.contentType())
                 .withMetadata(file.metadata())
                 .withNotes(notes));

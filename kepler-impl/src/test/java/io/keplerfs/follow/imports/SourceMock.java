@@ -6,7 +6,7 @@ import com.google.common.hash.Hashing;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.keplerfs.base.wire.Xml;
+import io.keplerfs.text.Xml;
 import io.keplerfs.values.Target;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.DeleteOptions;
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.protocol.S3Error;
+import io.keplerfs.text.Xml;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Instant;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.base.Splitter;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.protocol.S3Error;
+import io.keplerfs.text.Xml;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.keplerfs.Consistency;
+import io.keplerfs.text.Xml;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -69,8 +70,11 @@ final class RemoteClient implements Client {
         connection.send(head(copy.method(), copy.path(), headers, copy.copySource()), ByteBuffer.wrap(body));
         // S3 may send the status 200 before it knows the result.
         String answer = connection.receiveText();
-        if (answer.contains("<Error>")) {
-            throw new IOException("the copy failed: " + String.join("", HttpApi.between(answer, "<Code>", '<')));
+        if (answer.stripLeading().startsWith("<")) {
+            Xml result = Xml.parse(answer.getBytes(UTF_8));
+            if (result.name().equals("Error")) {
+                throw new IOException("the copy failed: " + result.text("Code").orElse(""));
+            }
         }
     }
 

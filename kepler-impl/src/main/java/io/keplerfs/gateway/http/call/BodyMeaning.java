@@ -4,6 +4,7 @@ import io.keplerfs.BucketSettings;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
+import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.base.wire.BytesHeader;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.gateway.web.message.RequestText;
@@ -74,7 +75,9 @@ public enum BodyMeaning {
      */
     public PutOptions beforeNotes(PutOptions options, BucketSettings bucket) {
 
-        return isUnsaid() && (mayRestore(options) || bucket.encryptionKey().isEmpty())
+        return isUnsaid()
+                        && (mayRestore(options)
+                                || BucketRules.of(bucket).encryption().isEmpty())
                 ? options.withStoredBytes()
                 : options;
     }

@@ -2,10 +2,10 @@ package io.keplerfs.gateway.s3.browser;
 
 import com.google.common.base.CharMatcher;
 import io.keplerfs.base.wire.PercentEncoding;
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.protocol.Elements;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Request;
+import io.keplerfs.text.Xml;
 import java.util.List;
 import java.util.Optional;
 

@@ -3,18 +3,18 @@ package io.keplerfs.gateway.s3.bucket;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Utf8;
-import io.keplerfs.base.wire.Xml;
+import io.keplerfs.base.policy.MalformedPolicyException;
+import io.keplerfs.base.policy.Policy;
+import io.keplerfs.base.rules.ObjectOwnership;
+import io.keplerfs.base.rules.PublicAccessBlock;
 import io.keplerfs.gateway.s3.call.Call;
 import io.keplerfs.gateway.s3.call.SettingsUpdate;
 import io.keplerfs.gateway.s3.permission.BucketAccess;
-import io.keplerfs.gateway.s3.permission.ObjectOwnership;
-import io.keplerfs.gateway.s3.permission.PublicAccessBlock;
-import io.keplerfs.gateway.s3.policy.MalformedPolicyException;
-import io.keplerfs.gateway.s3.policy.Policy;
 import io.keplerfs.gateway.s3.protocol.BucketDocument;
 import io.keplerfs.gateway.s3.protocol.Replies;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Exception;
+import io.keplerfs.text.Xml;
 
 /**
  * Serves the policy of a bucket, its public-access block and its ownership. A check against another setting runs inside the change, so
@@ -78,13 +78,13 @@ public final class AccessSettings {
     }
 
     public static void putOwnership(Call call) {
-        call.body().xml("OwnershipControls", sent -> {
+        call.body().xml(ObjectOwnership.ROOT, sent -> {
             ObjectOwnership ownership = ObjectOwnership.parse(sent);
             SettingsUpdate.apply(
                     call,
                     settings -> {
                         BucketAccess access = BucketAccess.of(call.request().bucket(), settings);
-                        ownership.checkFits(access.acl(), access.owner());
+                        access.acl().checkFits(ownership, access.owner());
                         return BucketDocument.OWNERSHIP.set(
                                 settings, ownership.toXml().toString());
                     },

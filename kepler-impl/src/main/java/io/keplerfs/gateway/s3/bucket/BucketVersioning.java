@@ -3,13 +3,13 @@ package io.keplerfs.gateway.s3.bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.FileInfo;
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.call.Call;
 import io.keplerfs.gateway.s3.call.SettingsUpdate;
 import io.keplerfs.gateway.s3.protocol.Elements;
 import io.keplerfs.gateway.s3.protocol.Replies;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Exception;
+import io.keplerfs.text.Xml;
 import io.keplerfs.values.VersionId;
 import java.util.stream.Stream;
 

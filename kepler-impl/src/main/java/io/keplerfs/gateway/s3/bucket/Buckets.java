@@ -9,7 +9,6 @@ import io.keplerfs.access.ShownBuckets;
 import io.keplerfs.admin.Rights;
 import io.keplerfs.admin.User;
 import io.keplerfs.base.async.CompletionFailures;
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.call.Call;
 import io.keplerfs.gateway.s3.call.SettingsUpdate;
 import io.keplerfs.gateway.s3.encryption.BucketEncryption;
@@ -24,6 +23,7 @@ import io.keplerfs.gateway.s3.protocol.S3Request;
 import io.keplerfs.gateway.s3.protocol.Tags;
 import io.keplerfs.gateway.s3.protocol.XmlSchema;
 import io.keplerfs.gateway.web.message.Reply;
+import io.keplerfs.text.Xml;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -157,13 +157,11 @@ public final class Buckets {
         return settings.notes().getOrDefault(LOCATION, call.context().options.region());
     }
 
-    /** Serves PutBucketEncryption. A key that this node lacks is refused now, and not with each put. */
     public static void putEncryption(Call call) {
-        SettingsUpdate.put(call, BucketDocument.ENCRYPTION, document -> {
-            BucketEncryption.parse(document).key(call.context().encryptionKeys);
-            // The namespace tells this rule from a native one.
-            return BucketEncryption.withKeyId(document).withAttribute("xmlns", Xml.NAMESPACE);
-        });
+        SettingsUpdate.put(
+                call,
+                BucketDocument.ENCRYPTION,
+                document -> BucketEncryption.checked(document, call.context().encryptionKeys));
     }
 
     public static void delete(Call call) {

@@ -5,7 +5,6 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.BucketInfo;
 import io.keplerfs.base.wire.PushedStream;
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.protocol.Failures;
 import io.keplerfs.gateway.s3.protocol.Operation;
 import io.keplerfs.gateway.s3.protocol.S3Error;
@@ -14,6 +13,7 @@ import io.keplerfs.gateway.s3.signature.VerifiedBody;
 import io.keplerfs.gateway.web.WebExchange.Step;
 import io.keplerfs.gateway.web.message.CollectedBody;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
+import io.keplerfs.text.Xml;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpUtil;
 import java.util.concurrent.CompletableFuture;

@@ -2,12 +2,12 @@ package io.keplerfs.gateway.s3.call;
 
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.permission.BucketAccess;
 import io.keplerfs.gateway.s3.protocol.BucketDocument;
 import io.keplerfs.gateway.s3.protocol.Failures;
 import io.keplerfs.gateway.s3.protocol.Replies;
 import io.keplerfs.gateway.web.message.Reply;
+import io.keplerfs.text.Xml;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 

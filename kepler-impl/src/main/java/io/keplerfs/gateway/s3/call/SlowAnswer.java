@@ -2,11 +2,11 @@ package io.keplerfs.gateway.s3.call;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.encryption.Encryption;
 import io.keplerfs.gateway.s3.protocol.Replies;
 import io.keplerfs.gateway.web.HttpConnection;
 import io.keplerfs.gateway.web.message.Reply;
+import io.keplerfs.text.Xml;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;

@@ -2,9 +2,9 @@ package io.keplerfs.gateway.s3.checksum;
 
 import com.google.common.base.Ascii;
 import com.google.common.primitives.Longs;
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Request;
+import io.keplerfs.text.Xml;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

@@ -6,6 +6,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
 import io.keplerfs.base.encryption.WrappedKey;
 import io.keplerfs.base.encryption.WrappingKey;
+import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.base.s3.S3Names;
 import io.keplerfs.text.EncryptionRule;
 import io.keplerfs.text.S3Notes;
@@ -31,7 +32,7 @@ public final class ETag {
         String etag = of(file);
         return !etag.contains("-")
                         && hidesMd5(file.notes())
-                        && EncryptionRule.isNative(bucket.settings().notes())
+                        && BucketRules.of(bucket.settings()).hasNativeEncryption()
                 ? etag + S3Names.NO_MD5
                 : etag;
     }

@@ -6,6 +6,7 @@ import io.keplerfs.base.encryption.FileKey;
 import io.keplerfs.base.encryption.WrappedKey;
 import io.keplerfs.base.encryption.WrappingKey;
 import io.keplerfs.base.encryption.WrappingKeys;
+import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.gateway.s3.protocol.S3Request;
@@ -23,17 +24,28 @@ public final class EncryptionKeys {
 
     /** Makes a data key, if the request or the bucket asks for encryption. */
     public Encryption forNewObject(S3Request request, BucketInfo bucket) {
-        BucketEncryption ofBucket = BucketEncryption.of(bucket);
+        BucketRules rules = BucketRules.of(bucket.settings());
         Optional<WrappingKey> asked = askedBy(request);
-        asked.ifPresent(ofBucket::checkAllowed);
-        return asked.or(() -> ofBucket.key(this).map(key -> byDefault(key, bucket)))
+        if (rules.blocksCustomerKeys()
+                && asked.filter(key -> key.kind() == WrappingKey.Kind.CUSTOMER).isPresent()) {
+            throw S3Error.ACCESS_DENIED.because("the encryption setting of the bucket blocks keys of clients");
+        }
+        return asked.or(() -> byDefault(rules))
                 .<Encryption>map(wrapping -> new Encryption.Aes(wrapping, keys.newDataKey()))
                 .orElseGet(Encryption.None::new);
     }
 
     /** Clients take an ETag for the MD5, unless they have been told of SSE-KMS. So a native rule acts as SSE-S3 under its key. */
-    private static WrappingKey byDefault(WrappingKey key, BucketInfo bucket) {
-        return EncryptionRule.isNative(bucket.settings().notes()) ? key.as(WrappingKey.Kind.S3) : key;
+    private Optional<WrappingKey> byDefault(BucketRules rules) {
+        return rules.encryption()
+                .map(this::current)
+                .map(key -> rules.hasNativeEncryption() ? key.as(WrappingKey.Kind.S3) : key);
+    }
+
+    private WrappingKey current(EncryptionRule rule) {
+        return keys.current(rule)
+                .orElseThrow(() -> S3Error.KMS_NOT_FOUND.because("this node has no key '"
+                        + KeyNames.shown(rule.keyName()) + "'. Its operator names the keys in S3_KEY_FILE"));
     }
 
     /** Empty if the request leaves the choice to the bucket. */
@@ -52,14 +64,9 @@ public final class EncryptionKeys {
 
     /** Returns the key of the node that a request or a bucket names, or refuses the name. */
     WrappingKey named(String algorithm, Optional<String> keyId) {
-        if (algorithm.equals(EncryptionHeaders.AES256) && keyId.isEmpty()) {
-            return keys.current(new EncryptionRule(EncryptionRule.DEFAULT_KEY, false))
-                    .orElseThrow();
-        } else if (algorithm.equals(EncryptionHeaders.AWS_KMS)) {
-            String name = keyId.orElse(EncryptionRule.DEFAULT_KEY);
-            return keys.current(new EncryptionRule(name, true))
-                    .orElseThrow(() -> S3Error.KMS_NOT_FOUND.because("this node has no key '" + KeyNames.shown(name)
-                            + "'. Its operator names the keys in S3_KEY_FILE"));
+        boolean isNamed = algorithm.equals(EncryptionHeaders.AWS_KMS);
+        if (isNamed || (algorithm.equals(EncryptionHeaders.AES256) && keyId.isEmpty())) {
+            return current(new EncryptionRule(keyId.orElse(EncryptionRule.DEFAULT_KEY), isNamed));
         }
         throw S3Exception.invalidArgument(
                 EncryptionHeaders.ALGORITHM_HEADER,

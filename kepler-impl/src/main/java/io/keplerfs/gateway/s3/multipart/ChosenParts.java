@@ -2,7 +2,6 @@ package io.keplerfs.gateway.s3.multipart;
 
 import com.google.common.collect.Maps;
 import io.keplerfs.PartInfo;
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.checksum.Checksum;
 import io.keplerfs.gateway.s3.checksum.ChecksumAlgorithm;
 import io.keplerfs.gateway.s3.checksum.ETag;
@@ -11,6 +10,7 @@ import io.keplerfs.gateway.s3.encryption.PartTag;
 import io.keplerfs.gateway.s3.object.ObjectPart;
 import io.keplerfs.gateway.s3.object.PartNumber;
 import io.keplerfs.gateway.s3.protocol.S3Error;
+import io.keplerfs.text.Xml;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -4,7 +4,6 @@ import io.keplerfs.Notes;
 import io.keplerfs.PartInfo;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.bucket.BucketLifecycle;
 import io.keplerfs.gateway.s3.call.Call;
 import io.keplerfs.gateway.s3.checksum.Checksum;
@@ -20,6 +19,7 @@ import io.keplerfs.gateway.s3.protocol.Replies;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Request;
 import io.keplerfs.gateway.web.message.Reply;
+import io.keplerfs.text.Xml;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 

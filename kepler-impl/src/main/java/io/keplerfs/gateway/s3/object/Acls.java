@@ -1,7 +1,6 @@
 package io.keplerfs.gateway.s3.object;
 
 import io.keplerfs.Notes;
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.call.Call;
 import io.keplerfs.gateway.s3.call.SettingsUpdate;
 import io.keplerfs.gateway.s3.permission.AccessNotes;
@@ -11,6 +10,7 @@ import io.keplerfs.gateway.s3.permission.AclXml;
 import io.keplerfs.gateway.s3.permission.BucketAccess;
 import io.keplerfs.gateway.s3.protocol.Replies;
 import io.keplerfs.gateway.s3.protocol.S3Error;
+import io.keplerfs.text.Xml;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 

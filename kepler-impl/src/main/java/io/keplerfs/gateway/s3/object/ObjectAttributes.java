@@ -5,7 +5,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.google.common.base.Splitter;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.FileInfo;
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.bucket.BucketVersioning;
 import io.keplerfs.gateway.s3.call.Call;
 import io.keplerfs.gateway.s3.checksum.Checksum;
@@ -16,6 +15,7 @@ import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.gateway.s3.protocol.S3Request;
 import io.keplerfs.gateway.web.message.Reply;
 import io.keplerfs.text.HttpDate;
+import io.keplerfs.text.Xml;
 import java.util.List;
 
 /** Serves one GetObjectAttributes. */

@@ -2,12 +2,12 @@ package io.keplerfs.gateway.s3.object;
 
 import com.google.common.base.Splitter;
 import io.keplerfs.FileInfo;
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.checksum.ETag;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.gateway.s3.protocol.S3Request;
 import io.keplerfs.text.HttpDate;
+import io.keplerfs.text.Xml;
 import java.util.Optional;
 
 /**

@@ -1,11 +1,10 @@
 package io.keplerfs.gateway.s3.object;
 
-import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Hold;
 import io.keplerfs.Notes;
-import io.keplerfs.base.s3.DefaultHold;
-import io.keplerfs.base.wire.Xml;
+import io.keplerfs.base.rules.BucketRules;
+import io.keplerfs.base.rules.DefaultRetention;
 import io.keplerfs.gateway.s3.call.Call;
 import io.keplerfs.gateway.s3.call.SettingsUpdate;
 import io.keplerfs.gateway.s3.protocol.BucketDocument;
@@ -15,6 +14,7 @@ import io.keplerfs.gateway.s3.protocol.Operation;
 import io.keplerfs.gateway.s3.protocol.Replies;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Exception;
+import io.keplerfs.text.Xml;
 import io.netty.handler.codec.http.HttpHeaders;
 import java.util.List;
 import java.util.Optional;
@@ -23,13 +23,10 @@ import java.util.function.Function;
 
 /** Serves object lock. It only writes the {@link Hold} of a version. The store refuses to remove what is held, or to shorten it. */
 public final class ObjectLock {
-    private static final String CONFIGURATION = "ObjectLockConfiguration";
+    private static final String CONFIGURATION = DefaultRetention.ROOT;
     private static final String LEGAL_HEADER = "x-amz-object-lock-legal-hold";
     private static final String ON = "ON";
     private static final String OFF = "OFF";
-
-    private static final Function<BucketInfo, Optional<Xml>> PARSED =
-            BucketDocument.OBJECT_LOCK.reader(Function.identity());
 
     private ObjectLock() {}
 
@@ -47,7 +44,7 @@ public final class ObjectLock {
         call.body().xml(CONFIGURATION, document -> {
             Xml checked = Xml.of(CONFIGURATION)
                     .with("ObjectLockEnabled", "Enabled")
-                    .with(DefaultRetention.of(document)
+                    .with(defaultRetention(document)
                             .map(DefaultRetention::toRule)
                             .orElse(null));
             SettingsUpdate.apply(
@@ -55,6 +52,17 @@ public final class ObjectLock {
                     settings -> BucketDocument.OBJECT_LOCK.set(locked(settings), checked.toString()),
                     Replies.ok());
         });
+    }
+
+    private static Optional<DefaultRetention> defaultRetention(Xml configuration) {
+        if (!configuration.required("ObjectLockEnabled").text().strip().equals("Enabled")) {
+            throw S3Error.MALFORMED_XML.because("ObjectLockEnabled must be Enabled. Object lock cannot be turned off");
+        }
+        try {
+            return DefaultRetention.parse(configuration);
+        } catch (IllegalArgumentException period) {
+            throw new S3Exception(S3Error.INVALID_RETENTION_PERIOD, String.valueOf(period.getMessage()), period);
+        }
     }
 
     private static BucketSettings locked(BucketSettings settings) {
@@ -138,9 +146,7 @@ public final class ObjectLock {
 
     /** Gives notes without a retention the default one of the bucket. */
     public static Notes withDefault(Notes notes, Call call) {
-        return PARSED.apply(call.bucketInfo())
-                .map(configuration -> DefaultHold.addTo(notes, configuration, call.now()))
-                .orElse(notes);
+        return BucketRules.of(call.bucketInfo().settings()).withDefaultRetention(notes, call.now());
     }
 
     /** Adds the headers of a read, as far as the caller may ask for the same with other operations. */

@@ -2,10 +2,11 @@ package io.keplerfs.gateway.s3.object;
 
 import io.keplerfs.Hold;
 import io.keplerfs.Notes;
-import io.keplerfs.base.wire.Xml;
+import io.keplerfs.base.rules.DefaultRetention;
 import io.keplerfs.gateway.s3.protocol.Elements;
 import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.gateway.s3.protocol.S3Request;
+import io.keplerfs.text.Xml;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +23,7 @@ record Retention(Hold.Mode mode, Instant until) {
         if (document.children().isEmpty()) {
             return new Retention(Hold.Mode.NONE, Instant.EPOCH);
         }
-        return new Retention(mode(document.required("Mode")), until(document.required("RetainUntilDate"), now));
+        return new Retention(DefaultRetention.modeIn(document), until(document.required("RetainUntilDate"), now));
     }
 
     /** The retention that a request gives to a new object. */
@@ -43,10 +44,6 @@ record Retention(Hold.Mode mode, Instant until) {
     static Optional<Retention> of(Notes notes) {
         Hold hold = notes.hold();
         return hold.mode() == Hold.Mode.NONE ? Optional.empty() : Optional.of(new Retention(hold.mode(), hold.until()));
-    }
-
-    static Hold.Mode mode(Xml element) {
-        return Elements.choice(element, "GOVERNANCE", "COMPLIANCE") ? Hold.Mode.GOVERNANCE : Hold.Mode.COMPLIANCE;
     }
 
     private static Instant until(Xml element, Instant now) {

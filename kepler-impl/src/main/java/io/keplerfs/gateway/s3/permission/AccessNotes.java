@@ -6,6 +6,7 @@ import io.keplerfs.Notes;
 import io.keplerfs.access.Users;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.User;
+import io.keplerfs.base.rules.ObjectOwnership;
 import io.keplerfs.gateway.s3.protocol.BucketDocument;
 import io.keplerfs.gateway.s3.protocol.ObjectNote;
 import io.keplerfs.gateway.s3.protocol.S3Exception;
@@ -27,7 +28,7 @@ public final class AccessNotes {
                                 "x-amz-object-ownership", word, ObjectOwnership.unknown(word))));
         BucketSettings noted = settings.withNote(BucketAccess.OWNER, owner);
         if (acl.isPresent()) {
-            ownership.ifPresent(wanted -> wanted.checkFits(acl.get(), owner));
+            ownership.ifPresent(wanted -> acl.get().checkFits(wanted, owner));
             noted = noted.withNote(BucketAccess.ACL, acl.get().toNote());
         }
         return ownership.isEmpty()

@@ -1,6 +1,8 @@
 package io.keplerfs.gateway.s3.permission;
 
 import com.google.common.base.Splitter;
+import io.keplerfs.base.rules.ObjectOwnership;
+import io.keplerfs.gateway.s3.protocol.S3Error;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -50,6 +52,14 @@ public record Acl(List<Grant> grants) {
                 .map(Splitter.on(':')::splitToList)
                 .map(parts -> new Grant(Permission.valueOf(parts.get(0)), parts.get(1)))
                 .toList());
+    }
+
+    /** Refuses to switch off this ACL of a bucket while others depend on it. */
+    public void checkFits(ObjectOwnership ownership, String owner) {
+        if (!ownership.aclsCount() && !namesOnly(owner)) {
+            throw S3Error.INVALID_BUCKET_ACL_WITH_OBJECT_OWNERSHIP.because(
+                    "BucketOwnerEnforced needs a bucket whose ACL names only its owner");
+        }
     }
 
     public String toNote() {

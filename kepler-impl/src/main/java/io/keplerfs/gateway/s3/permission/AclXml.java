@@ -3,8 +3,8 @@ package io.keplerfs.gateway.s3.permission;
 import com.google.common.collect.ImmutableBiMap;
 import io.keplerfs.access.Users;
 import io.keplerfs.admin.User;
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.permission.Acl.Grant;
+import io.keplerfs.text.Xml;
 import java.util.Comparator;
 
 /** Writes ACLs and users as S3 answers them. */

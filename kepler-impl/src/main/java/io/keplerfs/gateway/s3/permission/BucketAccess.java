@@ -1,13 +1,13 @@
 package io.keplerfs.gateway.s3.permission;
 
-import com.google.common.cache.Cache;
-import com.google.common.cache.CacheBuilder;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Notes;
 import io.keplerfs.access.Users;
-import io.keplerfs.gateway.s3.policy.Policy;
-import io.keplerfs.gateway.s3.protocol.BucketDocument;
+import io.keplerfs.base.policy.Policy;
+import io.keplerfs.base.rules.BucketRules;
+import io.keplerfs.base.rules.ObjectOwnership;
+import io.keplerfs.base.rules.PublicAccessBlock;
 import io.keplerfs.gateway.s3.protocol.ObjectNote;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.text.S3Notes;
@@ -22,39 +22,23 @@ public record BucketAccess(String owner, Acl acl, ObjectOwnership ownership, Pub
     static final String OWNER = S3Notes.OWNER;
     public static final String ACL = S3Notes.ACL;
 
-    /** An entry lives as long as the node keeps this very record of the bucket, and has memory to spare. */
-    private static final Cache<BucketSettings, BucketAccess> PARSED =
-            CacheBuilder.newBuilder().weakKeys().softValues().build();
-
     public static BucketAccess of(BucketInfo bucket) {
         return of(bucket.name(), bucket.settings());
     }
 
     public static BucketAccess of(String bucket, BucketSettings settings) {
-        return PARSED.asMap().computeIfAbsent(settings, unknown -> parse(bucket, settings));
+        String owner = ownerOf(settings);
+        BucketRules rules = BucketRules.of(settings);
+        return new BucketAccess(
+                owner,
+                acl(Optional.ofNullable(settings.notes().get(ACL)), owner),
+                rules.ownership(),
+                rules.block(),
+                rules.policy(bucket));
     }
 
     public static String ownerOf(BucketSettings settings) {
         return settings.notes().getOrDefault(OWNER, Users.ROOT.id());
-    }
-
-    private static BucketAccess parse(String bucket, BucketSettings settings) {
-        String owner = ownerOf(settings);
-        return new BucketAccess(
-                owner,
-                acl(Optional.ofNullable(settings.notes().get(ACL)), owner),
-                BucketDocument.OWNERSHIP
-                        .xml(settings)
-                        .map(ObjectOwnership::parse)
-                        .orElse(ObjectOwnership.OBJECT_WRITER),
-                BucketDocument.PUBLIC_ACCESS_BLOCK
-                        .xml(settings)
-                        .map(PublicAccessBlock::parse)
-                        .orElse(PublicAccessBlock.NONE),
-                BucketDocument.POLICY
-                        .text(settings)
-                        .map(text -> Policy.stored(bucket, text))
-                        .orElse(Policy.NONE));
     }
 
     private static Acl acl(Optional<String> note, String owner) {
@@ -62,7 +46,7 @@ public record BucketAccess(String owner, Acl acl, ObjectOwnership ownership, Pub
     }
 
     public boolean aclsCount() {
-        return ownership != ObjectOwnership.BUCKET_OWNER_ENFORCED;
+        return ownership.aclsCount();
     }
 
     /** The owner of an object or an upload. The owner of the bucket has those whose notes name none, such as native files. */

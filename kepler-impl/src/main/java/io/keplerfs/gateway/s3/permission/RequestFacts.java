@@ -2,8 +2,8 @@ package io.keplerfs.gateway.s3.permission;
 
 import com.google.common.net.InetAddresses;
 import io.keplerfs.Notes;
-import io.keplerfs.gateway.s3.policy.AccessRequest;
-import io.keplerfs.gateway.s3.policy.ConditionKey;
+import io.keplerfs.base.policy.AccessRequest;
+import io.keplerfs.base.policy.ConditionKey;
 import io.keplerfs.gateway.s3.protocol.CopySourceHeader;
 import io.keplerfs.gateway.s3.protocol.Operation;
 import io.keplerfs.gateway.s3.protocol.S3Request;

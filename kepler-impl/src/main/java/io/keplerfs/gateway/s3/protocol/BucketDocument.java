@@ -6,10 +6,12 @@ import com.google.common.cache.CacheBuilder;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.base.expiry.LifecycleXml;
-import io.keplerfs.base.s3.DefaultHold;
-import io.keplerfs.base.wire.Xml;
+import io.keplerfs.base.rules.DefaultRetention;
+import io.keplerfs.base.rules.ObjectOwnership;
+import io.keplerfs.base.rules.PublicAccessBlock;
 import io.keplerfs.gateway.web.message.Reply;
 import io.keplerfs.text.S3Notes;
+import io.keplerfs.text.Xml;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.Function;
@@ -17,14 +19,13 @@ import java.util.function.Function;
 /** The settings of a bucket that clients put, get and delete as documents. Each is one note of its {@link BucketSettings}. */
 public enum BucketDocument {
     POLICY(S3Notes.POLICY, "", S3Error.NO_SUCH_BUCKET_POLICY),
-    PUBLIC_ACCESS_BLOCK(
-            S3Notes.BLOCK, "PublicAccessBlockConfiguration", S3Error.NO_SUCH_PUBLIC_ACCESS_BLOCK_CONFIGURATION),
-    OWNERSHIP(S3Notes.OWNERSHIP, "OwnershipControls", S3Error.OWNERSHIP_CONTROLS_NOT_FOUND),
+    PUBLIC_ACCESS_BLOCK(S3Notes.BLOCK, PublicAccessBlock.ROOT, S3Error.NO_SUCH_PUBLIC_ACCESS_BLOCK_CONFIGURATION),
+    OWNERSHIP(S3Notes.OWNERSHIP, ObjectOwnership.ROOT, S3Error.OWNERSHIP_CONTROLS_NOT_FOUND),
     CORS("s3.cors", "CORSConfiguration", S3Error.NO_SUCH_CORS_CONFIGURATION),
     WEBSITE("s3.website", "WebsiteConfiguration", S3Error.NO_SUCH_WEBSITE_CONFIGURATION),
     TAGGING("s3.tagging", "Tagging", S3Error.NO_SUCH_TAG_SET),
     LIFECYCLE(S3Notes.LIFECYCLE, LifecycleXml.ROOT, S3Error.NO_SUCH_LIFECYCLE_CONFIGURATION),
-    OBJECT_LOCK(DefaultHold.NOTE, "ObjectLockConfiguration", S3Error.OBJECT_LOCK_CONFIGURATION_NOT_FOUND),
+    OBJECT_LOCK(S3Notes.LOCK, DefaultRetention.ROOT, S3Error.OBJECT_LOCK_CONFIGURATION_NOT_FOUND),
     ENCRYPTION(
             S3Notes.ENCRYPTION,
             "ServerSideEncryptionConfiguration",

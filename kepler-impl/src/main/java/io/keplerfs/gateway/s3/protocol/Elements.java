@@ -1,8 +1,7 @@
 package io.keplerfs.gateway.s3.protocol;
 
-import com.google.common.base.Ascii;
 import com.google.common.primitives.Longs;
-import io.keplerfs.base.wire.Xml;
+import io.keplerfs.text.Xml;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -22,15 +21,6 @@ public final class Elements {
             throw S3Error.MALFORMED_XML.because(element.name() + " must be " + yes + " or " + no);
         }
         return word.equals(yes);
-    }
-
-    /** Whether the child with this name says true. A missing one does not. */
-    public static boolean isTrue(Xml parent, String name) {
-        return switch (Ascii.toLowerCase(parent.text(name).orElse("false").strip())) {
-            case "true" -> true;
-            case "false" -> false;
-            default -> throw S3Error.MALFORMED_XML.because(name + " must be true or false");
-        };
     }
 
     public static long number(Xml element, long least, long most, S3Error outOfRange) {

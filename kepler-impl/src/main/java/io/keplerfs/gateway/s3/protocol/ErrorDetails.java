@@ -2,7 +2,7 @@ package io.keplerfs.gateway.s3.protocol;
 
 import com.google.common.base.Ascii;
 import com.google.common.base.CharMatcher;
-import io.keplerfs.base.wire.Xml;
+import io.keplerfs.text.Xml;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

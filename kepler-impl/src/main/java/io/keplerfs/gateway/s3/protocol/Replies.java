@@ -1,7 +1,7 @@
 package io.keplerfs.gateway.s3.protocol;
 
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.web.message.Reply;
+import io.keplerfs.text.Xml;
 import io.netty.handler.codec.http.HttpResponseStatus;
 
 /** Makes the usual answers of S3. A handler may add headers until it sends one. */

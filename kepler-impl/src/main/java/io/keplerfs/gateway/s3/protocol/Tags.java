@@ -6,7 +6,7 @@ import com.google.gson.JsonElement;
 import io.keplerfs.Notes;
 import io.keplerfs.base.s3.S3Names;
 import io.keplerfs.base.wire.JsonTrees;
-import io.keplerfs.base.wire.Xml;
+import io.keplerfs.text.Xml;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

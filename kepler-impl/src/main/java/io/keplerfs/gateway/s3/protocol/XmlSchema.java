@@ -1,7 +1,7 @@
 package io.keplerfs.gateway.s3.protocol;
 
 import com.google.common.base.Splitter;
-import io.keplerfs.base.wire.Xml;
+import io.keplerfs.text.Xml;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -5,10 +5,10 @@ import static io.keplerfs.gateway.s3.S3Cluster.ANONYMOUS;
 import static io.keplerfs.gateway.s3.S3Cluster.BOB;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.S3Answer;
 import io.keplerfs.gateway.s3.S3Client;
 import io.keplerfs.gateway.s3.protocol.S3Error;
+import io.keplerfs.text.Xml;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

@@ -3,9 +3,9 @@ package io.keplerfs.gateway.s3.object;
 import static io.keplerfs.gateway.s3.S3Cluster.ANN;
 import static io.keplerfs.gateway.s3.S3Cluster.BOB;
 
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.Tags;
+import io.keplerfs.text.Xml;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -4,11 +4,11 @@ import static io.keplerfs.fuzz.Parsers.require;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.keplerfs.access.NoUsers;
-import io.keplerfs.base.wire.MalformedXmlException;
-import io.keplerfs.base.wire.Xml;
 import io.keplerfs.fuzz.Parsers;
 import io.keplerfs.gateway.s3.permission.AclReader;
 import io.keplerfs.gateway.web.message.Sender;
+import io.keplerfs.text.MalformedXmlException;
+import io.keplerfs.text.Xml;
 import io.netty.handler.codec.http.DefaultHttpRequest;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.keplerfs.base.wire.Xml;
+import io.keplerfs.text.Xml;
 import java.time.Instant;
 import java.util.Map;
 import java.util.stream.Collectors;

@@ -1,8 +1,8 @@
-package io.keplerfs.gateway.s3.policy;
+package io.keplerfs.base.policy;
 
 import static com.google.common.base.Verify.verify;
 
-import io.keplerfs.gateway.s3.policy.ConditionKey.Kind;
+import io.keplerfs.base.policy.ConditionKey.Kind;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiPredicate;

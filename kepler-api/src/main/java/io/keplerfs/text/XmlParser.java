@@ -1,8 +1,7 @@
-package io.keplerfs.base.wire;
+package io.keplerfs.text;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.common.base.CharMatcher;
 import java.io.StringReader;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -51,7 +50,7 @@ final class XmlParser {
             // The parser would print bytes that are not UTF-8 to System.err.
             String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(document)).toString();
             // Comments and processing instructions cost memory too, and the parser skips some of them unseen.
-            if (CharMatcher.is('<').countIn(text) > 2 * MAX_ELEMENTS_AND_ATTRIBUTES) {
+            if (text.chars().filter(c -> c == '<').count() > 2 * MAX_ELEMENTS_AND_ATTRIBUTES) {
                 throw tooManyElements();
             }
             String markup = text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text;

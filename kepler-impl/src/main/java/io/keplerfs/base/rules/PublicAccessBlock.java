@@ -1,7 +1,6 @@
-package io.keplerfs.gateway.s3.permission;
+package io.keplerfs.base.rules;
 
-import io.keplerfs.base.wire.Xml;
-import io.keplerfs.gateway.s3.protocol.Elements;
+import io.keplerfs.text.Xml;
 
 /**
  * Keeps a bucket from becoming public by mistake.
@@ -13,19 +12,25 @@ import io.keplerfs.gateway.s3.protocol.Elements;
  */
 public record PublicAccessBlock(
         boolean blocksAcls, boolean ignoresAcls, boolean blocksPolicy, boolean restrictsPolicy) {
+    public static final String ROOT = "PublicAccessBlockConfiguration";
+
     static final PublicAccessBlock NONE = new PublicAccessBlock(false, false, false, false);
 
     public static PublicAccessBlock parse(Xml block) {
 
         return new PublicAccessBlock(
-                Elements.isTrue(block, "BlockPublicAcls"),
-                Elements.isTrue(block, "IgnorePublicAcls"),
-                Elements.isTrue(block, "BlockPublicPolicy"),
-                Elements.isTrue(block, "RestrictPublicBuckets"));
+                block.isTrue("BlockPublicAcls"),
+                block.isTrue("IgnorePublicAcls"),
+                block.isTrue("BlockPublicPolicy"),
+                block.isTrue("RestrictPublicBuckets"));
+    }
+
+    PublicAccessBlock ignoringAcls() {
+        return new PublicAccessBlock(blocksAcls, true, blocksPolicy, restrictsPolicy);
     }
 
     public Xml toXml() {
-        return Xml.of("PublicAccessBlockConfiguration")
+        return Xml.of(ROOT)
                 .with("BlockPublicAcls", blocksAcls)
                 .with("IgnorePublicAcls", ignoresAcls)
                 .with("BlockPublicPolicy", blocksPolicy)

@@ -10,6 +10,6 @@
  * </pre>
  */
 @NullMarked
-package io.keplerfs.gateway.s3.policy;
+package io.keplerfs.base.policy;
 
 import org.jspecify.annotations.NullMarked;

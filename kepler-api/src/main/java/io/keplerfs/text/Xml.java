@@ -1,4 +1,4 @@
-package io.keplerfs.base.wire;
+package io.keplerfs.text;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -104,6 +104,15 @@ public record Xml(String name, Map<String, String> attributes, String text, List
     /** The text of the first child with this name, with all its white space. */
     public Optional<String> text(String childName) {
         return child(childName).map(Xml::text);
+    }
+
+    /** Whether the child with this name says true. A missing one does not. Throws {@link MalformedXmlException} for any other word. */
+    public boolean isTrue(String childName) {
+        return switch (text(childName).orElse("false").strip().toLowerCase(Locale.ROOT)) {
+            case "true" -> true;
+            case "false" -> false;
+            default -> throw new MalformedXmlException(childName + " must be true or false");
+        };
     }
 
     /** Throws {@link MalformedXmlException} if the element lacks this child. */

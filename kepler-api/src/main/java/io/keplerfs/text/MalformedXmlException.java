@@ -1,4 +1,4 @@
-package io.keplerfs.base.wire;
+package io.keplerfs.text;
 
 import org.jspecify.annotations.Nullable;
 
@@ -6,11 +6,11 @@ import org.jspecify.annotations.Nullable;
 public final class MalformedXmlException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    MalformedXmlException(String message) {
+    public MalformedXmlException(String message) {
         this(message, null);
     }
 
-    MalformedXmlException(String message, @Nullable Throwable cause) {
+    public MalformedXmlException(String message, @Nullable Throwable cause) {
         super(message, cause, false, false);
     }
 }

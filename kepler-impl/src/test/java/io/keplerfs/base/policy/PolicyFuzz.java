@@ -1,4 +1,4 @@
-package io.keplerfs.gateway.s3.policy;
+package io.keplerfs.base.policy;
 
 import static io.keplerfs.fuzz.Parsers.require;
 import static java.nio.charset.StandardCharsets.UTF_8;

@@ -1,8 +1,8 @@
-package io.keplerfs.gateway.s3.permission;
+package io.keplerfs.base.rules;
 
 import com.google.common.base.CaseFormat;
-import io.keplerfs.base.wire.Xml;
-import io.keplerfs.gateway.s3.protocol.S3Error;
+import io.keplerfs.text.MalformedXmlException;
+import io.keplerfs.text.Xml;
 import java.util.Arrays;
 import java.util.Optional;
 
@@ -15,29 +15,27 @@ public enum ObjectOwnership {
     /** The owner of the bucket. No ACL counts, and none may be set. */
     BUCKET_OWNER_ENFORCED;
 
-    static Optional<ObjectOwnership> named(String word) {
+    public static final String ROOT = "OwnershipControls";
+
+    public static Optional<ObjectOwnership> named(String word) {
         return Arrays.stream(values()).filter(one -> one.word().equals(word)).findFirst();
     }
 
     public static ObjectOwnership parse(Xml controls) {
         String word = controls.required("Rule").required("ObjectOwnership").text();
-        return named(word).orElseThrow(() -> S3Error.MALFORMED_XML.because(unknown(word)));
+        return named(word).orElseThrow(() -> new MalformedXmlException(unknown(word)));
     }
 
-    static String unknown(String word) {
+    public static String unknown(String word) {
         return "the ownership must be ObjectWriter, BucketOwnerPreferred or BucketOwnerEnforced, not '" + word + "'";
     }
 
-    /** Refuses to switch off the ACL of a bucket while others depend on it. */
-    public void checkFits(Acl ofBucket, String owner) {
-        if (this == BUCKET_OWNER_ENFORCED && !ofBucket.namesOnly(owner)) {
-            throw S3Error.INVALID_BUCKET_ACL_WITH_OBJECT_OWNERSHIP.because(
-                    "BucketOwnerEnforced needs a bucket whose ACL names only its owner");
-        }
+    public boolean aclsCount() {
+        return this != BUCKET_OWNER_ENFORCED;
     }
 
     public Xml toXml() {
-        return Xml.of("OwnershipControls", Xml.of("Rule").with("ObjectOwnership", word()));
+        return Xml.of(ROOT, Xml.of("Rule").with("ObjectOwnership", word()));
     }
 
     private String word() {

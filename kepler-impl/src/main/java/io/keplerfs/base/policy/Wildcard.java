@@ -1,4 +1,4 @@
-package io.keplerfs.gateway.s3.policy;
+package io.keplerfs.base.policy;
 
 import java.util.Arrays;
 import java.util.Locale;
@@ -114,6 +114,10 @@ final class Wildcard {
 
     private static boolean accepts(int symbol, int character) {
         return symbol == character || symbol == ANY_CHARACTER;
+    }
+
+    boolean isSpelled(String pattern) {
+        return Arrays.equals(symbols, of(pattern).symbols);
     }
 
     /** Whether the pattern can match a text with this start. In doubt the answer is yes. */

@@ -1,4 +1,4 @@
-package io.keplerfs.follow.mirror;
+package io.keplerfs.base.encryption;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.util.Optional;
 
 /** Finds out whether a cluster can decrypt a file. A restore has no keys, so it lets a node unwrap the data key. */
-final class KeyProof {
+public final class KeyProof {
     private KeyProof() {}
 
     /**
@@ -21,7 +21,7 @@ final class KeyProof {
      *
      * @return empty if it can, if the file is plain, or if {@link #isOfClient}
      */
-    static Optional<String> obstacle(Bucket bucket, String key, Notes notes) throws IOException {
+    public static Optional<String> obstacle(Bucket bucket, String key, Notes notes) throws IOException {
         String wrapped = notes.pairs().get(S3Notes.ENCRYPTION);
         if (wrapped == null || isOfClient(notes)) {
             return Optional.empty();
@@ -35,7 +35,7 @@ final class KeyProof {
             if (refused.isQuotaExceeded()) {
                 throw refused;
             }
-            return Optional.of("the cluster cannot decrypt it: " + refused.getMessage());
+            return obstacle(refused);
         } finally {
             abort(trial);
         }
@@ -49,21 +49,24 @@ final class KeyProof {
         }
     }
 
-    /** Whether the cluster gives the content of a file that it has. */
-    static boolean canOpen(Bucket bucket, FileInfo file) throws IOException {
-        if (!file.isEncrypted() || isOfClient(file.notes())) {
-            return true;
-        }
+    /** As {@link #obstacle(Bucket, String, Notes)}, for the current version of a file that the cluster has. It writes nothing. */
+    public static Optional<String> obstacle(Bucket bucket, FileInfo file) throws IOException {
         try {
-            bucket.open(file.key()).close();
-            return true;
+            if (S3Notes.needsKeyOfNode(file.notes().pairs())) {
+                bucket.open(file.key()).close();
+            }
+            return Optional.empty();
         } catch (ForbiddenException withoutKey) {
-            return false;
+            return obstacle(withoutKey);
         }
     }
 
+    private static Optional<String> obstacle(ForbiddenException withoutKey) {
+        return Optional.of("the cluster cannot decrypt it: " + withoutKey.getMessage());
+    }
+
     /** Whether only an S3 client has the key (SSE-C), so that no cluster can tell. */
-    static boolean isOfClient(Notes notes) {
+    public static boolean isOfClient(Notes notes) {
         return notes.pairs().containsKey(S3Notes.ENCRYPTION) && !S3Notes.needsKeyOfNode(notes.pairs());
     }
 }

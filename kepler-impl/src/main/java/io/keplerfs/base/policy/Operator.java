@@ -1,4 +1,4 @@
-package io.keplerfs.gateway.s3.policy;
+package io.keplerfs.base.policy;
 
 import com.google.common.primitives.Longs;
 import io.keplerfs.text.AddressRange;

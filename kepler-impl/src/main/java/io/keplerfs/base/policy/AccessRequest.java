@@ -1,4 +1,4 @@
-package io.keplerfs.gateway.s3.policy;
+package io.keplerfs.base.policy;
 
 import java.util.List;
 import java.util.Optional;

@@ -1,15 +1,19 @@
-package io.keplerfs.gateway.s3.policy;
+package io.keplerfs.base.policy;
 
 import com.google.gson.JsonSyntaxException;
 import io.keplerfs.base.wire.ForgivingJson;
 import io.keplerfs.base.wire.JsonTrees;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The policy of a bucket. Immutable. */
 public final class Policy {
     /** The policy of a bucket that has none. */
     public static final Policy NONE = new Policy(List.of());
+
+    /** Stands for the name of the bucket where that is unknown. */
+    public static final String ANY_BUCKET = "";
 
     /** The steps that one decision may take. */
     public static final int MAX_STEPS = Evaluation.MAX_STEPS;
@@ -58,6 +62,19 @@ public final class Policy {
     /** Whether the policy has no opinion on anything. */
     public boolean isEmpty() {
         return statements.isEmpty();
+    }
+
+    /** Whether a statement denies anything to anybody. */
+    public boolean denies() {
+        return statements.stream().anyMatch(statement -> !statement.allows());
+    }
+
+    /** Whether a statement may deny for one key what it does not deny for another. One that demands TLS for all keys does not. */
+    public boolean deniesByKey(String bucket) {
+        return statements.stream()
+                .filter(statement -> !statement.allows())
+                .flatMap(statement -> statement.resources().named().stream())
+                .anyMatch(resource -> Stream.of("*", bucket, bucket + "/*").noneMatch(resource::isSpelled));
     }
 
     /** One statement that denies outweighs all that allow. */

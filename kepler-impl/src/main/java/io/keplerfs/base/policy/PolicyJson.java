@@ -1,12 +1,12 @@
-package io.keplerfs.gateway.s3.policy;
+package io.keplerfs.base.policy;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
+import io.keplerfs.base.policy.ConditionKey.Kind;
+import io.keplerfs.base.policy.Statement.Choice;
 import io.keplerfs.base.wire.JsonTrees;
-import io.keplerfs.gateway.s3.policy.ConditionKey.Kind;
-import io.keplerfs.gateway.s3.policy.Statement.Choice;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -136,7 +136,7 @@ final class PolicyJson {
             return Wildcard.of(arn.equals("*") ? arn : bucket);
         }
         Wildcard pattern = Wildcard.of(arn.startsWith(S3_ARN) ? arn.substring(S3_ARN.length()) : "");
-        if (!pattern.canStartWith(bucket + "/")) {
+        if (!bucket.equals(Policy.ANY_BUCKET) && !pattern.canStartWith(bucket + "/")) {
             throw new MalformedPolicyException(
                     "the resource '" + arn + "' is neither " + S3_ARN + bucket + " nor inside it");
         }

@@ -1,13 +1,13 @@
-package io.keplerfs.gateway.s3.policy;
+package io.keplerfs.base.policy;
 
-import static io.keplerfs.gateway.s3.policy.Policy.Verdict.ALLOW;
-import static io.keplerfs.gateway.s3.policy.Policy.Verdict.DENY;
-import static io.keplerfs.gateway.s3.policy.Policy.Verdict.NO_OPINION;
+import static io.keplerfs.base.policy.Policy.Verdict.ALLOW;
+import static io.keplerfs.base.policy.Policy.Verdict.DENY;
+import static io.keplerfs.base.policy.Policy.Verdict.NO_OPINION;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.base.Splitter;
-import io.keplerfs.gateway.s3.policy.Policy.Verdict;
+import io.keplerfs.base.policy.Policy.Verdict;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

@@ -1,4 +1,4 @@
-package io.keplerfs.gateway.s3.policy;
+package io.keplerfs.base.policy;
 
 /** A policy is invalid, or has a part that this package cannot evaluate. The message names that part for the policy's author. */
 public final class MalformedPolicyException extends IllegalArgumentException {
