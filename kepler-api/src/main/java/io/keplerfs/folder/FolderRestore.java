@@ -190,7 +190,7 @@ final class FolderRestore {
                             + " has another file with this key, and keeps no versions. Delete that file, or turn versioning on");
         } else if (wanted != null) {
             Notes notes = notesOf(wanted, current);
-            writes.copy(past.name(), wanted, current, notes.equals(access.notesOf(wanted.notes())) ? null : notes);
+            writes.copy(past.name(), wanted, current, notes, !notes.equals(access.notesOf(wanted.notes())));
         } else {
             writes.delete(past.name(), Objects.requireNonNull(current));
         }

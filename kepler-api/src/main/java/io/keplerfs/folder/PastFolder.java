@@ -1,5 +1,6 @@
 package io.keplerfs.folder;
 
+import io.keplerfs.KeplerProvider;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
@@ -59,7 +60,7 @@ public final class PastFolder {
 
     /**
      * Makes the files of that time the current ones. It copies each older version with its content type, metadata and notes, but
-     * without its hold. No byte moves. A file that was deleted at that time gets a marker. No version is removed, so a restore to the
+     * with the default retention of the bucket in place of its hold. No byte moves. A file that was deleted at that time gets a marker. No version is removed, so a restore to the
      * time before this call takes it back.
      *
      * <p>A file gets no grant that the replaced one lacks, but see {@link FolderOptions#withApplySettings}. It fails, also in a dry run,
@@ -97,7 +98,8 @@ public final class PastFolder {
                     Optional<BucketInfo> present = inPlace ? Optional.of(source) : find(bucket);
                     BucketSettings settings = present.map(BucketInfo::settings).orElse(OF_NEW_BUCKET);
                     CopyAccess access = CopyAccess.between(source.name(), source.settings(), bucket, settings);
-                    RestoreWrites writes = new RestoreWrites(run, folder.bucket(), target.bucket(), files / batches);
+                    KeplerProvider provider = KeplerProvider.find();
+RestoreWrites writes = new RestoreWrites(run, folder.bucket(), target.bucket(), notes -> provider.withDefaultRetention(settings, notes, Instant.now()), files / batches);
                     FolderRestore restore =
                             new FolderRestore(run, folder, path, time, access, new HistoryGaps(source, time), writes);
                     restore.requireHistory();

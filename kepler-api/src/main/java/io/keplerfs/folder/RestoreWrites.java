@@ -1,5 +1,6 @@
 package io.keplerfs.folder;
 
+import java.util.function.UnaryOperator;
 import io.keplerfs.Bucket;
 import io.keplerfs.Copy;
 import io.keplerfs.CopyResult;
@@ -34,19 +35,21 @@ final class RestoreWrites {
     private final FolderOptions options;
     private final Bucket source;
     private final Bucket target;
-    private final FolderBatches<Write> copies;
+    private final UnaryOperator<Notes> retention;
+private final FolderBatches<Write> copies;
     private final FolderBatches<Write> deletes;
 
     /**
      * @param file the version to copy, or the file to delete
-     * @param fewerGrants the notes of the copy, if it gets only a part of the ACL
+     * @param notes of the copy
+     * @param hasFewerGrants whether the copy gets only a part of the grants that count for the file
      */
     private record Write(
             String name,
             Action action,
             FileInfo file,
             @Nullable FileInfo replaced,
-            @Nullable Notes fewerGrants) implements FolderBatches.Change {
+            Notes notes, boolean hasFewerGrants) implements FolderBatches.Change {
         @Override
         public void end(FolderRun run, FileResult result) {
             run.record(result);
@@ -62,8 +65,7 @@ final class RestoreWrites {
                     name,
                     action,
                     file.sizeBytes(),
-                    fewerGrants == null
-                            ? ""
+                    !hasFewerGrants ? ""
                             : "its ACL of that time has grants that the present file lacks, which are left out",
                     Optional.empty());
         }
@@ -77,7 +79,9 @@ final class RestoreWrites {
         }
     }
 
-    RestoreWrites(FolderRun run, Bucket source, Bucket target, int batchSize) {
+    /** @param retention gives the notes of a file that is written now the default retention of the target */
+RestoreWrites(FolderRun run, Bucket source, Bucket target, UnaryOperator<Notes> retention, int batchSize) {
+this.retention = retention;
         this.source = source;
         this.run = run;
         this.options = run.options();
@@ -86,14 +90,14 @@ final class RestoreWrites {
         this.deletes = new FolderBatches<>(run, batchSize, this::sendDeletes);
     }
 
-    void copy(String name, FileInfo wanted, @Nullable FileInfo current, @Nullable Notes fewerGrants) {
-        add(copies, new Write(name, Action.TRANSFERRED, wanted, current, fewerGrants));
+    void copy(String name, FileInfo wanted, @Nullable FileInfo current, Notes notes, boolean hasFewerGrants) {
+        add(copies, new Write(name, Action.TRANSFERRED, wanted, current, notes, hasFewerGrants));
     }
 
     /** @throws IOException beyond the limit of deletes */
     void delete(String name, FileInfo extra) throws IOException {
         run.guards().claimDelete();
-        add(deletes, new Write(name, Action.DELETED, extra, null, null));
+        add(deletes, new Write(name, Action.DELETED, extra, null, Notes.NONE, false));
     }
 
     private void add(FolderBatches<Write> batches, Write write) {
@@ -164,7 +168,7 @@ final class RestoreWrites {
 
     /** The id is made just before it is sent, because a write with an old id needs a second round. */
     private Copy copyOf(Write write) {
-        PutOptions given = write.fewerGrants == null ? options.putOptions() : described(write.file, write.fewerGrants);
+        PutOptions given = optionsOf(write);
         PutOptions conditional =
                 write.replaced == null ? given.withIfAbsent() : given.withIfMatch(write.replaced.etag());
         return new Copy(
@@ -174,13 +178,16 @@ final class RestoreWrites {
     }
 
     /** A copy with notes of its own inherits nothing. One without any would inherit the ACL, so it gets an empty one. */
-    private PutOptions described(FileInfo file, Notes notes) {
-        Notes own = notes.withHold(Hold.NONE);
-        return options.putOptions()
-                .withContentType(file.contentType())
-                .withMetadata(file.metadata())
-                .withNotes(own.equals(Notes.NONE) ? own.with(S3Notes.ACL, "") : own);
-    }
+private PutOptions optionsOf(Write write) {
+PutOptions given = options.putOptions();
+if (!write.hasFewerGrants && !given.notes().equals(Notes.NONE)) {
+return given.withNotes(retention.apply(given.notes()));
+}
+Notes own = retention.apply(write.notes.withHold(Hold.NONE));
+return !write.hasFewerGrants && own.hold().equals(Hold.NONE)
+? given
+: given.withContentType(write.file.contentType()).withMetadata(write.file.metadata()).withNotes(own.equals(Notes.NONE) ? own.with(S3Notes.ACL, "") : own);
+}
 
     private List<FileResult> sendDeletes(List<Write> batch) throws KeplerException {
         List<DeleteResult> results = target.deleteBatch(batch.stream()

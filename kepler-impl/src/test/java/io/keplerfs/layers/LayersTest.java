@@ -300,7 +300,7 @@ class LayersTest {
                 .that(resideInAnyPackage(API_PACKAGES))
                 .should()
                 .onlyDependOnClassesThat(resideInAnyPackage(API_PACKAGES)
-                        .or(resideInAnyPackage("java..", "javax.sql..", "javax.crypto..", "org.jspecify..")))
+                        .or(resideInAnyPackage("java..", "javax.sql..", "javax.crypto..", "javax.xml..", "org.jspecify..")))
                 .check(MAIN);
     }
 

@@ -1,5 +1,6 @@
 package io.keplerfs.follow.mirror;
 
+import java.util.function.UnaryOperator;
 import io.keplerfs.Bucket;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileInfo;
@@ -22,10 +23,11 @@ import java.util.Optional;
  * Restores one file. A copy that is not proven may fill a gap, and never replaces a file. One that the cluster cannot decrypt is not
  * written at all. Thread-safe.
  *
+ * @param retention gives the notes of a file that is written now the default retention of the bucket
  * @param isBackup whether a mirror has written to the site, as far as that can be told
  */
 record FileRestore(
-        Bucket bucket, Site site, BackupProof proof, RestoredGrants grants, boolean isBackup, boolean overwrites) {
+        Bucket bucket, Site site, BackupProof proof, RestoredGrants grants, UnaryOperator<Notes> retention, boolean isBackup, boolean overwrites) {
     MirrorCopy.Finding run(String key, Site.Entry copy, Instant arrivedAt) throws IOException {
         Optional<FileSnapshot> file = StoredContent.find(bucket, key);
         Optional<MirrorCopy.Finding> doubt =
@@ -49,7 +51,7 @@ record FileRestore(
             StoredContent.write(
                     bucket,
                     key,
-                    content.description().withNotes(notes),
+                    content.description().withNotes(retention.apply(notes)),
                     bytes,
                     file.map(seen -> seen.info().etag()));
         }

@@ -51,9 +51,7 @@ public final class SiteCopy implements MirrorCopy {
 
     @Override
     public Report restore(RestoreOptions options, Consumer<Finding> listener) throws IOException {
-        Instant now = link.clock().wall();
-        return FileWalk.execute(
-                link, listener, walk -> new MirrorRestore(cluster, bucket, site, walk, options, now).run());
+        return FileWalk.execute(link, listener, walk -> new MirrorRestore(cluster, bucket, site, walk, options, link.clock()).run());
     }
 
     @Override

@@ -40,12 +40,15 @@ import org.junit.jupiter.api.Test;
 
 /** A restore brings back files, and takes no decision for the owner. */
 class RestoredSettingsTest {
-    private static final RestoreOptions KEEP = RestoreOptions.defaults();
+    static final String POLICY = """
+            {"Statement": {"Effect": "Allow", "Principal": {"AWS": "bob"}, "Action": "s3:GetObject", "Resource": "*"}}""";
+
+private static final RestoreOptions KEEP = RestoreOptions.defaults();
     private static final RestoreOptions APPLY = KEEP.withApplySettings(true);
     private static final String PUBLIC = "FULL_CONTROL:ann,READ:bob,READ:*all";
 
     private static final BucketSettings OPEN = BucketSettings.DEFAULTS
-            .withNote(S3Notes.POLICY, "{\"Statement\":[]}")
+            .withNote(S3Notes.POLICY, POLICY)
             .withNote(S3Notes.ACL, PUBLIC)
             .withNote("s3.cors", "<CORSConfiguration/>")
             .withNote("s3.website", "<WebsiteConfiguration/>")

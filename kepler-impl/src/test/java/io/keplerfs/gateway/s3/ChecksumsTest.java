@@ -79,7 +79,9 @@ class ChecksumsTest {
                 .header("Content-Type", "multipart/form-data; boundary=b")
                 .body(body);
 
-        form.header("Content-MD5", "A".repeat(22) + "==").send().isError(BAD_DIGEST);
+        form.header("Content-Digest", "md5=:" + "A".repeat(22) + "==:").send().isError(BAD_DIGEST);
+form.without("Content-Digest");
+form.header("Content-MD5", "A".repeat(22) + "==").send().isError(BAD_DIGEST);
         ANN.head(object).send().hasStatus(404);
         form.header(
                         "Content-MD5",

@@ -1,5 +1,6 @@
 package io.keplerfs.gateway.s3.checksum;
 
+import io.keplerfs.base.wire.RunningHash;
 import com.google.common.base.Ascii;
 import com.google.common.primitives.Longs;
 import io.keplerfs.gateway.s3.protocol.S3Error;

@@ -1,5 +1,6 @@
 package io.keplerfs.gateway.s3.checksum;
 
+import io.keplerfs.base.wire.RunningHash;
 import com.google.common.primitives.Longs;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;

@@ -1,5 +1,6 @@
 package io.keplerfs.gateway.s3.checksum;
 
+import io.keplerfs.base.wire.RunningHash;
 import com.dynatrace.hash4j.hashing.HashSink;
 import com.dynatrace.hash4j.hashing.HashStream128;
 import com.dynatrace.hash4j.hashing.HashStream64;

@@ -1,5 +1,8 @@
 package io.keplerfs.gateway.s3.signature;
 
+import io.keplerfs.base.wire.NamedDigests;
+import java.util.List;
+import io.keplerfs.gateway.s3.protocol.S3Exception;
 import com.google.common.primitives.Longs;
 import io.keplerfs.gateway.s3.checksum.Checksum;
 import io.keplerfs.gateway.s3.checksum.ChecksumAlgorithm;
@@ -17,6 +20,7 @@ import java.util.regex.Pattern;
  * @param payload value of {@code x-amz-content-sha256}: a hash, or how the body is framed
  * @param size of the content without its framing
  * @param md5 base64
+ * @param digests the lines of {@code Content-Digest}, if the body is the content of an object or a part
  * @param algorithm of the checksum that the client wants to be stored
  * @param checksum its value, if that comes in a header
  * @param hasTrailer whether its value comes after the content
@@ -25,6 +29,7 @@ record BodyClaims(
         String payload,
         OptionalLong size,
         Optional<String> md5,
+List<String> digests,
         Optional<ChecksumAlgorithm> algorithm,
         Optional<String> checksum,
         boolean hasTrailer) {
@@ -54,7 +59,7 @@ record BodyClaims(
         }
     }
 
-    static BodyClaims of(S3Request request) {
+    static BodyClaims of(S3Request request, boolean isContent) {
         String payload = single(request, PAYLOAD_HEADER).orElse(UNSIGNED);
         // At the completion of an upload, a checksum in the head is that of the object.
         boolean isCompletion = request.method().equals("POST") && request.hasParameter("uploadId");
@@ -67,7 +72,8 @@ record BodyClaims(
         return new BodyClaims(
                 payload,
                 size(request, CHUNKED.contains(payload)),
-                single(request, "Content-MD5"),
+                single(request, NamedDigests.MD5_HEADER),
+isContent ? request.headers().getAll(NamedDigests.HEADER) : List.of(),
                 isCompletion ? sent : algorithm(request, sent),
                 inHead.map(Checksum::value),
                 inTrailer.isPresent());
@@ -106,7 +112,16 @@ record BodyClaims(
                 .orElseThrow(() -> S3Error.INVALID_ARGUMENT.because(name + " must be a number of bytes")));
     }
 
-    boolean isChunked() {
+    /** Begins a check of the {@link #digests}. */
+NamedDigests checkOfDigests() {
+try {
+return new NamedDigests(List.of(), digests);
+} catch (IllegalArgumentException malformed) {
+throw new S3Exception(S3Error.INVALID_DIGEST, String.valueOf(malformed.getMessage()), malformed);
+}
+}
+
+boolean isChunked() {
         return CHUNKED.contains(payload);
     }
 

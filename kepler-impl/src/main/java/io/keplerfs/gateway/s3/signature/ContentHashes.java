@@ -1,8 +1,8 @@
 package io.keplerfs.gateway.s3.signature;
 
+import io.keplerfs.base.wire.RunningHash;
 import io.keplerfs.gateway.s3.checksum.Checksum;
 import io.keplerfs.gateway.s3.checksum.ChecksumAlgorithm;
-import io.keplerfs.gateway.s3.checksum.RunningHash;
 import io.keplerfs.gateway.s3.checksum.TappedStream;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

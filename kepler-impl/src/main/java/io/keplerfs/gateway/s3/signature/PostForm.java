@@ -25,7 +25,8 @@ public record PostForm(Map<String, String> fields) {
     private static final Pattern FILE_NAME = Pattern.compile("${filename}", Pattern.LITERAL);
     private static final Set<String> PLAIN_HEADERS = Set.of(
             "cache-control",
-            "content-disposition",
+            "content-digest",
+"content-disposition",
             "content-encoding",
             "content-language",
             "content-md5",

@@ -4,6 +4,7 @@ import static io.keplerfs.gateway.s3.RecordedRequest.assertRefused;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.base.wire.RunningHash;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

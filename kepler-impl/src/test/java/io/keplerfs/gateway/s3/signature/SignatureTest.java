@@ -136,7 +136,7 @@ class SignatureTest {
 
     private byte[] content(String request, int pieceSize) throws IOException {
         RecordedRequest recorded = new RecordedRequest(request);
-        return VerifiedBody.of(recorded.head, sender(request)).stream(
+        return VerifiedBody.of(recorded.head, sender(request), true).stream(
                         RecordedRequest.inPieces(recorded.body, pieceSize))
                 .readAllBytes();
     }

@@ -1,4 +1,4 @@
-package io.keplerfs.gateway.s3.checksum;
+package io.keplerfs.base.wire;
 
 import com.google.common.primitives.Ints;
 import java.nio.ByteBuffer;
@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 
 /** A hash or CRC that is being computed. For one thread at a time. */
 public interface RunningHash {
-    /** Adds the bytes of a buffer that has an array. It may change the position and byte order of the buffer. */
+    /** Adds the bytes of a buffer. A CRC64NVME or XXHASH needs one with an array. It may change the position and byte order of the buffer. */
     void update(ByteBuffer bytes);
 
     /** Returns the value, big-endian. Call it once. */
@@ -21,7 +21,7 @@ public interface RunningHash {
             MessageDigest hash = MessageDigest.getInstance(algorithm);
             return of(hash::update, hash::digest);
         } catch (NoSuchAlgorithmException missing) {
-            throw new IllegalStateException("this JVM has no " + algorithm + ", which S3 needs", missing);
+            throw new IllegalStateException("this JVM has no " + algorithm + ", which checksums need", missing);
         }
     }
 
