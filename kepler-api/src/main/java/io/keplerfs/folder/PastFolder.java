@@ -1,6 +1,5 @@
 package io.keplerfs.folder;
 
-import io.keplerfs.KeplerProvider;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
@@ -8,6 +7,7 @@ import io.keplerfs.CopyAccess;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
+import io.keplerfs.KeplerProvider;
 import io.keplerfs.NotFoundException;
 import java.io.IOException;
 import java.time.Instant;
@@ -99,7 +99,12 @@ public final class PastFolder {
                     BucketSettings settings = present.map(BucketInfo::settings).orElse(OF_NEW_BUCKET);
                     CopyAccess access = CopyAccess.between(source.name(), source.settings(), bucket, settings);
                     KeplerProvider provider = KeplerProvider.find();
-RestoreWrites writes = new RestoreWrites(run, folder.bucket(), target.bucket(), notes -> provider.withDefaultRetention(settings, notes, Instant.now()), files / batches);
+                    RestoreWrites writes = new RestoreWrites(
+                            run,
+                            folder.bucket(),
+                            target.bucket(),
+                            notes -> provider.withDefaultRetention(settings, notes, Instant.now()),
+                            files / batches);
                     FolderRestore restore =
                             new FolderRestore(run, folder, path, time, access, new HistoryGaps(source, time), writes);
                     restore.requireHistory();

@@ -1,6 +1,5 @@
 package io.keplerfs.folder;
 
-import java.util.function.UnaryOperator;
 import io.keplerfs.Bucket;
 import io.keplerfs.Copy;
 import io.keplerfs.CopyResult;
@@ -26,6 +25,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +36,7 @@ final class RestoreWrites {
     private final Bucket source;
     private final Bucket target;
     private final UnaryOperator<Notes> retention;
-private final FolderBatches<Write> copies;
+    private final FolderBatches<Write> copies;
     private final FolderBatches<Write> deletes;
 
     /**
@@ -49,7 +49,8 @@ private final FolderBatches<Write> copies;
             Action action,
             FileInfo file,
             @Nullable FileInfo replaced,
-            Notes notes, boolean hasFewerGrants) implements FolderBatches.Change {
+            Notes notes,
+            boolean hasFewerGrants) implements FolderBatches.Change {
         @Override
         public void end(FolderRun run, FileResult result) {
             run.record(result);
@@ -65,7 +66,8 @@ private final FolderBatches<Write> copies;
                     name,
                     action,
                     file.sizeBytes(),
-                    !hasFewerGrants ? ""
+                    !hasFewerGrants
+                            ? ""
                             : "its ACL of that time has grants that the present file lacks, which are left out",
                     Optional.empty());
         }
@@ -80,8 +82,8 @@ private final FolderBatches<Write> copies;
     }
 
     /** @param retention gives the notes of a file that is written now the default retention of the target */
-RestoreWrites(FolderRun run, Bucket source, Bucket target, UnaryOperator<Notes> retention, int batchSize) {
-this.retention = retention;
+    RestoreWrites(FolderRun run, Bucket source, Bucket target, UnaryOperator<Notes> retention, int batchSize) {
+        this.retention = retention;
         this.source = source;
         this.run = run;
         this.options = run.options();
@@ -178,16 +180,18 @@ this.retention = retention;
     }
 
     /** A copy with notes of its own inherits nothing. One without any would inherit the ACL, so it gets an empty one. */
-private PutOptions optionsOf(Write write) {
-PutOptions given = options.putOptions();
-if (!write.hasFewerGrants && !given.notes().equals(Notes.NONE)) {
-return given.withNotes(retention.apply(given.notes()));
-}
-Notes own = retention.apply(write.notes.withHold(Hold.NONE));
-return !write.hasFewerGrants && own.hold().equals(Hold.NONE)
-? given
-: given.withContentType(write.file.contentType()).withMetadata(write.file.metadata()).withNotes(own.equals(Notes.NONE) ? own.with(S3Notes.ACL, "") : own);
-}
+    private PutOptions optionsOf(Write write) {
+        PutOptions given = options.putOptions();
+        if (!write.hasFewerGrants && !given.notes().equals(Notes.NONE)) {
+            return given.withNotes(retention.apply(given.notes()));
+        }
+        Notes own = retention.apply(write.notes.withHold(Hold.NONE));
+        return !write.hasFewerGrants && own.hold().equals(Hold.NONE)
+                ? given
+                : given.withContentType(write.file.contentType())
+                        .withMetadata(write.file.metadata())
+                        .withNotes(own.equals(Notes.NONE) ? own.with(S3Notes.ACL, "") : own);
+    }
 
     private List<FileResult> sendDeletes(List<Write> batch) throws KeplerException {
         List<DeleteResult> results = target.deleteBatch(batch.stream()

@@ -26,12 +26,24 @@ class DocumentedNamesTest {
     private static final Pattern NAME =
             Pattern.compile("(?<package>(?:[a-z]+\\.)*)(?<type>[A-Z]\\w*[a-z]\\w*)?(?:[.#](?<member>[a-z]\\w*))?");
 
-    /** Headers of HTTP, and events of S3 and the flight recorder. */
-    private static final Set<String> FOREIGN =
-            Set.of("Allow", "Authorization", "ETag", "Expect", "Forwarded", "ObjectCreated", "Repair");
+    /** Headers of HTTP, operations and errors of S3, and events of S3 and the flight recorder. */
+    private static final Set<String> FOREIGN = Set.of(
+            "Allow",
+            "Authorization",
+            "ETag",
+            "Expect",
+            "Forwarded",
+            "BadDigest",
+            "CopyObject",
+            "InvalidDigest",
+            "PostObject",
+            "PutObject",
+            "UploadPart",
+            "ObjectCreated",
+            "Repair");
 
     private static final List<String> JDK_PREFIXES =
-            List.of("", "java.io.", "java.lang.", "java.util.", "java.util.function.");
+            List.of("", "java.io.", "java.lang.", "java.nio.file.", "java.util.", "java.util.function.");
 
     /** The first cell of a row. The table of migration.md has the calls there that do not exist. */
     private static final Pattern OLD_CALL = Pattern.compile("^\\|[^|]*", Pattern.MULTILINE);

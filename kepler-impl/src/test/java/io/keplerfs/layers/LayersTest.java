@@ -300,7 +300,8 @@ class LayersTest {
                 .that(resideInAnyPackage(API_PACKAGES))
                 .should()
                 .onlyDependOnClassesThat(resideInAnyPackage(API_PACKAGES)
-                        .or(resideInAnyPackage("java..", "javax.sql..", "javax.crypto..", "javax.xml..", "org.jspecify..")))
+                        .or(resideInAnyPackage(
+                                "java..", "javax.sql..", "javax.crypto..", "javax.xml..", "org.jspecify..")))
                 .check(MAIN);
     }
 

@@ -102,7 +102,8 @@ public final class NamedDigests {
     private static Optional<byte[]> decode(String value, int lengthBytes) {
         try {
             return fromHex(value, lengthBytes).or(() -> {
-                byte[] bytes = Base64.getDecoder().decode(value.replace('-', '+').replace('_', '/'));
+                byte[] bytes =
+                        Base64.getDecoder().decode(value.replace('-', '+').replace('_', '/'));
                 return bytes.length == lengthBytes
                         ? Optional.of(bytes)
                         : fromHex(new String(bytes, ISO_8859_1).strip(), lengthBytes);
@@ -114,7 +115,8 @@ public final class NamedDigests {
 
     private static Optional<byte[]> fromHex(String text, int lengthBytes) {
         return Optional.of(text)
-                .filter(digits -> digits.length() == 2 * lengthBytes && digits.chars().allMatch(HexFormat::isHexDigit))
+                .filter(digits ->
+                        digits.length() == 2 * lengthBytes && digits.chars().allMatch(HexFormat::isHexDigit))
                 .map(HexFormat.of()::parseHex);
     }
 

@@ -1,6 +1,5 @@
 package io.keplerfs.follow.mirror;
 
-import java.util.function.UnaryOperator;
 import io.keplerfs.Bucket;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileInfo;
@@ -18,6 +17,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /**
  * Restores one file. A copy that is not proven may fill a gap, and never replaces a file. One that the cluster cannot decrypt is not
@@ -27,7 +27,13 @@ import java.util.Optional;
  * @param isBackup whether a mirror has written to the site, as far as that can be told
  */
 record FileRestore(
-        Bucket bucket, Site site, BackupProof proof, RestoredGrants grants, UnaryOperator<Notes> retention, boolean isBackup, boolean overwrites) {
+        Bucket bucket,
+        Site site,
+        BackupProof proof,
+        RestoredGrants grants,
+        UnaryOperator<Notes> retention,
+        boolean isBackup,
+        boolean overwrites) {
     MirrorCopy.Finding run(String key, Site.Entry copy, Instant arrivedAt) throws IOException {
         Optional<FileSnapshot> file = StoredContent.find(bucket, key);
         Optional<MirrorCopy.Finding> doubt =

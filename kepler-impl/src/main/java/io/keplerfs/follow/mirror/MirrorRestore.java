@@ -1,7 +1,5 @@
 package io.keplerfs.follow.mirror;
 
-import io.keplerfs.base.rules.BucketRules;
-import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.CopyAccess;
 import io.keplerfs.ForbiddenException;
@@ -13,10 +11,11 @@ import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.base.notes.ReservedNotes;
+import io.keplerfs.base.rules.BucketRules;
+import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.text.ExpiryNote;
 import io.keplerfs.text.S3Notes;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,7 +28,12 @@ import java.util.function.UnaryOperator;
  * settings, unless the operator asks for those of the backup.
  */
 record MirrorRestore(
-        KeplerCluster cluster, String name, Site site, FileWalk walk, MirrorCopy.RestoreOptions options, FollowClock clock) {
+        KeplerCluster cluster,
+        String name,
+        Site site,
+        FileWalk walk,
+        MirrorCopy.RestoreOptions options,
+        FollowClock clock) {
     /** This note of a bucket names the other bucket whose copy was restored into it. It lets that restore be repeated. */
     static final String RESTORED_FROM = "kepler.restored-from";
 
@@ -63,8 +67,8 @@ record MirrorRestore(
         BucketSettings original = claim.isPresent() ? claim.get().settings() : settingsWithoutClaim(refusal);
         proof.load(claim.map(MirrorClaim::coverage));
         options.maxAge()
-                .ifPresent(age ->
-                        proof.requireCompleteSince(options.time().orElseGet(clock::wall).minus(age)));
+                .ifPresent(age -> proof.requireCompleteSince(
+                        options.time().orElseGet(clock::wall).minus(age)));
         boolean hasOriginal = other.isPresent() && walk.insist(() -> mayExist(other.get()));
         BucketSettings backup = other.map(from -> underThisName(from, original)).orElse(original);
         // The owner of the original may have closed it since, and a drill must not open its files a second time.
@@ -86,7 +90,9 @@ record MirrorRestore(
                 isNew && !hasOriginal && options.time().isEmpty());
         boolean isBackup = claim.isPresent() || refusal.isPresent() || proof.hasIndex();
         UnaryOperator<Notes> retention = notes -> BucketRules.of(present).withDefaultRetention(notes, clock.wall());
-restoreFiles(proof, new FileRestore(cluster.bucket(name), site, proof, grants, retention, isBackup, options.overwrites()));
+        restoreFiles(
+                proof,
+                new FileRestore(cluster.bucket(name), site, proof, grants, retention, isBackup, options.overwrites()));
         MirrorCopy.Report report = walk.report(proof.completeAt());
 
         // The claim has only the latest rules, and one of them may have deleted what this restore has brought back.

@@ -14,7 +14,6 @@ import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.follow.targets.TargetLink;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -51,7 +50,8 @@ public final class SiteCopy implements MirrorCopy {
 
     @Override
     public Report restore(RestoreOptions options, Consumer<Finding> listener) throws IOException {
-        return FileWalk.execute(link, listener, walk -> new MirrorRestore(cluster, bucket, site, walk, options, link.clock()).run());
+        return FileWalk.execute(
+                link, listener, walk -> new MirrorRestore(cluster, bucket, site, walk, options, link.clock()).run());
     }
 
     @Override

@@ -38,7 +38,10 @@ class BucketRulesTest {
     }
 
     private static String aclOfCopy(BucketSettings source) {
-        return CopyAccess.between("box", source, "other", OPEN).notesOf(PUBLIC).pairs().getOrDefault(S3Notes.ACL, "");
+        return CopyAccess.between("box", source, "other", OPEN)
+                .notesOf(PUBLIC)
+                .pairs()
+                .getOrDefault(S3Notes.ACL, "");
     }
 
     @Test
@@ -59,7 +62,8 @@ class BucketRulesTest {
 
     @Test
     void aWordInACommentOrANameDecidesNothing() {
-        assertThat(encryption("<!-- <SSEAlgorithm>AES256</SSEAlgorithm> -->").encryptionKey()).isEmpty();
+        assertThat(encryption("<!-- <SSEAlgorithm>AES256</SSEAlgorithm> -->").encryptionKey())
+                .isEmpty();
         assertThat(aclOfCopy(policy("Allow", "'Sid': 'Deny', 'Resource': '*'"))).isEqualTo("READ:*all,READ:ann");
         assertThat(aclOfCopy(OPEN.withNote(
                         S3Notes.OWNERSHIP, "<!-- BucketOwnerEnforced -->" + ObjectOwnership.OBJECT_WRITER.toXml())))
@@ -69,9 +73,11 @@ class BucketRulesTest {
     @Test
     void anotherSpellingHidesNothing() {
         assertThat(aclOfCopy(policy("D\\u0065ny", "'Resource': '*'"))).isEmpty();
-        assertThat(aclOfCopy(OPEN.withNote(
-                        S3Notes.BLOCK,
-                        "<PublicAccessBlockConfiguration><IgnorePublicAcls ><![CDATA[true]]></IgnorePublicAcls></PublicAccessBlockConfiguration>")))
+        assertThat(
+                        aclOfCopy(
+                                OPEN.withNote(
+                                        S3Notes.BLOCK,
+                                        "<PublicAccessBlockConfiguration><IgnorePublicAcls ><![CDATA[true]]></IgnorePublicAcls></PublicAccessBlockConfiguration>")))
                 .isEqualTo("READ:ann");
     }
 
@@ -81,13 +87,17 @@ class BucketRulesTest {
         BucketSettings unknown = OPEN.withNote(note, text);
 
         assertThat(aclOfCopy(unknown)).isEmpty();
-        assertThat(BucketRules.of(CopyAccess.guarded(unknown, OPEN)).ownership().aclsCount()).isFalse();
-        assertThat(BucketRules.of(unknown).encryption()).as("puts do not depend on it").isEmpty();
+        assertThat(BucketRules.of(CopyAccess.guarded(unknown, OPEN)).ownership().aclsCount())
+                .isFalse();
+        assertThat(BucketRules.of(unknown).encryption())
+                .as("puts do not depend on it")
+                .isEmpty();
     }
 
     @Test
     void anEncryptionOrRetentionThatDoesNotParseIsNotTakenForNone() {
-        BucketSettings locked = OPEN.withVersioning(BucketSettings.Versioning.ON).withHolds().withNote(S3Notes.LOCK, "<");
+        BucketSettings locked =
+                OPEN.withVersioning(BucketSettings.Versioning.ON).withHolds().withNote(S3Notes.LOCK, "<");
 
         assertThat(encryption("<").encryptionKey()).contains("default");
         assertThatThrownBy(() -> BucketRules.of(locked).withDefaultRetention(Notes.NONE, Instant.EPOCH))
@@ -95,7 +105,13 @@ class BucketRulesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"Resource, box/*, ALL", "Resource, box, ALL", "Resource, box/a*, NONE", "NotResource, box/a, NONE", "Resource, b*, NONE"})
+    @CsvSource({
+        "Resource, box/*, ALL",
+        "Resource, box, ALL",
+        "Resource, box/a*, NONE",
+        "NotResource, box/a, NONE",
+        "Resource, b*, NONE"
+    })
     void aCopyWithinTheBucketLosesItsGrantsIfADenyTellsKeysApart(String element, String resource, CopyGrants kept) {
         BucketSettings bucket = policy("Deny", "'%s': 'arn:aws:s3:::%s'".formatted(element, resource));
 
@@ -111,7 +127,9 @@ class BucketRulesTest {
         for (String module : List.of("kepler-api", "kepler-impl", "kepler-examples")) {
             try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/java"))) {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
-                    search.matcher(Files.readString(file)).results().forEach(hit -> found.add(file + ": " + hit.group()));
+                    search.matcher(Files.readString(file))
+                            .results()
+                            .forEach(hit -> found.add(file + ": " + hit.group()));
                 }
             }
         }

@@ -21,23 +21,27 @@ class NamedDigestsTest {
     }
 
     private static Optional<String> check(NamedDigests digests, String body) {
-        body.chars().forEach(next -> digests.update(ByteBuffer.wrap(Character.toString(next).getBytes(US_ASCII))));
+        body.chars()
+                .forEach(next ->
+                        digests.update(ByteBuffer.wrap(Character.toString(next).getBytes(US_ASCII))));
         return digests.mismatch();
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {
-        "sha-256=:" + SHA256 + ":",
-        "SHA-256=" + SHA256,
-        "sha-256=\"" + SHA256 + "\"",
-        "sha-256=:LPJNul-wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ:",
-        "sha-256=2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824",
-        "blake3=:AA==:, note=\"a,md5=x\",sha-256=:" + SHA256 + ":;by=me,,",
-        "sha-512=:m3HSJL1i83hdltRq0+o9czGb+8KJDKra4t/3JRlnPKcjI8PZm6XBHXx6zG4UuMXaDEZjR1wuXDre9G9zvN7AQw==:",
-        "sha=:qvTGHdzF6KLavt4PO0gs2a6pQ00=:",
-        "md5=:" + MD5 + ":",
-        "crc32c=:mnG7TA==:",
-        "adler=:BiwCFQ==:"})
+    @ValueSource(
+            strings = {
+                "sha-256=:" + SHA256 + ":",
+                "SHA-256=" + SHA256,
+                "sha-256=\"" + SHA256 + "\"",
+                "sha-256=:LPJNul-wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ:",
+                "sha-256=2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824",
+                "blake3=:AA==:, note=\"a,md5=x\",sha-256=:" + SHA256 + ":;by=me,,",
+                "sha-512=:m3HSJL1i83hdltRq0+o9czGb+8KJDKra4t/3JRlnPKcjI8PZm6XBHXx6zG4UuMXaDEZjR1wuXDre9G9zvN7AQw==:",
+                "sha=:qvTGHdzF6KLavt4PO0gs2a6pQ00=:",
+                "md5=:" + MD5 + ":",
+                "crc32c=:mnG7TA==:",
+                "adler=:BiwCFQ==:"
+            })
     void eachSpellingIsChecked(String line) {
         assertThat(check(named(line), "hello")).isEmpty();
         assertThat(check(named(line), "jello").orElseThrow()).contains("Content-Digest names");
@@ -45,10 +49,17 @@ class NamedDigestsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {MD5, MD5 + ", " + MD5, "5D41402ABC4B2A76B9719D911017C592", "NWQ0MTQwMmFiYzRiMmE3NmI5NzE5ZDkxMTAxN2M1OTI="})
+    @ValueSource(
+            strings = {
+                MD5,
+                MD5 + ", " + MD5,
+                "5D41402ABC4B2A76B9719D911017C592",
+                "NWQ0MTQwMmFiYzRiMmE3NmI5NzE5ZDkxMTAxN2M1OTI="
+            })
     void eachSpellingOfContentMd5IsChecked(String line) {
         assertThat(check(new NamedDigests(List.of(line), List.of()), "hello")).isEmpty();
-        assertThat(check(new NamedDigests(List.of(line), List.of()), "jello").orElseThrow()).contains("Content-MD5 names " + MD5);
+        assertThat(check(new NamedDigests(List.of(line), List.of()), "jello").orElseThrow())
+                .contains("Content-MD5 names " + MD5);
     }
 
     @Test
@@ -57,8 +68,10 @@ class NamedDigestsTest {
         String zeros = "A".repeat(22) + "==";
 
         assertThat(check(named(right + ", md5=:" + zeros + ":"), "hello")).isPresent();
-        assertThat(check(new NamedDigests(List.of(), List.of("md5=" + zeros, "md5=" + MD5)), "hello")).isPresent();
-        assertThat(check(new NamedDigests(List.of(zeros), List.of(right)), "hello")).isPresent();
+        assertThat(check(new NamedDigests(List.of(), List.of("md5=" + zeros, "md5=" + MD5)), "hello"))
+                .isPresent();
+        assertThat(check(new NamedDigests(List.of(zeros), List.of(right)), "hello"))
+                .isPresent();
     }
 
     @ParameterizedTest
@@ -70,6 +83,8 @@ class NamedDigestsTest {
     @ParameterizedTest
     @ValueSource(strings = {"sha-256=:" + MD5 + ":", "sha-256=undefined", "sha-256=:!:"})
     void aValueThatNoBodyCanHaveIsRefused(String line) {
-        assertThatIllegalArgumentException().isThrownBy(() -> named(line)).withMessageContaining("the base64 of 32 bytes");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> named(line))
+                .withMessageContaining("the base64 of 32 bytes");
     }
 }

@@ -522,16 +522,18 @@ class BackupIndexTest {
 
     @Test
     void aRestoredFileIsNoMorePublicThanItsOriginal() throws IOException {
-String block = "<PublicAccessBlockConfiguration><IgnorePublicAcls>%s</IgnorePublicAcls></PublicAccessBlockConfiguration>";
+        String block =
+                "<PublicAccessBlockConfiguration><IgnorePublicAcls>%s</IgnorePublicAcls></PublicAccessBlockConfiguration>";
         two.cluster.changeBucket(
                 two.source.name(),
                 settings -> settings.withNote("s3.publicAccessBlock", block.formatted(true))
-.withNote("s3.policy", RestoredSettingsTest.POLICY));
+                        .withNote("s3.policy", RestoredSettingsTest.POLICY));
         two.source.put(
                 "a", new byte[1], PutOptions.defaults().withNotes(Notes.NONE.with("s3.acl", "READ:*all,READ:ann")));
         page("a");
         String open = two.cluster
-                .createBucket(newName(), BucketSettings.DEFAULTS.withNote("s3.publicAccessBlock", block.formatted(false)))
+                .createBucket(
+                        newName(), BucketSettings.DEFAULTS.withNote("s3.publicAccessBlock", block.formatted(false)))
                 .name();
 
         assertThat(two.restore(open, CURRENT).isClean()).isTrue();

@@ -43,7 +43,7 @@ class RestoredSettingsTest {
     static final String POLICY = """
             {"Statement": {"Effect": "Allow", "Principal": {"AWS": "bob"}, "Action": "s3:GetObject", "Resource": "*"}}""";
 
-private static final RestoreOptions KEEP = RestoreOptions.defaults();
+    private static final RestoreOptions KEEP = RestoreOptions.defaults();
     private static final RestoreOptions APPLY = KEEP.withApplySettings(true);
     private static final String PUBLIC = "FULL_CONTROL:ann,READ:bob,READ:*all";
 

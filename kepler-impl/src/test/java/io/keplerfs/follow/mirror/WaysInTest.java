@@ -130,18 +130,22 @@ class WaysInTest {
     @TestFactory
     Stream<DynamicTest> eachCellIsAsTheManualSays() throws IOException {
         List<List<String>> table = table();
-        return ways.all().stream().flatMap(way -> rules().entrySet().stream().map(rule -> {
-            String cell = way.name() + ", " + rule.getKey();
-            return DynamicTest.dynamicTest(cell, () -> assertThat(table)
-                    .as(cell)
-                    .filteredOn(row -> row.get(0).equals(way.name()))
-                    .extracting(row -> row.get(table.get(0).indexOf(rule.getKey())))
-                    .containsExactly(rule.getValue().walk(way)));
-        }));
+        return ways.all().stream()
+                .flatMap(way -> rules().entrySet().stream().map(rule -> {
+                    String cell = way.name() + ", " + rule.getKey();
+                    return DynamicTest.dynamicTest(
+                            cell,
+                            () -> assertThat(table)
+                                    .as(cell)
+                                    .filteredOn(row -> row.get(0).equals(way.name()))
+                                    .extracting(row -> row.get(table.get(0).indexOf(rule.getKey())))
+                                    .containsExactly(rule.getValue().walk(way)));
+                }));
     }
 
     private static Bucket newBucket(BucketSettings settings) throws IOException {
-        Bucket bucket = ways.cluster.bucket(ways.cluster.createBucket(TwoSites.newName(), settings).name());
+        Bucket bucket = ways.cluster.bucket(
+                ways.cluster.createBucket(TwoSites.newName(), settings).name());
         bucket.put(WaysIntoBuckets.SOURCE, CONTENT);
         return bucket;
     }
@@ -154,17 +158,18 @@ class WaysInTest {
     }
 
     /** Returns false if the way refuses to write into a bucket with versions, or over a version. */
-private static boolean tryWrite(Way way, Bucket bucket) throws Exception {
-Optional<FileInfo> before = bucket.find(KEY);
-try {
-write(way, bucket);
-return true;
-} catch (IOException refused) {
-assertThat(refused).hasMessageMatching("(?s).*(OTHER_VERSION_PRESENT|a fast write cannot tell their order).*");
-assertThat(bucket.find(KEY)).isEqualTo(before);
-return false;
-}
-}
+    private static boolean tryWrite(Way way, Bucket bucket) throws Exception {
+        Optional<FileInfo> before = bucket.find(KEY);
+        try {
+            write(way, bucket);
+            return true;
+        } catch (IOException refused) {
+            assertThat(refused)
+                    .hasMessageMatching("(?s).*(OTHER_VERSION_PRESENT|a fast write cannot tell their order).*");
+            assertThat(bucket.find(KEY)).isEqualTo(before);
+            return false;
+        }
+    }
 
     private static void awaitTrue(Callable<Boolean> condition) {
         await().pollInSameThread()
@@ -202,10 +207,10 @@ return false;
     private static String defaultRetention(Way way) throws Exception {
         Instant before = Instant.now().minusSeconds(1);
         Bucket bucket = newBucket(RETAINING);
-if (!tryWrite(way, bucket)) {
-return "refused";
-}
-Hold hold = bucket.find(KEY).orElseThrow().notes().hold();
+        if (!tryWrite(way, bucket)) {
+            return "refused";
+        }
+        Hold hold = bucket.find(KEY).orElseThrow().notes().hold();
         return word(hold.mode() == Hold.Mode.COMPLIANCE && hold.until().isAfter(before.plus(Duration.ofDays(30))));
     }
 
@@ -247,7 +252,8 @@ Hold hold = bucket.find(KEY).orElseThrow().notes().hold();
     private static String digestOf(String header, byte[] bytes) throws NoSuchAlgorithmException {
         boolean isMd5 = header.equals("Content-MD5");
         String value = Base64.getEncoder()
-                .encodeToString(MessageDigest.getInstance(isMd5 ? "MD5" : "SHA-256").digest(bytes));
+                .encodeToString(
+                        MessageDigest.getInstance(isMd5 ? "MD5" : "SHA-256").digest(bytes));
         return isMd5 ? value : "sha-256=:" + value + ":";
     }
 
@@ -259,24 +265,27 @@ Hold hold = bucket.find(KEY).orElseThrow().notes().hold();
 
     private static String feed(Way way) throws Exception {
         Bucket bucket = newBucket(PLAIN);
-        Optional<String> cursor = Optional.of(bucket.changePage(Optional.empty()).cursor());
+        Optional<String> cursor =
+                Optional.of(bucket.changePage(Optional.empty()).cursor());
         FileInfo file = write(way, bucket);
-        return word(bucket.changePage(cursor).changes().stream().map(Change::version).anyMatch(file.version()::equals));
+        return word(bucket.changePage(cursor).changes().stream()
+                .map(Change::version)
+                .anyMatch(file.version()::equals));
     }
 
     /** Neither the public file that is replaced, nor the original whose grant does not count, makes the new file public. */
     private static String grants(Way way) throws Exception {
         Bucket empty = newBucket(PLAIN);
-write(way, empty);
-for (BucketSettings settings : List.of(VERSIONED, PLAIN)) {
-Bucket used = newBucket(settings);
-used.put(KEY, OLD, WaysIntoBuckets.PUBLIC);
-assertThat(isPublic(used)).isTrue();
-if (tryWrite(way, used)) {
-return word(!isPublic(empty) && !isPublic(used));
-}
-}
-return word(!isPublic(empty));
+        write(way, empty);
+        for (BucketSettings settings : List.of(VERSIONED, PLAIN)) {
+            Bucket used = newBucket(settings);
+            used.put(KEY, OLD, WaysIntoBuckets.PUBLIC);
+            assertThat(isPublic(used)).isTrue();
+            if (tryWrite(way, used)) {
+                return word(!isPublic(empty) && !isPublic(used));
+            }
+        }
+        return word(!isPublic(empty));
     }
 
     private static boolean isPublic(Bucket bucket) {
@@ -291,11 +300,13 @@ return word(!isPublic(empty));
         String name = "Content-Digest";
         byte[] content = new byte[size];
 
-        assertThatThrownBy(() -> ways.put(ways.request("files", bucket, ""), ofByteArray(content), name, digestOf(name, OLD)))
+        assertThatThrownBy(() ->
+                        ways.put(ways.request("files", bucket, ""), ofByteArray(content), name, digestOf(name, OLD)))
                 .hasMessageContaining("bad-digest")
                 .hasMessageContaining("Nothing was changed");
         // A client may repeat the headers of a put in requests that have no content.
-        assertThat(ways.send(ways.request("files", bucket, "").header(name, digestOf(name, OLD)))).isEqualTo("the old file");
+        assertThat(ways.send(ways.request("files", bucket, "").header(name, digestOf(name, OLD))))
+                .isEqualTo("the old file");
 
         ways.put(ways.request("files", bucket, ""), ofByteArray(content), name, digestOf(name, content));
         assertThat(bucket.get(KEY)).isEqualTo(content);
@@ -304,7 +315,8 @@ return word(!isPublic(empty));
     @Test
     void aRepeatedRestoreAddsNoRetainedVersion() throws Exception {
         Bucket bucket = newBucket(RETAINING.withEncryption());
-        FileInfo old = bucket.put(KEY, OLD, PutOptions.defaults().withContentType("text/csv").withMetadata(Map.of("a", "b")));
+        FileInfo old = bucket.put(
+                KEY, OLD, PutOptions.defaults().withContentType("text/csv").withMetadata(Map.of("a", "b")));
         TwoSites.awaitLaterThan(old.modifiedAt());
         bucket.put(KEY, CONTENT);
         PastFolder past = PastFolder.of(ways.cluster, bucket.name(), KEY, old.modifiedAt());

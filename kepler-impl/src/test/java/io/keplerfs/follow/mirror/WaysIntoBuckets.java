@@ -5,13 +5,13 @@ import static java.net.http.HttpRequest.BodyPublishers.ofInputStream;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.keplerfs.FileInfo;
 import com.google.gson.JsonParser;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Copy;
 import io.keplerfs.Credentials;
 import io.keplerfs.Durability;
+import io.keplerfs.FileInfo;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
@@ -55,7 +55,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import org.h2.jdbcx.JdbcDataSource;
 
@@ -144,19 +143,23 @@ final class WaysIntoBuckets implements AutoCloseable {
     }
 
     private static FileInfo createOrigin(KeplerCluster in) throws IOException {
-in.createBucket(ORIGIN, CLOSED);
-return in.bucket(ORIGIN).put(KEY, CONTENT, PUBLIC);
-}
+        in.createBucket(ORIGIN, CLOSED);
+        return in.bucket(ORIGIN).put(KEY, CONTENT, PUBLIC);
+    }
 
-@SuppressWarnings("deprecation") // the put of a channel is still a way in
-List<Way> all() {
+    @SuppressWarnings("deprecation") // the put of a channel is still a way in
+    List<Way> all() {
         PutOptions fast = PLAIN.withDurability(Durability.FAST);
         Path folder = home.resolve("folder");
         return List.of(
                 call("`put` of an array", bucket -> bucket.put(KEY, CONTENT)),
-                call("`putAsync` of an array", bucket -> bucket.putAsync(KEY, CONTENT).get()),
+                call(
+                        "`putAsync` of an array",
+                        bucket -> bucket.putAsync(KEY, CONTENT).get()),
                 call("`put` of a stream", bucket -> bucket.put(KEY, stream())),
-                call("`putAsync` of a stream", bucket -> bucket.putAsync(KEY, stream(), PLAIN).get()),
+                call(
+                        "`putAsync` of a stream",
+                        bucket -> bucket.putAsync(KEY, stream(), PLAIN).get()),
                 call("`put` of a channel", bucket -> bucket.put(KEY, Channels.newChannel(stream()), PLAIN)),
                 call("`put` of a local file", bucket -> bucket.put(KEY, folder.resolve(KEY))),
                 call("`write`", bucket -> bucket.write(KEY, out -> out.write(CONTENT))),
@@ -168,24 +171,46 @@ List<Way> all() {
                 call("`beginParts`", WaysIntoBuckets::putParts),
                 call("a fast write", bucket -> bucket.put(KEY, CONTENT, fast)),
                 call("a put of stored bytes", bucket -> bucket.put(KEY, CONTENT, PLAIN.withStoredBytes())),
-                call("a member without data", bucket -> withoutData.cluster().bucket(bucket.name()).put(KEY, CONTENT)),
+                call(
+                        "a member without data",
+                        bucket -> withoutData.cluster().bucket(bucket.name()).put(KEY, CONTENT)),
                 call("the remote client", bucket -> remote.bucket(bucket.name()).put(KEY, CONTENT)),
                 call("`Path`", WaysIntoBuckets::writePath),
                 call("folders", bucket -> Folder.of(bucket).syncFrom(folder)),
                 call("the outbox", this::putWithOutbox),
-                new Way("HTTP", true, (bucket, headers) -> put(request("files", bucket, ""), ofByteArray(CONTENT), headers)),
-                new Way("HTTP, chunked", true, (bucket, headers) -> put(request("files", bucket, ""), ofInputStream(WaysIntoBuckets::stream), headers)),
-                new Way("HTTP, a fast write", true, (bucket, headers) -> put(request("files", bucket, "?durability=fast"), ofByteArray(CONTENT), headers)),
+                new Way(
+                        "HTTP",
+                        true,
+                        (bucket, headers) -> put(request("files", bucket, ""), ofByteArray(CONTENT), headers)),
+                new Way(
+                        "HTTP, chunked",
+                        true,
+                        (bucket, headers) ->
+                                put(request("files", bucket, ""), ofInputStream(WaysIntoBuckets::stream), headers)),
+                new Way(
+                        "HTTP, a fast write",
+                        true,
+                        (bucket, headers) ->
+                                put(request("files", bucket, "?durability=fast"), ofByteArray(CONTENT), headers)),
                 new Way("HTTP, multipart", true, this::putHttpParts),
                 new Way("an upload link", true, this::putToLink),
-                new Way("S3 `PutObject`", true, (bucket, headers) -> send(s3.put(nameIn(bucket)).headers(headers).body(CONTENT))),
+                new Way(
+                        "S3 `PutObject`",
+                        true,
+                        (bucket, headers) ->
+                                send(s3.put(nameIn(bucket)).headers(headers).body(CONTENT))),
                 new Way("S3 `UploadPart`", true, this::putS3Parts),
                 new Way("S3 `PostObject`", true, this::postForm),
-                call("S3 `CopyObject`", bucket -> send(s3.put(nameIn(bucket)).header("x-amz-copy-source", ORIGIN + "/" + KEY))),
+                call(
+                        "S3 `CopyObject`",
+                        bucket -> send(s3.put(nameIn(bucket)).header("x-amz-copy-source", ORIGIN + "/" + KEY))),
                 call("`kepler import`", this::importObject),
                 call("a mirror to KeplerFS", this::mirrorInto),
                 call("`kepler mirror restore`", this::restoreBackup),
-                call("`kepler restore`", bucket -> PastFolder.of(cluster, ORIGIN, "", Instant.now()).restoreInto(bucket.name(), FolderOptions.defaults())),
+                call(
+                        "`kepler restore`",
+                        bucket -> PastFolder.of(cluster, ORIGIN, "", Instant.now())
+                                .restoreInto(bucket.name(), FolderOptions.defaults())),
                 call("`kepler rebuild`", this::rebuild));
     }
 
@@ -202,7 +227,9 @@ List<Way> all() {
     }
 
     private static void copyBatch(Bucket bucket) throws IOException {
-        var failure = bucket.copyBatch(List.of(new Copy(Piece.of(ORIGIN, KEY), KEY, PLAIN))).get(0).failure();
+        var failure = bucket.copyBatch(List.of(new Copy(Piece.of(ORIGIN, KEY), KEY, PLAIN)))
+                .get(0)
+                .failure();
         if (failure.isPresent()) {
             throw failure.get();
         }
@@ -240,7 +267,8 @@ List<Way> all() {
     }
 
     HttpRequest.Builder request(String route, Bucket bucket, String query) {
-        return HttpRequest.newBuilder(node.httpUri().orElseThrow().resolve("/v1/" + route + "/" + nameIn(bucket) + query))
+        return HttpRequest.newBuilder(
+                        node.httpUri().orElseThrow().resolve("/v1/" + route + "/" + nameIn(bucket) + query))
                 .header("Authorization", "Bearer " + Credentials.root(SECRET).bearerToken());
     }
 
@@ -250,13 +278,16 @@ List<Way> all() {
 
     private void putHttpParts(Bucket bucket, String... headers) throws Exception {
         String begun = send(request("uploads", bucket, "").POST(HttpRequest.BodyPublishers.noBody()));
-        String upload = "?upload=" + JsonParser.parseString(begun).getAsJsonObject().get("upload").getAsString();
+        String upload = "?upload="
+                + JsonParser.parseString(begun).getAsJsonObject().get("upload").getAsString();
         put(request("uploads", bucket, upload + "&part=1"), ofByteArray(CONTENT), headers);
         send(request("uploads", bucket, upload).POST(HttpRequest.BodyPublishers.noBody()));
     }
 
     private void putToLink(Bucket bucket, String... headers) throws Exception {
-        URI link = ClusterAdmin.of(remote).accessKeys().signUpload(bucket.name(), KEY, CONTENT.length, Duration.ofHours(1));
+        URI link = ClusterAdmin.of(remote)
+                .accessKeys()
+                .signUpload(bucket.name(), KEY, CONTENT.length, Duration.ofHours(1));
         put(HttpRequest.newBuilder(link), ofByteArray(CONTENT), headers);
     }
 
@@ -277,10 +308,13 @@ List<Way> all() {
     }
 
     private void putS3Parts(Bucket bucket, String... headers) throws IOException {
-        String upload = nameIn(bucket) + "?uploadId=" + send(s3.post(nameIn(bucket) + "?uploads")).text("UploadId");
-        String etag = send(s3.put(upload + "&partNumber=1").headers(headers).body(CONTENT)).header("ETag");
-        send(s3.post(upload).body("<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>" + etag
-                + "</ETag></Part></CompleteMultipartUpload>"));
+        String upload = nameIn(bucket) + "?uploadId="
+                + send(s3.post(nameIn(bucket) + "?uploads")).text("UploadId");
+        String etag = send(s3.put(upload + "&partNumber=1").headers(headers).body(CONTENT))
+                .header("ETag");
+        send(s3.post(upload)
+                .body("<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>" + etag
+                        + "</ETag></Part></CompleteMultipartUpload>"));
     }
 
     /** The headers of its file are fields of a form. */
@@ -290,12 +324,16 @@ List<Way> all() {
         String form = "--b\r\nContent-Disposition: form-data; name=\"%s\"\r\n\r\n%s\r\n"
                 .repeat(fields.size() / 2)
                 .formatted(fields.toArray());
-        send(anonymous.post(bucket.name()).header("Content-Type", "multipart/form-data; boundary=b").body(form + "--b--\r\n"));
+        send(anonymous
+                .post(bucket.name())
+                .header("Content-Type", "multipart/form-data; boundary=b")
+                .body(form + "--b--\r\n"));
     }
 
     private void importObject(Bucket bucket) throws IOException {
         List<BucketImport.Result> results = new CopyOnWriteArrayList<>();
-        BucketImport.from(Target.s3("old", s3.endpoint().toString(), KEY_ID, KEY_SECRET).withBucket(ORIGIN))
+        BucketImport.from(Target.s3("old", s3.endpoint().toString(), KEY_ID, KEY_SECRET)
+                        .withBucket(ORIGIN))
                 .withOverwrite(true)
                 .withResults(results::add)
                 .into(cluster, bucket.name());
@@ -309,7 +347,8 @@ List<Way> all() {
     }
 
     private void mirror(Site site) throws IOException {
-        MirrorDelivery mirror = backup.begin(cluster.bucket(ORIGIN), MirrorOptions.defaults().withDeletes(false), site, 1);
+        MirrorDelivery mirror =
+                backup.begin(cluster.bucket(ORIGIN), MirrorOptions.defaults().withDeletes(false), site, 1);
         TwoSites.deliver(mirror, KEY);
         mirror.afterChanges(true, false);
     }

@@ -80,8 +80,8 @@ class ChecksumsTest {
                 .body(body);
 
         form.header("Content-Digest", "md5=:" + "A".repeat(22) + "==:").send().isError(BAD_DIGEST);
-form.without("Content-Digest");
-form.header("Content-MD5", "A".repeat(22) + "==").send().isError(BAD_DIGEST);
+        form.without("Content-Digest");
+        form.header("Content-MD5", "A".repeat(22) + "==").send().isError(BAD_DIGEST);
         ANN.head(object).send().hasStatus(404);
         form.header(
                         "Content-MD5",

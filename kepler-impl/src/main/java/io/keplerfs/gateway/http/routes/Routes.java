@@ -81,7 +81,11 @@ public final class Routes {
                 new Route("DELETE", "/v1/buckets/{bucket}/quota", OPERATE, noBody(usage::removeQuota)),
                 new Route("GET", "/v1/files/{bucket}", READ, noBody(files::list)),
                 new Route("GET", "/v1/files/{bucket}/{key}", READ_OR_LINK, noBody(downloads::serve)),
-                new Route("PUT", "/v1/files/{bucket}/{key}", WRITE_OR_LINK, DigestCheck.around(new FileUpload(gateway)::begin)),
+                new Route(
+                        "PUT",
+                        "/v1/files/{bucket}/{key}",
+                        WRITE_OR_LINK,
+                        DigestCheck.around(new FileUpload(gateway)::begin)),
                 new Route("DELETE", "/v1/files/{bucket}/{key}", WRITE, noBody(files::delete)),
                 new Route("POST", "/v1/deletes/{bucket}", WRITE, longJson(DeleteRoute::serve)),
                 new Route("GET", "/v1/versions/{bucket}", READ, noBody(versions::list)),

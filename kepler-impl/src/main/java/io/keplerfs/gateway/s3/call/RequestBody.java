@@ -37,7 +37,8 @@ public final class RequestBody {
     /** The checks of the body, and after its end its hashes. Refuses malformed claims. */
     public VerifiedBody verified() {
         if (verified == null) {
-            verified = VerifiedBody.of(call.request(), call.requester(), call.operation().body() == Operation.Body.CONTENT);
+            verified = VerifiedBody.of(
+                    call.request(), call.requester(), call.operation().body() == Operation.Body.CONTENT);
         }
         return verified;
     }

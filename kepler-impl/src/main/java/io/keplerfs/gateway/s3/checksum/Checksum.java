@@ -1,8 +1,8 @@
 package io.keplerfs.gateway.s3.checksum;
 
-import io.keplerfs.base.wire.RunningHash;
 import com.google.common.base.Ascii;
 import com.google.common.primitives.Longs;
+import io.keplerfs.base.wire.RunningHash;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Request;
 import io.keplerfs.text.Xml;

@@ -1,12 +1,12 @@
 package io.keplerfs.gateway.s3.checksum;
 
-import io.keplerfs.base.wire.RunningHash;
 import com.dynatrace.hash4j.hashing.HashSink;
 import com.dynatrace.hash4j.hashing.HashStream128;
 import com.dynatrace.hash4j.hashing.HashStream64;
 import com.dynatrace.hash4j.hashing.HashValue128;
 import com.dynatrace.hash4j.hashing.Hashing;
 import com.google.common.primitives.Longs;
+import io.keplerfs.base.wire.RunningHash;
 import java.nio.ByteBuffer;
 
 /** Starts the XXHASH algorithms. It is the only class that needs the optional library hash4j. */

@@ -1,13 +1,13 @@
 package io.keplerfs.gateway.s3.signature;
 
-import io.keplerfs.base.wire.NamedDigests;
-import java.util.List;
-import io.keplerfs.gateway.s3.protocol.S3Exception;
 import com.google.common.primitives.Longs;
+import io.keplerfs.base.wire.NamedDigests;
 import io.keplerfs.gateway.s3.checksum.Checksum;
 import io.keplerfs.gateway.s3.checksum.ChecksumAlgorithm;
 import io.keplerfs.gateway.s3.protocol.S3Error;
+import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.gateway.s3.protocol.S3Request;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -29,7 +29,7 @@ record BodyClaims(
         String payload,
         OptionalLong size,
         Optional<String> md5,
-List<String> digests,
+        List<String> digests,
         Optional<ChecksumAlgorithm> algorithm,
         Optional<String> checksum,
         boolean hasTrailer) {
@@ -73,7 +73,7 @@ List<String> digests,
                 payload,
                 size(request, CHUNKED.contains(payload)),
                 single(request, NamedDigests.MD5_HEADER),
-isContent ? request.headers().getAll(NamedDigests.HEADER) : List.of(),
+                isContent ? request.headers().getAll(NamedDigests.HEADER) : List.of(),
                 isCompletion ? sent : algorithm(request, sent),
                 inHead.map(Checksum::value),
                 inTrailer.isPresent());
@@ -113,15 +113,15 @@ isContent ? request.headers().getAll(NamedDigests.HEADER) : List.of(),
     }
 
     /** Begins a check of the {@link #digests}. */
-NamedDigests checkOfDigests() {
-try {
-return new NamedDigests(List.of(), digests);
-} catch (IllegalArgumentException malformed) {
-throw new S3Exception(S3Error.INVALID_DIGEST, String.valueOf(malformed.getMessage()), malformed);
-}
-}
+    NamedDigests checkOfDigests() {
+        try {
+            return new NamedDigests(List.of(), digests);
+        } catch (IllegalArgumentException malformed) {
+            throw new S3Exception(S3Error.INVALID_DIGEST, String.valueOf(malformed.getMessage()), malformed);
+        }
+    }
 
-boolean isChunked() {
+    boolean isChunked() {
         return CHUNKED.contains(payload);
     }
 

@@ -1,7 +1,7 @@
 package io.keplerfs.gateway.s3.signature;
 
-import io.keplerfs.base.wire.RunningHash;
 import io.keplerfs.base.s3.SigningKey;
+import io.keplerfs.base.wire.RunningHash;
 import io.keplerfs.gateway.s3.checksum.ChecksumAlgorithm;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import java.nio.ByteBuffer;

@@ -26,7 +26,7 @@ public record PostForm(Map<String, String> fields) {
     private static final Set<String> PLAIN_HEADERS = Set.of(
             "cache-control",
             "content-digest",
-"content-disposition",
+            "content-disposition",
             "content-encoding",
             "content-language",
             "content-md5",

@@ -3,9 +3,8 @@ package io.keplerfs.gateway.s3.signature;
 import static com.google.common.base.Preconditions.checkState;
 
 import io.keplerfs.base.wire.NamedDigests;
-import java.util.function.Consumer;
-import io.keplerfs.base.wire.RunningHash;
 import io.keplerfs.base.wire.PushedStream;
+import io.keplerfs.base.wire.RunningHash;
 import io.keplerfs.gateway.s3.checksum.Checksum;
 import io.keplerfs.gateway.s3.checksum.ChecksumAlgorithm;
 import io.keplerfs.gateway.s3.protocol.S3Error;
@@ -20,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,10 +39,10 @@ public final class VerifiedBody {
     private final Map<ChecksumAlgorithm, byte[]> digests = new EnumMap<>(ChecksumAlgorithm.class);
     private final NamedDigests ofContent;
 
-/** RFC 9530 means the body as it is sent. A client whose SDK adds aws-chunked can only know the content. So either may match. */
-private final NamedDigests ofChunks;
+    /** RFC 9530 means the body as it is sent. A client whose SDK adds aws-chunked can only know the content. So either may match. */
+    private final NamedDigests ofChunks;
 
-private Optional<ChecksumAlgorithm> algorithm;
+    private Optional<ChecksumAlgorithm> algorithm;
     private @Nullable AwsChunkedStream chunks;
     private long leastBytes;
     private long mostBytes = Long.MAX_VALUE;
@@ -56,23 +56,21 @@ private Optional<ChecksumAlgorithm> algorithm;
             throw S3Error.INVALID_REQUEST.because("signed chunks need a request with Signature V4");
         }
         this.ofContent = claims.checkOfDigests();
-this.ofChunks = claims.checkOfDigests();
-this.algorithm = claims.algorithm();
+        this.ofChunks = claims.checkOfDigests();
+        this.algorithm = claims.algorithm();
         compute(ChecksumAlgorithm.MD5);
         algorithm.ifPresent(this::compute);
         claims.sha256().ifPresent(hash -> compute(ChecksumAlgorithm.SHA256));
     }
 
-    
-
-/**
- * The body of a request.
- *
- * @param isContent false for a document, or for the empty body of a copy
- */
-public static VerifiedBody of(S3Request request, Requester sender, boolean isContent) {
-return new VerifiedBody(BodyClaims.of(request, isContent), sender);
-}
+    /**
+     * The body of a request.
+     *
+     * @param isContent false for a document, or for the empty body of a copy
+     */
+    public static VerifiedBody of(S3Request request, Requester sender, boolean isContent) {
+        return new VerifiedBody(BodyClaims.of(request, isContent), sender);
+    }
 
     private void compute(ChecksumAlgorithm one) {
         running.computeIfAbsent(one, ChecksumAlgorithm::start);
@@ -80,7 +78,8 @@ return new VerifiedBody(BodyClaims.of(request, isContent), sender);
 
     /** Whether the request names a hash or a checksum of its body. */
     public boolean hasHash() {
-        return claims.md5().isPresent() || !ofContent.isEmpty()
+        return claims.md5().isPresent()
+                || !ofContent.isEmpty()
                 || claims.sha256().isPresent()
                 || claims.algorithm().isPresent();
     }
@@ -110,7 +109,9 @@ return new VerifiedBody(BodyClaims.of(request, isContent), sender);
     /** Returns the content. The thread that reads it does the hashing. */
     public PushedStream stream(PushedStream body) {
         chunks = claims.isChunked()
-                ? new AwsChunkedStream(new Tapped(body, ofChunks::update, () -> {}), seed.map(ChunkSignatures::new).orElse(null))
+                ? new AwsChunkedStream(
+                        new Tapped(body, ofChunks::update, () -> {}),
+                        seed.map(ChunkSignatures::new).orElse(null))
                 : null;
         return new Tapped(chunks == null ? body : chunks, this::add, this::end);
     }
@@ -153,34 +154,34 @@ return new VerifiedBody(BodyClaims.of(request, isContent), sender);
             checkSize(size);
         }
         ofContent.update(bytes);
-for (RunningHash digest : running.values()) {
+        for (RunningHash digest : running.values()) {
             digest.update(bytes.duplicate());
         }
     }
 
     private void end() {
-if (verified) {
-return;
-} else if (size != claims.size().orElse(size)) {
+        if (verified) {
+            return;
+        } else if (size != claims.size().orElse(size)) {
             throw wrongSize();
         }
         checkSize(size);
         claims.sha256().ifPresent(this::checkSha256);
         claims.md5().ifPresent(md5 -> checksumOf(ChecksumAlgorithm.MD5).require(md5));
         checkDigests();
-checkTrailersAreAnnounced();
-claims.algorithm().ifPresent(one -> claimedChecksum(one).ifPresent(checksumOf(one)::require));
+        checkTrailersAreAnnounced();
+        claims.algorithm().ifPresent(one -> claimedChecksum(one).ifPresent(checksumOf(one)::require));
         verified = true;
     }
 
     private void checkDigests() {
-Optional<String> mismatch = ofContent.mismatch();
-if (mismatch.isPresent() && (chunks == null || ofChunks.mismatch().isPresent())) {
-throw S3Error.BAD_DIGEST.because(mismatch.get());
-}
-}
+        Optional<String> mismatch = ofContent.mismatch();
+        if (mismatch.isPresent() && (chunks == null || ofChunks.mismatch().isPresent())) {
+            throw S3Error.BAD_DIGEST.because(mismatch.get());
+        }
+    }
 
-private S3Exception wrongSize() {
+    private S3Exception wrongSize() {
         return S3Error.INCOMPLETE_BODY.because(
                 "the content does not have the " + claims.size().orElseThrow() + " bytes that the request names");
     }
@@ -244,24 +245,24 @@ private S3Exception wrongSize() {
 
     /** It takes no {@link #offerTo}, because the bytes would then be hashed on the event loop. */
     private static final class Tapped extends PushedStream {
-private final PushedStream source;
-private final Consumer<ByteBuffer> tap;
-private final Runnable atEnd;
+        private final PushedStream source;
+        private final Consumer<ByteBuffer> tap;
+        private final Runnable atEnd;
 
-Tapped(PushedStream source, Consumer<ByteBuffer> tap, Runnable atEnd) {
-this.source = source;
-this.tap = tap;
-this.atEnd = atEnd;
-}
+        Tapped(PushedStream source, Consumer<ByteBuffer> tap, Runnable atEnd) {
+            this.source = source;
+            this.tap = tap;
+            this.atEnd = atEnd;
+        }
 
         @Override
         public @Nullable ByteBuffer poll(int most) throws IOException {
             ByteBuffer bytes = source.poll(most);
             if (bytes != null) {
                 tap.accept(bytes);
-} else {
-atEnd.run();
-}
+            } else {
+                atEnd.run();
+            }
             return bytes;
         }
 

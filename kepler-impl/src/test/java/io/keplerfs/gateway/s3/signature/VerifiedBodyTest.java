@@ -5,13 +5,13 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
-import java.util.function.Function;
 import io.keplerfs.base.wire.PushedStream;
 import io.keplerfs.gateway.s3.RecordedRequest;
 import io.keplerfs.gateway.s3.checksum.Checksum;
 import io.keplerfs.gateway.s3.checksum.ChecksumAlgorithm;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import java.io.IOException;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -52,19 +52,21 @@ class VerifiedBodyTest {
     }
 
     @Test
-void aContentDigestOfChunksIsThatOfTheirContentOrOfTheBody() {
-byte[] chunks = bytes("5~hello~0~x-amz-checksum-crc32:NhCmhg==~~");
-Function<byte[], VerifiedBody> naming = hashed -> body(CHUNKED + "~Content-Digest: sha-256=:" + Checksum.of(ChecksumAlgorithm.SHA256, ChecksumAlgorithm.SHA256.digest(hashed)).value() + ":");
+    void aContentDigestOfChunksIsThatOfTheirContentOrOfTheBody() {
+        byte[] chunks = bytes("5~hello~0~x-amz-checksum-crc32:NhCmhg==~~");
+        Function<byte[], VerifiedBody> naming = hashed -> body(CHUNKED + "~Content-Digest: sha-256=:"
+                + Checksum.of(ChecksumAlgorithm.SHA256, ChecksumAlgorithm.SHA256.digest(hashed))
+                        .value() + ":");
 
-assertThat(naming.apply(bytes("hello")).bytes(chunks)).isEqualTo(bytes("hello"));
-assertThat(naming.apply(chunks).bytes(chunks)).isEqualTo(bytes("hello"));
-assertRefused(S3Error.BAD_DIGEST, () -> naming.apply(bytes("jello")).bytes(chunks));
-assertRefused(S3Error.INVALID_DIGEST, () -> body("Content-Digest: sha-256=:AAAA:"));
-}
+        assertThat(naming.apply(bytes("hello")).bytes(chunks)).isEqualTo(bytes("hello"));
+        assertThat(naming.apply(chunks).bytes(chunks)).isEqualTo(bytes("hello"));
+        assertRefused(S3Error.BAD_DIGEST, () -> naming.apply(bytes("jello")).bytes(chunks));
+        assertRefused(S3Error.INVALID_DIGEST, () -> body("Content-Digest: sha-256=:AAAA:"));
+    }
 
-@ParameterizedTest
-@CsvSource({
-"5~hello~, INCOMPLETE_BODY",
+    @ParameterizedTest
+    @CsvSource({
+        "5~hello~, INCOMPLETE_BODY",
         "5~hel, INCOMPLETE_BODY",
         "4~hell~0~~, INCOMPLETE_BODY",
         "6~hello!~0~~, INCOMPLETE_BODY",
