@@ -24,7 +24,7 @@ import java.util.function.UnaryOperator;
 public interface KeplerCluster extends AutoCloseable {
     /**
      * Connects to a cluster over HTTP. No request is sent yet. When a gateway does not answer, calls go to the next
-     * one. Up to 64 async calls run at the same time, and 4,096 wait. Further ones fail with
+     * one. Up to 64 async calls run at the same time, and 65,536 wait. Further ones fail with
      * {@link UnavailableException}. Callbacks run on threads of their own, so they may block.
      *
      * @param urls base addresses of one or more gateways, separated by commas, such as {@code http://127.0.0.1:3000}. The

@@ -313,7 +313,8 @@ public final class PutOptions {
     }
 
     /**
-     * The longest wait for a turn on a busy node and the commit together. A stream has it for its turn and for each free buffer too.
+     * The time for the whole put, with all its waits on a busy node. Content that is read piece by piece may take any time: a stream, a
+     * large array or a large copy has the timeout for its turn, anew for each free buffer, and anew for the commit.
      * A put waits longer for a slow link, as long as the chunks of earlier puts keep leaving.
      * A node that takes no byte of a chunk for 15 s counts
      * as failed, whatever this timeout is.

@@ -5,6 +5,7 @@ import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Deadline;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -26,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * its body can be sent again. Each gateway is tried once. If an open connection broke, it is tried once more, because the
  * connection may have been an old one.
  *
+ * <p>All attempts share one deadline, with two exceptions. Each attempt at a long upload has the whole timeout. And a gateway that stays
+ * silent is known to have failed only after the timeout, so the next one gets it anew.
+ *
  * <p>After the response to a write was lost, the call can no longer fail with "nothing was changed".
  */
 final class FailoverCall<T> {
@@ -37,9 +41,13 @@ final class FailoverCall<T> {
      */
     static final Duration REPEATED_AFTER = Duration.ofSeconds(2);
 
+    /** Too little to take from the timeout that a gateway is told. */
+    private static final Duration MOMENT = Duration.ofMillis(50);
+
     private final Connections connections;
     private final GatewaySelector selector;
     private final GatewayRequest request;
+    private final Deadline deadline;
     private final GatewayClient.ResponseReader<T> reader;
     /** Is done when the thread that waits for this call was interrupted. */
     private final CompletableFuture<?> givenUp;
@@ -57,6 +65,7 @@ final class FailoverCall<T> {
             Connections connections,
             GatewaySelector selector,
             GatewayRequest request,
+            Deadline deadline,
             GatewayClient.ResponseReader<T> reader,
             CompletableFuture<?> givenUp) {
         this.givenUp = givenUp;
@@ -64,17 +73,20 @@ final class FailoverCall<T> {
         this.begunNanos = connections.nanoTime();
         this.selector = selector;
         this.request = request;
+        this.deadline = deadline;
         this.reader = reader;
         this.candidates = new ArrayDeque<>(selector.inOrder());
     }
 
     /** Sends the request. Throws a KeplerException, or the exception of the caller's own stream. */
     T run() throws IOException {
+        if (request.isLongUpload()) {
+            deadline.suspend();
+        }
         while (true) {
-            Attempt attempt = new Attempt(candidates.removeFirst(), request.timeout());
-            if (mayHaveHappened && request.isFirstAttempt()) {
-                waitUntilItIsNoLongerNew();
-            }
+            waitBeforeRepeating();
+            Duration timeout = deadline.age().compareTo(MOMENT) < 0 ? request.timeout() : deadline.left();
+            Attempt attempt = new Attempt(candidates.removeFirst(), timeout);
             givenUp.thenRun(attempt::cancel);
             try {
                 Response response = connections.execute(request.at(attempt, mayHaveHappened));
@@ -90,9 +102,20 @@ final class FailoverCall<T> {
         }
     }
 
-    private void waitUntilItIsNoLongerNew() {
+    /** The time until a node no longer takes the write for new. Not positive if the next attempt can begin now. */
+    private long pauseNanos() {
+        return mayHaveHappened && request.isFirstAttempt()
+                ? begunNanos + REPEATED_AFTER.toNanos() - connections.nanoTime()
+                : 0;
+    }
+
+    private boolean hasTimeForAnother() {
+        return request.isLongUpload() || (!deadline.isOver() && deadline.left().toNanos() > pauseNanos());
+    }
+
+    private void waitBeforeRepeating() {
         try {
-            TimeUnit.NANOSECONDS.sleep(begunNanos + REPEATED_AFTER.toNanos() - connections.nanoTime());
+            TimeUnit.NANOSECONDS.sleep(pauseNanos());
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
@@ -147,6 +170,9 @@ final class FailoverCall<T> {
             throw outcome(new UnavailableException(request.what() + ": " + why, cause));
         }
         selector.failed(attempt.gateway(), String.valueOf(cause.getMessage()));
+        if (attempt.connected() && cause instanceof SocketTimeoutException && !request.isLongUpload()) {
+            deadline.restart();
+        }
         boolean maybeAnOldConnection = attempt.connected() && !(cause instanceof SocketTimeoutException);
         if (maybeAnOldConnection && triedTwice.add(attempt.gateway())) {
             candidates.addLast(attempt.gateway());
@@ -170,7 +196,10 @@ final class FailoverCall<T> {
         }
         failure = shown;
         isAnswer |= answered;
-        if (!moveOn || candidates.isEmpty() || Thread.currentThread().isInterrupted()) {
+        if (!moveOn
+                || candidates.isEmpty()
+                || !hasTimeForAnother()
+                || Thread.currentThread().isInterrupted()) {
             throw outcome(shown);
         }
     }

@@ -1,12 +1,15 @@
 package io.keplerfs.client;
 
 import com.google.gson.JsonObject;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
+import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
 import io.keplerfs.base.async.CallbackExecutor;
 import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.base.async.Deadline;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Duration;
@@ -17,8 +20,10 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -38,8 +43,8 @@ final class GatewayClient implements AutoCloseable {
     /** Largest number of async calls that run at the same time. Each has a thread and a connection. */
     private static final int MAX_RUNNING = 64;
 
-    /** Largest number of async calls that wait for a thread. */
-    private static final int MAX_WAITING = 4096;
+    /** Largest number of async calls that wait for a thread. As many as wait in a node with the smallest heap. */
+    private static final int MAX_WAITING = 65_536;
 
     private static final int THREAD_IDLE_SECONDS = 10;
 
@@ -55,7 +60,9 @@ final class GatewayClient implements AutoCloseable {
     private final ThreadPoolExecutor callers;
     /** For puts with a stream or a progress function, because these may block. */
     private final ThreadPoolExecutor uploaders;
-    /** Cuts off each put on these threads. */
+    /** Ends the calls that have waited too long for a worker. */
+    private final ScheduledThreadPoolExecutor timers;
+    /** Cuts off each put on the uploaders. */
     private final Set<Runnable> uploads;
 
     private final CallbackExecutor callbacks;
@@ -79,6 +86,10 @@ final class GatewayClient implements AutoCloseable {
         this.callers = new ThreadPoolExecutor(
                 0, Integer.MAX_VALUE, THREAD_IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), threads);
         this.uploaders = pool(threads);
+        this.timers = new ScheduledThreadPoolExecutor(1, threads, new ThreadPoolExecutor.DiscardPolicy());
+        timers.setRemoveOnCancelPolicy(true);
+        timers.setKeepAliveTime(THREAD_IDLE_SECONDS, TimeUnit.SECONDS);
+        timers.allowCoreThreadTimeOut(true);
         this.uploads = ConcurrentHashMap.newKeySet();
         this.callbacks = new CallbackExecutor(callbackThreads, Optional.empty(), CALLBACKS_TIMEOUT);
         this.completion = callbacks;
@@ -90,6 +101,7 @@ final class GatewayClient implements AutoCloseable {
         this.workers = client.workers;
         this.callers = client.callers;
         this.uploaders = client.uploaders;
+        this.timers = client.timers;
         this.uploads = client.uploads;
         this.callbacks = client.callbacks;
         this.completion = completion;
@@ -127,6 +139,16 @@ final class GatewayClient implements AutoCloseable {
         return open(request, closing(reader));
     }
 
+    /** The same for a call that has begun earlier. */
+    <T> T send(GatewayRequest request, Deadline deadline, ResponseReader<T> reader) throws IOException {
+        return open(request, deadline, closing(reader));
+    }
+
+    /** Begins the time of a call. */
+    Deadline deadline(Duration timeout) {
+        return new Deadline(connections::nanoTime, timeout);
+    }
+
     private static <T> ResponseReader<T> closing(ResponseReader<T> reader) {
         return response -> {
             try (response) {
@@ -146,15 +168,20 @@ final class GatewayClient implements AutoCloseable {
 
     /** As {@link #send}, but leaves the response open. The caller closes it. */
     <T> T open(GatewayRequest request, ResponseReader<T> reader) throws IOException {
-        return open(request, reader, new CompletableFuture<>());
+        return open(request, deadline(request.timeout()), reader);
     }
 
-    private <T> T open(GatewayRequest request, ResponseReader<T> reader, CompletableFuture<?> givenUp)
+    <T> T open(GatewayRequest request, Deadline deadline, ResponseReader<T> reader) throws IOException {
+        return open(request, deadline, reader, new CompletableFuture<>());
+    }
+
+    private <T> T open(
+            GatewayRequest request, Deadline deadline, ResponseReader<T> reader, CompletableFuture<?> givenUp)
             throws IOException {
         if (connections.isClosed()) {
             throw closed(request.what());
         }
-        return new FailoverCall<>(connections, selector, request, reader, givenUp).run();
+        return new FailoverCall<>(connections, selector, request, deadline, reader, givenUp).run();
     }
 
     /** Notes that a response broke off while it was read, so that the next request goes to another gateway. */
@@ -165,6 +192,44 @@ final class GatewayClient implements AutoCloseable {
     /** Runs a call on a thread of the client. It must not run code of the application. */
     <T> CompletableFuture<T> async(Callable<T> call) {
         return run(new CompletableFuture<>(), completion == callbacks ? workers : callers, call);
+    }
+
+    /** The same for a call with a timeout, which covers its wait for a thread. */
+    <T> CompletableFuture<T> async(Deadline deadline, Callable<T> call) {
+        return inTime(new CompletableFuture<>(), deadline, Optional.empty(), call);
+    }
+
+    /** The same for a put, whose options tell whether it is a retry. */
+    <T> CompletableFuture<T> async(Deadline deadline, PutOptions options, Callable<T> put) {
+        return inTime(new CompletableFuture<>(), deadline, options.version().filter(id -> options.isRetry()), put);
+    }
+
+    /** @param retried the id of a write that may have been sent before */
+    private <T> CompletableFuture<T> inTime(
+            CompletableFuture<T> result, Deadline deadline, Optional<VersionId> retried, Callable<T> call) {
+        Task<T> task = new Task<>(call, result, completion);
+        execute(task, completion == callbacks ? workers : callers);
+        if (completion == callbacks && !workers.getQueue().isEmpty()) {
+            Runnable refuse = () -> {
+                if (workers.remove(task)) {
+                    task.fail(withoutThread(deadline, retried));
+                }
+            };
+            Future<?> timer = timers.schedule(refuse, deadline.leftToWait().toNanos(), TimeUnit.NANOSECONDS);
+            result.whenComplete((value, failure) -> timer.cancel(false));
+        }
+        return result;
+    }
+
+    private static KeplerException withoutThread(Deadline deadline, Optional<VersionId> retried) {
+        String problem = "this client is overloaded: the call got no thread in time for its timeout of "
+                + deadline.timeout().toMillis() + " ms";
+        return retried.isEmpty()
+                ? new UnavailableException(problem + ". Nothing was sent")
+                : new IndeterminateException(
+                        problem + ". An earlier attempt at version " + retried.get()
+                                + " may still appear. Repeating it is safe",
+                        retried.get());
     }
 
     /** Async twin of {@link #send}. A request that cannot be built fails the future. */
@@ -203,10 +268,12 @@ final class GatewayClient implements AutoCloseable {
         }
         VersionId version = request.write().orElseThrow();
         CompletableFuture<Boolean> givenUp = new CompletableFuture<>();
-        return run(
+        Deadline deadline = deadline(request.timeout());
+        return inTime(
                 new Waiting.Write<>(CompletableFuture.completedFuture(version), () -> givenUp.complete(true)),
-                completion == callbacks ? workers : callers,
-                () -> open(request, closing(reader), givenUp));
+                deadline,
+                Optional.of(version).filter(id -> request.isRetry()),
+                () -> open(request, deadline, closing(reader), givenUp));
     }
 
     /** Runs a put that runs code of the application. If that code blocks, only other puts of this kind wait for it. */
@@ -228,7 +295,11 @@ final class GatewayClient implements AutoCloseable {
     }
 
     private <T> CompletableFuture<T> run(CompletableFuture<T> result, Executor threads, Callable<T> call) {
-        Task<T> task = new Task<>(call, result, completion);
+        execute(new Task<>(call, result, completion), threads);
+        return result;
+    }
+
+    private void execute(Task<?> task, Executor threads) {
         try {
             threads.execute(task);
         } catch (RejectedExecutionException full) {
@@ -239,7 +310,6 @@ final class GatewayClient implements AutoCloseable {
                                     MAX_RUNNING + " calls run and " + MAX_WAITING + " wait already. Nothing was sent",
                                     full));
         }
-        return task.future;
     }
 
     boolean isClosed() {
@@ -252,6 +322,7 @@ final class GatewayClient implements AutoCloseable {
     @Override
     public void close() {
         connections.close();
+        timers.shutdownNow();
         boolean interrupted = Thread.interrupted();
         for (ThreadPoolExecutor threads : List.of(workers, callers, uploaders)) {
             threads.shutdownNow().forEach(waiting -> ((Task<?>) waiting).fail(closed("call")));

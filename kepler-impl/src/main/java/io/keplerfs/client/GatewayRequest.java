@@ -1,5 +1,6 @@
 package io.keplerfs.client;
 
+import io.keplerfs.base.async.Times;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.Optional;
@@ -21,6 +22,9 @@ record GatewayRequest(String what, Request http, Optional<VersionId> write, bool
     /** Header of a write that was never sent before. The nodes then need not check whether it has happened already. */
     static final String FIRST_ATTEMPT = "X-Kepler-First-Attempt";
 
+    /** Header with the time that the gateway has for the request. */
+    static final String TIMEOUT = "X-Kepler-Timeout-Millis";
+
     static GatewayRequest read(String what, Request http, Duration timeout) {
         return new GatewayRequest(what, http, Optional.empty(), true, timeout);
     }
@@ -37,12 +41,29 @@ record GatewayRequest(String what, Request http, Optional<VersionId> write, bool
     Request at(Attempt attempt, boolean repeated) {
         Request.Builder sent =
                 http.newBuilder().url(attempt.gateway().at(http.url())).tag(Attempt.class, attempt);
+        if (attempt.timeout().compareTo(timeout) < 0 && http.header(TIMEOUT) != null) {
+            sent.header(
+                    TIMEOUT,
+                    Long.toString(Times.min(attempt.timeout(), RequestFactory.LONGEST_TIMEOUT)
+                            .toMillis()));
+        }
         return repeated ? sent.removeHeader(FIRST_ATTEMPT).build() : sent.build();
     }
 
     /** Whether its sender says that the write is new. */
     boolean isFirstAttempt() {
         return http.header(FIRST_ATTEMPT) != null;
+    }
+
+    /** Whether its caller repeats a write. */
+    boolean isRetry() {
+        return http.header(VERSION) != null && !isFirstAttempt();
+    }
+
+    /** Whether its content may take any time to send. */
+    boolean isLongUpload() {
+        return http.body() instanceof UploadBody upload
+                && !UploadBody.isShort(upload.content().contentLength());
     }
 
     boolean canSendAgain() {

@@ -33,6 +33,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
+import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.expiry.ExpiryDryRun;
 import io.keplerfs.json.FileJson;
 import io.keplerfs.text.FileKinds;
@@ -97,8 +98,12 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
 
     @Override
     public CompletableFuture<FileInfo> putAsync(String key, byte[] content, PutOptions options) {
-        Callable<FileInfo> put = () -> send(key, new BytesBody(content, options.progress()), options);
-        return options.progress() == ProgressListener.NONE ? client.async(put) : client.asyncUpload(put);
+        Deadline deadline = client.deadline(options.timeout());
+        Callable<FileInfo> put = () -> send(key, new BytesBody(content, options.progress()), options, deadline);
+        if (options.progress() == ProgressListener.NONE) {
+            return UploadBody.isShort(content.length) ? client.async(deadline, options, put) : client.async(put);
+        }
+        return client.asyncUpload(() -> put(key, content, options));
     }
 
     /** Also empty if the cluster takes no parts now, as during a rolling update. A plain put needs fewer nodes. */
@@ -169,8 +174,13 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
     }
 
     private FileInfo send(String key, UploadBody body, PutOptions options) throws IOException {
+        return send(key, body, options, client.deadline(options.timeout()));
+    }
+
+    private FileInfo send(String key, UploadBody body, PutOptions options, Deadline deadline) throws IOException {
         return client.send(
                 requests.put("put " + name + "/" + key, () -> ApiUrls.file(name, key), body, options),
+                deadline,
                 as(UNFILTERED.file()));
     }
 
@@ -181,7 +191,7 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
 
     @Override
     public CompletableFuture<FileInfo> headAsync(String key, GetOptions options) {
-        return client.async(file(key, options)::head);
+        return file(key, options).headAsync();
     }
 
     @Override

@@ -56,6 +56,10 @@ import java.util.random.RandomGenerator;
  *       whose version id can repeat it. After any other call, check whether it happened and then call again.
  * </ul>
  *
+ * <p>The timeout of a call covers its wait for a thread and all its attempts. A stream, or content above 64 KiB, waits for a thread as long
+ * as that takes, and has the whole timeout for each attempt. A gateway that stays silent is given up 5 s after the timeout, and the next one
+ * gets the timeout anew.
+ *
  * <p>Blocking calls run on the thread of the caller. Async calls run on threads of the client, up to 64 for puts with a stream
  * or a progress function and 64 for all others. {@link #close} cancels them and ends the threads. The daemon threads {@code
  * Okio Watchdog} and {@code OkHttp TaskRunner} belong to the whole JVM and end after a minute without work.

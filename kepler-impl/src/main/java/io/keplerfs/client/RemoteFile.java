@@ -12,6 +12,7 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PartInfo;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.wire.BytesHeader;
 import io.keplerfs.json.FileJson;
 import io.keplerfs.values.VersionId;
@@ -47,17 +48,24 @@ record RemoteFile(
                 bucket, key, () -> ApiUrls.withVersion(location.get(), version), options, requests, client);
     }
 
-    FileInfo head() throws IOException {
+    CompletableFuture<FileInfo> headAsync() {
+        Deadline deadline = client.deadline(options.timeout());
+        return client.async(deadline, () -> head(deadline));
+    }
+
+    private FileInfo head(Deadline deadline) throws IOException {
         Optional<FileInfo> complete = client.send(
                 request(location, Request.Builder::head),
+                deadline,
                 response -> Optional.of(FileHeaders.read(bucket, key, response))
                         .filter(file -> !FileHeaders.omitNotes(response)));
-        return complete.isPresent() ? complete.get() : show("info", as(UNFILTERED.file()));
+        return complete.isPresent() ? complete.get() : show("info", deadline, as(UNFILTERED.file()));
     }
 
     CompletableFuture<FileSnapshot> snapshotAsync() {
-        return client.async(() -> {
-            FileInfo file = head();
+        Deadline deadline = client.deadline(options.timeout());
+        return client.async(deadline, () -> {
+            FileInfo file = head(deadline);
             return new RemoteFileSnapshot(
                     file,
                     new RemoteFile(bucket, key, location, options, requests, client.ordinary()).at(file.version()));
@@ -66,12 +74,14 @@ record RemoteFile(
 
     /** Opens the file with one GET. Only notes that are too long for a header cost a second one. */
     FileStream open() throws IOException {
+        Deadline deadline = client.deadline(options.timeout());
         for (int opening = 1; opening <= MAX_OPENINGS; opening++) {
             Map.Entry<FileInfo, Response> opened = client.open(
                     request(location, Request.Builder::get),
+                    deadline,
                     response -> Map.entry(FileHeaders.read(bucket, key, response), response));
             try {
-                return stream(opened.getKey(), opened.getValue());
+                return stream(opened.getKey(), opened.getValue(), deadline);
             } catch (NotFoundException replaced) {
                 opened.getValue().close();
             } catch (IOException | RuntimeException failure) {
@@ -83,9 +93,10 @@ record RemoteFile(
                 + " times while it was opened");
     }
 
-    private FileStream stream(FileInfo headers, Response response) throws IOException {
+    private FileStream stream(FileInfo headers, Response response, Deadline deadline) throws IOException {
         RemoteFile version = at(headers.version());
-        FileInfo file = FileHeaders.omitNotes(response) ? version.show("info", as(UNFILTERED.file())) : headers;
+        FileInfo file =
+                FileHeaders.omitNotes(response) ? version.show("info", deadline, as(UNFILTERED.file())) : headers;
         checkDecrypted(file, response);
         return new FileStream(file, new RemoteStream(file, version, response));
     }
@@ -103,7 +114,7 @@ record RemoteFile(
     }
 
     List<PartInfo> parts() throws IOException {
-        return show("parts", as(FileJson.PARTS_OF_FILE));
+        return show("parts", client.deadline(options.timeout()), as(FileJson.PARTS_OF_FILE));
     }
 
     /** The request for the bytes {@code first} to {@code last}. */
@@ -111,7 +122,7 @@ record RemoteFile(
         return request(location, request -> request.header("Range", "bytes=" + first + "-" + last));
     }
 
-    private <T> T show(String what, GatewayClient.ResponseReader<T> reader) throws IOException {
+    private <T> T show(String what, Deadline deadline, GatewayClient.ResponseReader<T> reader) throws IOException {
         return client.send(
                 request(
                         () -> location.get()
@@ -119,6 +130,7 @@ record RemoteFile(
                                 .addQueryParameter("show", what)
                                 .build(),
                         Request.Builder::get),
+                deadline,
                 reader);
     }
 

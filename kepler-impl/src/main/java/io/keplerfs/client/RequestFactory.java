@@ -51,7 +51,7 @@ final class RequestFactory {
     private static final Duration VIEW_TIMEOUT = Duration.ofSeconds(40);
 
     private static final Duration SHORTEST_TIMEOUT = Duration.ofMillis(1);
-    private static final Duration LONGEST_TIMEOUT = Duration.ofHours(1);
+    static final Duration LONGEST_TIMEOUT = Duration.ofHours(1);
 
     private final Headers common;
     private final GatewayClock clock;
@@ -432,7 +432,7 @@ final class RequestFactory {
     private Headers.Builder headers(Duration timeout) {
         Duration atLeast = timeout.compareTo(SHORTEST_TIMEOUT) < 0 ? SHORTEST_TIMEOUT : timeout;
         Duration bounded = atLeast.compareTo(LONGEST_TIMEOUT) > 0 ? LONGEST_TIMEOUT : atLeast;
-        return common.newBuilder().add("X-Kepler-Timeout-Millis", Long.toString(bounded.toMillis()));
+        return common.newBuilder().add(GatewayRequest.TIMEOUT, Long.toString(bounded.toMillis()));
     }
 
     /** Headers of a write that the nodes do at most once, however often it is sent. */

@@ -33,6 +33,11 @@ abstract class UploadBody extends RequestBody {
         return this;
     }
 
+    /** Whether content of this length leaves at once, so that one deadline holds for its whole put. */
+    static boolean isShort(long length) {
+        return length >= 0 && length <= SLICE_BYTES;
+    }
+
     final boolean mayBeLarge() {
         long length = content().contentLength();
         return length < 0 || length >= LARGE_BYTES;

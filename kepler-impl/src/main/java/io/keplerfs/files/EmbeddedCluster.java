@@ -40,6 +40,7 @@ import io.keplerfs.cluster.repair.ChunkExplainer;
 import io.keplerfs.cluster.repair.VersionChunks;
 import io.keplerfs.cluster.repair.context.UploadNeedCheck;
 import io.keplerfs.cluster.replication.UploadRetention;
+import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.cleanup.DeletedBucketSweep;
 import io.keplerfs.files.cleanup.ManifestVersionChunks;
 import io.keplerfs.files.cleanup.RegisterUploadNeedCheck;
@@ -47,7 +48,6 @@ import io.keplerfs.files.cleanup.ReplacedVersionCleanup;
 import io.keplerfs.files.content.EmbeddedFileSnapshot;
 import io.keplerfs.files.context.ApplicationCalls;
 import io.keplerfs.files.context.AsyncCalls;
-import io.keplerfs.files.context.Demand;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.expiry.WriteTimes;
 import io.keplerfs.files.format.BucketRecord;
@@ -194,41 +194,39 @@ public final class EmbeddedCluster
 
     @Override
     public CompletableFuture<Bucket> createBucketAsync(String name) {
-        return calls.write((write, patience) -> services.bucketChanges
-                .create(name, BucketSettings.DEFAULTS, write, patience)
-                .thenApply(created -> bucket(name)));
+        return calls.write(
+                Demand.RECORD,
+                (write, call) -> services.bucketChanges
+                        .create(name, BucketSettings.DEFAULTS, write, call)
+                        .thenApply(created -> bucket(name)));
     }
 
     @Override
     public CompletableFuture<BucketInfo> createBucketAsync(String name, BucketSettings settings) {
-        return calls.write((write, patience) -> after(
-                services.keyNames.ofNew(name, settings),
-                () -> services.bucketChanges.create(name, settings, write, patience)));
+        return calls.write(
+                Demand.RECORD,
+                (write, call) -> services.keyNames
+                        .ofNew(name, settings)
+                        .thenCompose(known ->
+                                Futures.start(() -> services.bucketChanges.create(name, settings, write, call))));
     }
 
     @Override
     public CompletableFuture<BucketInfo> bucketInfoAsync(String name) {
-        return calls.read(() -> {
+        return calls.read(Demand.RECORD, call -> {
             NameRules.checkBucket(name);
-            return services.buckets.describe(name, PutOptions.DEFAULT_TIMEOUT);
+            return services.buckets.describe(name, call.left());
         });
     }
 
     @Override
     public CompletableFuture<BucketInfo> replaceSettingsAsync(BucketInfo seen, BucketSettings settings) {
-        return calls.write((write, patience) -> after(
-                services.keyNames.ofChange(seen.name(), seen.settings(), settings),
-                () -> services.bucketChanges.replaceSettings(seen, settings, write, patience)));
-    }
-
-    private static <T> CompletableFuture<T> after(CompletableFuture<Void> check, AsyncCalls.Call<T> change) {
-        return check.thenCompose(passed -> {
-            try {
-                return change.start();
-            } catch (InvalidRequestException refused) {
-                return failedFuture(refused);
-            }
-        });
+        return calls.write(
+                Demand.RECORD,
+                (write, call) -> services.keyNames
+                        .ofChange(seen.name(), seen.settings(), settings)
+                        .thenCompose(known -> Futures.start(
+                                () -> services.bucketChanges.replaceSettings(seen, settings, write, call))));
     }
 
     @Override

@@ -11,9 +11,9 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
+import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.content.EmbeddedFileSnapshot;
 import io.keplerfs.files.context.AsyncCalls;
-import io.keplerfs.files.context.Demand;
 import io.keplerfs.files.format.ConflictRecord;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.spi.RegisterKey;
@@ -50,8 +50,8 @@ record EmbeddedConflicts(Bucket bucket, FileServices services, AsyncCalls calls)
                 .thenCompose(space -> services.conflicts.require(space, key, loser, options.timeout()));
         return calls.read(
                 Demand.of(Demand.Kind.GET, options.timeout()),
-                () -> requireBucketOf(key, options.timeout())
-                        .thenCompose(space -> services.conflicts.require(space, key, loser, options.timeout()))
+                call -> requireBucketOf(key, call.left())
+                        .thenCompose(space -> services.conflicts.require(space, key, loser, call.left()))
                         .thenCompose(record -> {
                             FileInfo info =
                                     record.manifest().info(new RegisterKey(bucket.name(), 0, key), loser, false);
@@ -68,8 +68,10 @@ record EmbeddedConflicts(Bucket bucket, FileServices services, AsyncCalls calls)
 
     @Override
     public CompletableFuture<Boolean> dropAsync(String key, VersionId loser) {
-        return calls.write((version, patience) -> requireBucketOf(key, PutOptions.DEFAULT_TIMEOUT)
-                .thenCompose(space -> services.conflicts.drop(space, key, loser, version, patience)));
+        return calls.write(
+                Demand.RECORD,
+                (version, call) -> requireBucketOf(key, call.left())
+                        .thenCompose(space -> services.conflicts.drop(space, key, loser, version, call)));
     }
 
     private CompletableFuture<String> requireBucketOf(String key, Duration timeout) throws InvalidRequestException {

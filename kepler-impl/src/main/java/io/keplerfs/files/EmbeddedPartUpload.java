@@ -19,8 +19,12 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Patience;
+import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.context.AsyncCalls;
-import io.keplerfs.files.context.Demand;
+import io.keplerfs.files.context.CallContext;
+import io.keplerfs.files.context.CallerThread;
+import io.keplerfs.files.context.PutContent;
+import io.keplerfs.files.context.UploadSource;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.PartUploadName;
 import io.keplerfs.files.write.FileJoiner;
@@ -58,8 +62,11 @@ record EmbeddedPartUpload(PartUploadName name, FileServices services, AsyncCalls
 
     @Override
     public CompletableFuture<PartUploadInfo> infoAsync() {
-        return async.read(() -> find().thenCompose(
-                        upload -> read(upload).thenApply(record -> services.partUploads.info(upload, record))));
+        return async.read(
+                Demand.RECORD,
+                call -> find(call)
+                        .thenCompose(
+                                upload -> read(upload).thenApply(record -> services.partUploads.info(upload, record))));
     }
 
     @Override
@@ -69,23 +76,24 @@ record EmbeddedPartUpload(PartUploadName name, FileServices services, AsyncCalls
 
     @Override
     public CompletableFuture<List<PartInfo>> partsAfterAsync(int after, int limit) {
-        return async.read(Demand.LISTING, () -> {
+        return async.read(Demand.LISTING, call -> {
             if (after < 0 || limit < 1 || limit > MAX_PARTS) {
                 throw new InvalidRequestException("parts after " + after + ", at most " + limit
                         + ": the number must be at least 0, and the limit 1 to " + MAX_PARTS);
             }
-            return find().thenCompose(upload -> read(upload)
-                    .thenCompose(record -> record.state() == State.DONE || after >= MAX_PARTS
-                            ? completedFuture(List.of())
-                            : services.parts.list(upload, after, limit, TIMEOUT)));
+            return find(call)
+                    .thenCompose(upload -> read(upload)
+                            .thenCompose(record -> record.state() == State.DONE || after >= MAX_PARTS
+                                    ? completedFuture(List.of())
+                                    : services.parts.list(upload, after, limit, TIMEOUT)));
         });
     }
 
     /** Completes with the name of the upload in the space of its bucket. */
-    private CompletableFuture<PartUploadName> find() throws InvalidRequestException {
+    private CompletableFuture<PartUploadName> find(CallContext call) throws InvalidRequestException {
         name.check();
         return services.buckets
-                .spaceOf(name.bucket(), TIMEOUT)
+                .spaceOf(name.bucket(), call.left())
                 .thenApply(space -> new PartUploadName(space, name.key(), name.id()));
     }
 
@@ -97,28 +105,33 @@ record EmbeddedPartUpload(PartUploadName name, FileServices services, AsyncCalls
 
     @Override
     public PartInfo put(int number, InputStream content, PutOptions options) throws IOException {
-        return services.streams(async).onCaller(name.toString(), content, options, putOf(number, options));
+        CallerThread caller = new CallerThread();
+        return caller.waitFor(put(async.direct(), number, new PutContent.Stream(content, caller), options));
     }
 
     @Override
     public CompletableFuture<PartInfo> putAsync(int number, InputStream content, PutOptions options) {
-        return services.streams(async).onWorker(name.toString(), content, options, putOf(number, options));
+        return put(async, number, new PutContent.Stream(content, null), options);
     }
 
-    private StreamCalls.Put<PartInfo> putOf(int number, PutOptions options) {
-        return (source, patience) -> {
+    private CompletableFuture<PartInfo> put(AsyncCalls calls, int number, PutContent content, PutOptions options) {
+        Demand demand =
+                Demand.of(Demand.Kind.STREAM, options).named("", name.bucket(), name.key() + ", upload " + name.id());
+        return calls.put(demand, content, call -> {
             check(options);
-            return find().thenCompose(upload -> source.readInTurn(
-                    services.loop, options, () -> services.parts.put(upload, number, source, options, patience)));
-        };
+            UploadSource source =
+                    new UploadSource(content, options, call, services.put.node().workers());
+            return find(call)
+                    .thenCompose(upload -> source.inTurn(() -> services.parts.put(upload, number, source, options)));
+        });
     }
 
     @Override
     public CompletableFuture<PartInfo> joinAsync(int number, Piece piece, PutOptions options) {
-        return async.write(Demand.of(Demand.Kind.JOIN, options), (unused, patience) -> {
+        return async.write(Demand.of(Demand.Kind.JOIN, options), (unused, call) -> {
             check(options);
             NameRules.checkPieces(List.of(piece));
-            return find().thenCompose(upload -> services.parts.join(upload, number, piece, options, patience));
+            return find(call).thenCompose(upload -> services.parts.join(upload, number, piece, options, call));
         });
     }
 
@@ -127,7 +140,7 @@ record EmbeddedPartUpload(PartUploadName name, FileServices services, AsyncCalls
         return async.write(
                 Demand.of(Demand.Kind.JOIN, options),
                 options.version(),
-                (version, patience) -> complete(Optional.empty(), options, version, patience));
+                (version, call) -> complete(Optional.empty(), options, version, call));
     }
 
     @Override
@@ -136,27 +149,31 @@ record EmbeddedPartUpload(PartUploadName name, FileServices services, AsyncCalls
         return async.write(
                 Demand.of(Demand.Kind.JOIN, options),
                 options.version(),
-                (version, patience) -> complete(Optional.of(PartCompletion.tagsOf(fixed)), options, version, patience));
+                (version, call) -> complete(Optional.of(PartCompletion.tagsOf(fixed)), options, version, call));
     }
 
     private CompletableFuture<FileInfo> complete(
-            Optional<SortedMap<Integer, String>> choice, PutOptions options, VersionId version, Patience patience)
+            Optional<SortedMap<Integer, String>> choice, PutOptions options, VersionId version, CallContext call)
             throws InvalidRequestException {
         check(options);
-        return find().thenCompose(upload -> new PartCompletion(
-                        services.parts,
-                        services.buckets,
-                        services.uploads,
-                        upload,
-                        options.isRetry() ? options : options.withVersion(version),
-                        patience)
-                .run(choice));
+        return find(call)
+                .thenCompose(upload -> new PartCompletion(
+                                services.parts,
+                                services.buckets,
+                                services.uploads,
+                                upload,
+                                options.isRetry() ? options : options.withVersion(version),
+                                call)
+                        .run(choice));
     }
 
     @Override
     public CompletableFuture<Void> abortAsync() {
-        return async.write((unused, patience) -> find().thenCompose(upload -> remove(upload, patience))
-                .exceptionallyCompose(Futures.fallback(NotFoundException.class, null)));
+        return async.write(
+                Demand.RECORD,
+                (unused, call) -> find(call)
+                        .thenCompose(upload -> remove(upload, call))
+                        .exceptionallyCompose(Futures.fallback(NotFoundException.class, null)));
     }
 
     /** The second attempt learns what has become of a call that has won the race against the first. */

@@ -9,8 +9,9 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Patience;
+import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.context.AsyncCalls;
-import io.keplerfs.files.context.Demand;
+import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.PartUploadName;
 import io.keplerfs.files.write.FileJoiner;
@@ -27,27 +28,33 @@ record EmbeddedPartUploads(String bucket, FileServices services, AsyncCalls asyn
 
     @Override
     public CompletableFuture<PartUpload> beginAsync(String key, Optional<PartLayout> layout, PutOptions options) {
-        return async.read(Demand.of(Demand.Kind.OTHER, options.timeout()), () -> {
+        return async.read(Demand.of(Demand.Kind.RECORD, options.timeout()), call -> {
             NameRules.checkFile(bucket, key);
             NameRules.checkDescription(options);
             FileJoiner.refuseFast(options);
             return services.buckets
-                    .registerOf(bucket, key, options.timeout())
-                    .thenCompose(register -> services.chunkedPut
-                            .checkConditionEarly(register, options)
-                            .thenCompose(holds -> services.quotas.checkEarly(
-                                    register, layout.map(PartLayout::sizeBytes).orElse(0L), options))
-                            .thenCompose(fits -> services.uploads.nextId())
-                            .thenCompose(id -> services.buckets
-                                    .requireSpace(register.bucket(), options.timeout())
-                                    .thenCompose(record -> services.encryption.forUpload(
-                                            bucket,
-                                            record,
-                                            options,
-                                            noted -> services.partUploads.create(
-                                                    register.bucket(), key, id, layout, noted)))))
+                    .registerOf(bucket, key, call.left())
+                    .thenCompose(register -> begin(new PutTarget(register, options, call), layout))
                     .thenApply(name -> get(key, name.id()));
         });
+    }
+
+    private CompletableFuture<PartUploadName> begin(PutTarget file, Optional<PartLayout> layout) {
+        String space = file.register().bucket();
+        return services.put
+                .chunked()
+                .checkConditionEarly(file)
+                .thenCompose(holds -> services.quotas.checkEarly(
+                        file, layout.map(PartLayout::sizeBytes).orElse(0L)))
+                .thenCompose(fits -> services.uploads.nextId())
+                .thenCompose(id -> services.buckets
+                        .requireSpace(space, file.call().left())
+                        .thenCompose(record -> services.encryption.forUpload(
+                                bucket,
+                                record,
+                                file.options().withTimeout(file.call().left()),
+                                noted -> services.partUploads.create(
+                                        space, file.register().key(), id, layout, noted))));
     }
 
     @Override

@@ -21,11 +21,11 @@ import io.keplerfs.base.encryption.FileKey;
 import io.keplerfs.base.expiry.TimedVersions;
 import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.commit.HistoryEdit;
 import io.keplerfs.files.commit.Holds;
 import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.context.AsyncCalls;
-import io.keplerfs.files.context.Demand;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.History;
@@ -78,16 +78,19 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
 
     @Override
     public CompletableFuture<Optional<FileVersion>> findAsync(String key, Optional<VersionId> version) {
-        return calls.read(Demand.of(Demand.Kind.HEAD, TIMEOUT), () -> {
+        return calls.read(Demand.of(Demand.Kind.HEAD, TIMEOUT), call -> {
             NameRules.checkFile(bucket, key);
             return services.buckets.read(
-                    bucket, Consistency.QUORUM, TIMEOUT, record -> find(record.registerOf(bucket, key), version));
+                    bucket,
+                    Consistency.QUORUM,
+                    call.left(),
+                    record -> find(record.registerOf(bucket, key), version, call.left()));
         });
     }
 
-    private CompletableFuture<Optional<FileVersion>> find(RegisterKey key, Optional<VersionId> name) {
+    private CompletableFuture<Optional<FileVersion>> find(RegisterKey key, Optional<VersionId> name, Duration left) {
         return services.versions
-                .newest(key, TIMEOUT)
+                .newest(key, left)
                 .thenApply(History::of)
                 .thenCompose(history -> name.map(id -> services.historyReader.find(key, history, id))
                         .orElseGet(() -> completedFuture(history.newest()))
@@ -100,36 +103,26 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
 
     @Override
     public CompletableFuture<FileSnapshot> snapshotAsync(String key, VersionId version, GetOptions options) {
-        return calls.read(Demand.of(Demand.Kind.GET, options.timeout()).named("get", bucket, key), () -> {
-            NameRules.checkFile(bucket, key);
-            return new FileGet(
-                            services.buckets,
-                            services.versions,
-                            services.chunks,
-                            services.partLists,
-                            services.encryption,
-                            calls,
-                            options)
-                    .run(bucket, key, Optional.of(version));
-        });
+        Demand demand = Demand.of(Demand.Kind.GET, options.timeout()).named("get", bucket, key);
+        return calls.read(demand, call -> services.get(calls, options, call).run(bucket, key, Optional.of(version)));
     }
 
     @Override
     public CompletableFuture<Optional<FileVersion>> deleteAsync(String key, VersionId version, DeleteOptions options) {
-        return calls.write(Demand.delete(bucket, key, options), options.version(), (write, patience) -> {
+        return calls.write(Demand.delete(bucket, key, options), options.version(), (write, call) -> {
             NameRules.checkFile(bucket, key);
             if (options.durability() == Durability.FAST) {
                 throw new InvalidRequestException(
                         "the removal of a version cannot be fast. Use durability quorum or all");
             }
-            return requireWithDate(options.timeout()).thenCompose(record -> {
+            return requireWithDate(call.left()).thenCompose(record -> {
                 RegisterKey register = record.registerOf(bucket, key);
                 Removal removal = new Removal(new Holds(services.loop, services.date, register), version, options);
                 return services.quotas
                         .noted(
                                 register,
                                 services.historyWriter.commitInTurn(
-                                        register, write, removal, Terms.of(options, patience)))
+                                        register, write, removal, Terms.of(options, call, call.left())))
                         .thenApply(done -> removal.removed);
             });
         });
@@ -200,10 +193,10 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
 
     private CompletableFuture<FileInfo> replaceNotes(
             FileInfo seen, Notes notes, boolean overrideHold, boolean rewraps) {
-        return calls.write(Demand.of(Demand.Kind.WRITE, TIMEOUT).named("", bucket, seen.key()), (write, patience) -> {
+        return calls.write(Demand.of(Demand.Kind.WRITE, TIMEOUT).named("", bucket, seen.key()), (write, call) -> {
             NameRules.checkFile(bucket, seen.key());
             NameRules.checkNotes(notes);
-            return requireWithDate(TIMEOUT)
+            return requireWithDate(call.left())
                     .thenCompose(record -> {
                         RegisterKey key = record.registerOf(bucket, seen.key());
                         Annotation edit = new Annotation(
@@ -213,7 +206,7 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
                                 notes,
                                 overrideHold,
                                 rewraps);
-                        return services.historyWriter.commitInTurn(key, write, edit, Terms.quorum(patience, TIMEOUT));
+                        return services.historyWriter.commitInTurn(key, write, edit, Terms.quorum(call, call.left()));
                     })
                     .thenApply(done -> seen.withNotes(notes));
         });

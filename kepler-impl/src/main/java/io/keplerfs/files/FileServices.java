@@ -1,5 +1,6 @@
 package io.keplerfs.files;
 
+import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerEvent;
 import io.keplerfs.access.KeyTable;
 import io.keplerfs.base.async.Loop;
@@ -16,6 +17,7 @@ import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.content.PartLists;
 import io.keplerfs.files.content.RunningUploads;
 import io.keplerfs.files.context.AsyncCalls;
+import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.ChunkReader;
 import io.keplerfs.files.context.LocalDisk;
 import io.keplerfs.files.context.ManifestCatchUp;
@@ -44,7 +46,7 @@ import io.keplerfs.files.usage.UsageStore;
 import io.keplerfs.files.write.ChunkedPut;
 import io.keplerfs.files.write.FileCommitter;
 import io.keplerfs.files.write.FileJoiner;
-import io.keplerfs.files.write.FileWriter;
+import io.keplerfs.files.write.FilePut;
 import io.keplerfs.files.write.InlineCompression;
 import io.keplerfs.files.write.InlineFiles;
 import io.keplerfs.files.write.PartUploadRecords;
@@ -54,19 +56,12 @@ import io.keplerfs.values.NodeId;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Makes the parts that all buckets of a node share. The description of the package tells how they work together. */
 public final class FileServices {
-    /** As many as the transfers that the gateway serves at a time. */
-    static final int MOST_WORKER_UPLOADS = 64;
-
-    /** One permit per stream that is read on this node's own threads. */
-    private final Semaphore workerUploadPermits = new Semaphore(MOST_WORKER_UPLOADS);
-
-    private final NodeContext.Workers workers;
     final Loop loop;
     final RegisterReader registerReader;
     final ChunkReader chunks;
@@ -85,8 +80,8 @@ public final class FileServices {
     final HistoryWriter historyWriter;
     final BucketChanges bucketChanges;
     final BucketRemoval bucketRemoval;
-    final ChunkedPut chunkedPut;
-    final FileWriter writer;
+    final FileCommitter files;
+    final FilePut put;
     final FileJoiner joiner;
     final Lister lister;
     final ChangeFeed changes;
@@ -104,7 +99,7 @@ public final class FileServices {
         Views views = node.views();
         Registers registers = node.registers();
         LocalDisk disk = node.disk();
-        workers = node.workers();
+        Executor hashing = node.workers().hashing();
         loop = node.loop();
         registerReader = node.registerReader();
         chunks = node.chunkReader();
@@ -123,7 +118,7 @@ public final class FileServices {
         historyReader = new HistoryReader(chunks);
         versions = new CurrentVersionReader(views, registers, disk, catchUp, seen, historyReader);
         buckets = new BucketCatalog(loop, disk, versions);
-        lister = new Lister(loop, disk, registerReader, limits.listings(), buckets, versions);
+        lister = new Lister(loop, disk, registerReader, limits.budget().listings, buckets, versions);
         changes = new ChangeFeed(loop, views, registers, limits.cursorLife(), buckets, lister);
 
         accessKeys = new RegisterMirror<>(
@@ -149,22 +144,30 @@ public final class FileServices {
         UsageCounter counter = new UsageCounter(lister, usageStore);
         quotas = new QuotaGuard(loop, buckets, versions, usageStore, counter);
         usage = new UsageReports(lister, usageStore, counter, quotas);
-        FileCommitter files = new FileCommitter(
-                loop, views, node.rpc().self(), buckets, bucketRemoval, historyWriter, forwarder, fastWrites);
+        files = new FileCommitter(
+                loop,
+                views,
+                node.rpc().self(),
+                buckets,
+                bucketRemoval,
+                historyWriter,
+                forwarder,
+                fastWrites,
+                versions,
+                quotas);
         RoomCheck room = new RoomCheck(node.store(), views, node.rpc());
-        chunkedPut = new ChunkedPut(loop, workers.hashing(), registers, versions, uploads, files, quotas);
+        ChunkedPut chunked = new ChunkedPut(loop, hashing, registers, versions, uploads, files, quotas, encryption);
         InlineFiles inline = new InlineFiles(
                 limits.smallBytes(),
                 limits.mediumBytes(),
-                bucket -> buckets.known(bucket).keepsVersions());
-        InlineCompression compression =
-                new InlineCompression(limits.compressFromBytes(), views::level, workers.hashing());
-        writer = new FileWriter(
-                loop, inline, compression, registers, versions, room, chunkedPut, files, quotas, encryption);
-        joiner = new FileJoiner(node, versions, buckets, writer, partLists);
+                bucket -> buckets.known(bucket).keepsVersions(),
+                limits.budget());
+        InlineCompression compression = new InlineCompression(limits.compressFromBytes(), views::level, hashing);
+        put = new FilePut(node, inline, compression, room, chunked, files, quotas, encryption);
+        joiner = new FileJoiner(node, versions, buckets, put, partLists);
         partUploads = new PartUploadRecords(
                 loop, registers, registerReader, limits.longestUpload(), versions, buckets, committer);
-        parts = new Parts(loop, registerReader, partUploads, writer, joiner, lister);
+        parts = new Parts(loop, registerReader, partUploads, put, joiner, lister);
     }
 
     /** The other nodes that may serve calls: those that are alive, also without data, and the owners that are down. */
@@ -175,8 +178,8 @@ public final class FileServices {
         return others;
     }
 
-    StreamCalls streams(AsyncCalls async) {
-        return new StreamCalls(workers, async, workerUploadPermits);
+    FileGet get(AsyncCalls async, GetOptions options, CallContext call) {
+        return new FileGet(buckets, versions, chunks, partLists, encryption, async, options, call.deadline);
     }
 
     private CompletableFuture<Set<String>> keysOfPendingWrites() {

@@ -6,7 +6,9 @@
  * the manifest is stored in index chunks. In a bucket that keeps versions, the value is a whole {@link io.keplerfs.files.format.History}.
  *
  * <pre>
- * put      EmbeddedBucket → FileWriter.put → UploadSource (reads the caller's stream)
+ * any call AsyncCalls → CallContext (its deadline) → NodeBudget (the limits, package admission)
+ *
+ * put      EmbeddedBucket → FilePut.run (the stages in order) → UploadSource (reads a stream), InlineFiles (does it fit into the manifest?)
  *   chunks     → ChunkedPut.run (the stages in order) → RunningUploads.begin → StreamChunker → Upload → ChunkWriter (package replication)
  *   commit     → FileCommitter → FileCommit (lists the stages) → WriteForwarder, or HistoryCommit (applies NewVersion)
  *              → ManifestCommitter → Registers.change (package register)
@@ -22,7 +24,7 @@
  * get      EmbeddedBucket → FileGet.run (the stages in order) → CurrentVersionReader → Registers.read → EmbeddedFileSnapshot
  *   stream     → ChunkStream → FileRangeReader → ChunkOffsets (finds the chunk) → ChunkFetcher (package replication)
  *
- * delete   EmbeddedBucket → FileWriter.delete → the commit of a put (writes a tombstone or a marker)
+ * delete   EmbeddedBucket → FileCommitter.delete → the commit of a put (writes a tombstone or a marker)
  *   chunks     AcceptorServer, at each owner of the register → ReleaseTask → ReplacedVersionCleanup → ChunkHandoff.release
  *              → an hour later GarbageCollector (package repair)
  *
@@ -31,7 +33,7 @@
  * buckets  EmbeddedCluster → BucketChanges (commits, and tells all nodes) → BucketCatalog (the cache of each node)
  *   delete     → BucketRemoval → later DeletedBucketSweep
  *
- * quotas   FileWriter, ChunkedPut → QuotaGuard; EmbeddedQuotas → UsageReports (package usage)
+ * quotas   FilePut, ChunkedPut → QuotaGuard; EmbeddedQuotas → UsageReports (package usage)
  *
  * changes  EmbeddedBucket → ChangeFeed → Registers.changes (which keys), Registers.readSettled (their versions)
  *

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.collect.Sets;
 import io.keplerfs.NodeHealth;
+import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.identity.IdentityGuard;
 import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.repair.RedundancyCheck;
@@ -28,6 +29,7 @@ import java.util.stream.Collectors;
 
 /** Reports the health of this node. Thread-safe. */
 record HealthService(
+        Loop loop,
         Rpc rpc,
         Store store,
         DiskWatch disk,
@@ -73,7 +75,7 @@ record HealthService(
             return Optional.of(own.reason());
         }
         return views.ownsData()
-                ? calls.probe(redundancy::unfinishedWork, () -> Optional.of(calls.whyCutOff()))
+                ? calls.probe(loop, redundancy::unfinishedWork, () -> Optional.of(calls.whyCutOff()))
                         .join()
                 : Optional.empty();
     }
@@ -102,7 +104,7 @@ record HealthService(
     /** Asks the members that answer whether their disks are full. While one falls silent, this takes up to half a second. */
     @Override
     public CompletableFuture<NodeHealth> health(boolean withRedundant) {
-        return calls.probe(() -> check(withRedundant).thenApply(this::withKeys), () -> {
+        return calls.probe(loop, () -> check(withRedundant).thenApply(this::withKeys), () -> {
             NodeHealth liveness = liveness().join();
             return liveness.live() ? Condition.UNREADY.because(calls.whyCutOff()) : liveness;
         });

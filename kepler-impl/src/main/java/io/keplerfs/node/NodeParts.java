@@ -295,6 +295,7 @@ public final class NodeParts {
         new DiskUsageRpc(rpc).serve(store);
         ClusterContact contact = new ClusterContact(rpc, environment.membership(), members, () -> founding, capacity);
         return new HealthService(
+                environment.loop(),
                 rpc,
                 store,
                 disk,

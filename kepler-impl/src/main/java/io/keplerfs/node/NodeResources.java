@@ -4,9 +4,7 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.cluster.register.ChangeCursor;
 import io.keplerfs.cluster.repair.TombstoneSweep;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
-import io.keplerfs.files.context.AsyncSemaphore;
-import io.keplerfs.files.context.CallBudget;
-import io.keplerfs.files.context.ChunkBufferPool;
+import io.keplerfs.files.admission.NodeBudget;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.node.host.CloseStack;
 import io.keplerfs.node.host.NodeThreads;
@@ -16,7 +14,6 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -31,16 +28,10 @@ record NodeResources(KeplerOptions options, RetentionTimes retention, NodeThread
      * Threads for streams of the application. There are more than uploads, because a thread is busy for a moment after its
      * task.
      */
-    private static final int MAX_BLOCKING = 96;
-    /** Uploads and reads may each fill an eighth of the heap with chunks. */
-    private static final int HEAP_SHARE = 8;
+    private static final int MAX_BLOCKING = 4 * NodeBudget.MOST_WORKERS;
 
     /** The heap that the fixed limits of a node are made for. */
     private static final long LEAST_HEAP_BYTES = 256L << 20;
-    /** A listing may hold 16 MiB, and all of them an eighth of the heap. */
-    private static final long HEAP_PER_LISTING = HEAP_SHARE * (16L << 20);
-    /** Small reads that are on their way at the same time. Half of what another node accepts. */
-    private static final int SMALL_READS = 128;
     /** A smaller file would save little beside the metadata of its row. */
     private static final int COMPRESS_FROM_BYTES = 1024;
 
@@ -72,15 +63,18 @@ record NodeResources(KeplerOptions options, RetentionTimes retention, NodeThread
         }
     }
 
-    CallBudget budget() {
+    NodeBudget budget() {
         long heapBytes = Runtime.getRuntime().maxMemory();
         heapWarning(heapBytes, options.chunkSizeBytes()).ifPresent(log::warn);
-        return CallBudget.ofHeap(heapBytes);
+        Path temporary = options.storeFactory().isPresent()
+                ? Path.of(System.getProperty("java.io.tmpdir"))
+                : options.dataDirectory().toAbsolutePath().normalize().resolve("tmp");
+        return NodeBudget.ofHeap(heapBytes, options.chunkSizeBytes(), temporary);
     }
 
     /** Uploads and reads get four chunks each, however small the heap is. */
     static Optional<String> heapWarning(long heapBytes, int chunkBytes) {
-        long neededBytes = Math.max(LEAST_HEAP_BYTES, 4L * HEAP_SHARE * chunkBytes);
+        long neededBytes = Math.max(LEAST_HEAP_BYTES, 4L * NodeBudget.HEAP_PER_CHUNK_BYTE * chunkBytes);
         // Some collectors report up to a ninth less than -Xmx.
         return heapBytes >= neededBytes / 8 * 7
                 ? Optional.empty()
@@ -89,24 +83,12 @@ record NodeResources(KeplerOptions options, RetentionTimes retention, NodeThread
                         + (neededBytes >> 20) + "m or more");
     }
 
-    NodeContext.Limits limits() {
-        int chunk = options.chunkSizeBytes();
-        int buffers = (int) Math.min(64, Math.max(4, Runtime.getRuntime().maxMemory() / HEAP_SHARE / chunk));
-        Path temporary = options.storeFactory().isPresent()
-                ? Path.of(System.getProperty("java.io.tmpdir"))
-                : options.dataDirectory().toAbsolutePath().normalize().resolve("tmp");
+    NodeContext.Limits limits(NodeBudget budget) {
         return new NodeContext.Limits(
                 options.find(Settings.INLINE_LIMIT).orElse(Settings.SMALL_INLINE_BYTES),
                 options.inlineLimitBytes(),
                 options.compress() ? OptionalInt.of(COMPRESS_FROM_BYTES) : OptionalInt.empty(),
-                new ChunkBufferPool(chunk, buffers, temporary),
-                new Semaphore(buffers),
-                new AsyncSemaphore(
-                        SMALL_READS,
-                        "too many reads run on this node, or the nodes that have the content are too slow"),
-                new AsyncSemaphore(
-                        (int) Math.min(64, Math.max(2, Runtime.getRuntime().maxMemory() / HEAP_PER_LISTING)),
-                        "too many listings run on this node, or other nodes are too slow"),
+                budget,
                 retention.upload(),
                 options.conflictRetention(),
                 TombstoneSweep.AGE,

@@ -299,7 +299,7 @@ final class NodeStartup {
                 links.membership(),
                 listeners,
                 workers,
-                resources.limits(),
+                resources.limits(calls.budget()),
                 calls,
                 access,
                 callbacks,

@@ -101,6 +101,37 @@ class FailOverTest {
         assertThat(gateways.b().getRequestCount()).isEqualTo(2);
     }
 
+    private void refuseAfter(MockWebServer gateway, int seconds) {
+        gateway.setDispatcher(new mockwebserver3.Dispatcher() {
+            @Override
+            public MockResponse dispatch(RecordedRequest request) {
+                gateways.nanos.addAndGet(Duration.ofSeconds(seconds).toNanos());
+                return problem(503, "unavailable", "overloaded").build();
+            }
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5, 10000", "100000, 30000"})
+    void theNextGatewayGetsTheTimeThatIsLeftUnlessTheUploadIsLong(int bytes, String millis) throws Exception {
+        refuseAfter(gateways.a(), 20);
+        gateways.b().enqueue(stored().build());
+
+        gateways.reports().put("q3", new byte[bytes]);
+
+        assertThat(request(gateways.b()).getHeaders().get(GatewayRequest.TIMEOUT))
+                .isEqualTo(millis);
+    }
+
+    @Test
+    void noAttemptBeginsAfterTheTimeout() {
+        refuseAfter(gateways.a(), 30);
+        refuseAfter(gateways.b(), 30);
+
+        assertThatThrownBy(() -> gateways.reports().get("q3")).isInstanceOf(UnavailableException.class);
+        assertThat(gateways.b().getRequestCount()).isZero();
+    }
+
     @Test
     void theGatewayThatAnsweredLastIsTriedFirst() throws Exception {
         gateways.a().enqueue(problem(503, "unavailable", "joining").build());

@@ -3,7 +3,10 @@ package io.keplerfs.client;
 import static io.keplerfs.DefaultWait.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.values.VersionId;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -41,7 +44,7 @@ class GatewayClientTest {
 
     @Test
     void moreWaitingCallsThanTheLimitAreRefusedAtOnce() {
-        for (int call = 0; call < 64 + 4096; call++) {
+        for (int call = 0; call < 64 + 65_536; call++) {
             assertThat(client.async(() -> await(end))).isNotDone();
         }
 
@@ -49,7 +52,26 @@ class GatewayClientTest {
                 .isCompletedExceptionally()
                 .failsWithin(Duration.ZERO)
                 .withThrowableThat()
-                .withMessageContaining("4096 wait");
+                .withMessageContaining("65536 wait");
+    }
+
+    @Test
+    void aCallThatGetsNoThreadInTimeIsNeverSent() {
+        for (int running = 0; running < 64; running++) {
+            client.async(() -> await(end));
+        }
+        Duration brief = Duration.ofMillis(20);
+        PutOptions again = PutOptions.defaults().retryOf(VersionId.notBefore(1, 2));
+
+        assertThat(client.async(client.deadline(brief), () -> true))
+                .failsWithin(PATIENCE)
+                .withThrowableThat()
+                .withCauseInstanceOf(UnavailableException.class)
+                .withMessageContaining("Nothing was sent");
+        assertThat(client.async(client.deadline(brief), again, () -> true))
+                .failsWithin(PATIENCE)
+                .withThrowableThat()
+                .withCauseInstanceOf(IndeterminateException.class);
     }
 
     @Test

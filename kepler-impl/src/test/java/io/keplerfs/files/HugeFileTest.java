@@ -4,14 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
-import io.keplerfs.ProgressListener;
 import io.keplerfs.PutOptions;
-import io.keplerfs.base.async.Patience;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.files.content.StreamChunker;
 import io.keplerfs.files.content.Upload;
-import io.keplerfs.files.context.ChunkBufferPool;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.context.TestCalls;
 import io.keplerfs.files.context.UploadSource;
@@ -133,10 +130,7 @@ class HugeFileTest {
                 small.smallBytes(),
                 small.mediumBytes(),
                 OptionalInt.empty(),
-                new ChunkBufferPool(CHUNK, 8, VirtualNode.TEMPORARY),
-                small.readPermits(),
-                small.smallReads(),
-                small.listings(),
+                TestCalls.budget(CHUNK, 8),
                 small.longestUpload(),
                 small.conflictRetention(),
                 small.tombstoneRetention(),
@@ -168,20 +162,12 @@ class HugeFileTest {
         AtomicLong numbers = new AtomicLong();
         VersionId version = new VersionId(new UUID(1, 1));
         Upload upload = new Upload(node, new Pin(version, VirtualCluster.BUCKET, "huge"), PutOptions.defaults());
-        UploadSource source = new UploadSource(
-                "files/huge",
-                new Sparse(bytes),
-                ProgressListener.NONE,
-                TestCalls.of("huge"),
-                node.workers().blocking());
+        UploadSource source =
+                TestCalls.source(new Sparse(bytes), node.loop(), node.workers().blocking());
         StreamChunker chunker = new StreamChunker(
-                node.loop(),
-                node.disk(),
-                node.workers(),
-                node.limits().uploadBuffers(),
+                node,
                 upload,
                 source,
-                Patience.ENDLESS,
                 buffer -> buffer.remaining() == CHUNK
                         ? SyntheticChunks.id(numbers.getAndIncrement())
                         : ChunkId.of(buffer));

@@ -10,9 +10,8 @@ import io.keplerfs.cluster.replication.ReplicationQueue;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.Views;
-import io.keplerfs.files.context.AsyncSemaphore;
-import io.keplerfs.files.context.ChunkBufferPool;
 import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.files.context.TestCalls;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimNetwork;
 import io.keplerfs.sim.SimProcess;
@@ -23,7 +22,6 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 
 /** Makes the file services of a node that has joined no cluster, under virtual time. It can use its own disk only. */
 public final class LoneNode {
@@ -51,10 +49,7 @@ public final class LoneNode {
                         10,
                         10,
                         OptionalInt.empty(),
-                        new ChunkBufferPool(VirtualNode.CHUNK, 1, VirtualNode.TEMPORARY),
-                        new Semaphore(1),
-                        new AsyncSemaphore(1, "too many reads"),
-                        new AsyncSemaphore(2, "too many listings"),
+                        TestCalls.budget(VirtualNode.CHUNK, 1),
                         VirtualCluster.DAY,
                         VirtualCluster.DAY,
                         VirtualCluster.DAY,

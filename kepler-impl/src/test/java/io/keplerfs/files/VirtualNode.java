@@ -16,8 +16,7 @@ import io.keplerfs.cluster.run.Run;
 import io.keplerfs.cluster.view.ViewAdmin;
 import io.keplerfs.cluster.view.ViewPolicy;
 import io.keplerfs.cluster.view.Views;
-import io.keplerfs.files.context.AsyncSemaphore;
-import io.keplerfs.files.context.ChunkBufferPool;
+import io.keplerfs.files.admission.NodeBudget;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.context.TestCalls;
 import io.keplerfs.node.NodeInternals;
@@ -35,7 +34,6 @@ import io.keplerfs.values.Network;
 import io.keplerfs.values.NodeId;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -44,7 +42,6 @@ import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 import java.util.function.UnaryOperator;
 
 /** Runs the {@link NodeParts} of a real node without sockets, disk and gateway, under virtual time. Its store survives restarts. */
@@ -53,7 +50,6 @@ public final class VirtualNode {
     private static final ViewPolicy POLICY = new ViewPolicy(Duration.ofMinutes(10), true, OptionalInt.empty());
 
     static final int CHUNK = 100;
-    static final Path TEMPORARY = Path.of(System.getProperty("java.io.tmpdir"));
     static final String COMMITS_WHENEVER = "COMMITS_WHENEVER";
 
     /** No fault: the node runs its queue, and none of the jobs that compare and check by the clock. */
@@ -82,6 +78,9 @@ public final class VirtualNode {
 
     /** Counts from the next start. */
     Optional<EncryptionKeyProvider> keys = Optional.empty();
+
+    /** The largest file that is stored within its manifest. Counts from the next start. */
+    int inlineBytes = 10;
 
     SimProcess process;
     Views views;
@@ -161,6 +160,7 @@ public final class VirtualNode {
         if (!world.loop().runUntil(clock::isDone, Duration.ofSeconds(10))) {
             throw new IllegalStateException("the clock of " + info.label() + " has not opened");
         }
+        NodeBudget budget = TestCalls.budget(CHUNK, 64);
         return new NodeParts.Environment(
                 loop,
                 store,
@@ -172,8 +172,8 @@ public final class VirtualNode {
                     throw new IllegalStateException("virtual nodes have no event listeners");
                 }),
                 new NodeContext.Workers(loop::execute, read -> loop.schedule(readDelay, read), loop::execute),
-                limits(),
-                TestCalls.of(info.label()),
+                limits(budget),
+                TestCalls.of(info.label(), budget),
                 SignedLink.Signer.NONE,
                 Runnable::run,
                 loadKeys());
@@ -185,15 +185,12 @@ public final class VirtualNode {
         return loaded;
     }
 
-    private NodeContext.Limits limits() {
+    private NodeContext.Limits limits(NodeBudget budget) {
         return new NodeContext.Limits(
                 10,
-                10,
+                inlineBytes,
                 OptionalInt.empty(),
-                new ChunkBufferPool(CHUNK, 64, TEMPORARY),
-                new Semaphore(64),
-                new AsyncSemaphore(64, "too many reads"),
-                new AsyncSemaphore(2, "too many listings"),
+                budget,
                 commitsWhenever() ? Duration.ofDays(10_000) : world.ages().upload(),
                 Duration.ofDays(7),
                 VirtualCluster.DAY,

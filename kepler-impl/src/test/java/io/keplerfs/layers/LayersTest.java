@@ -75,9 +75,8 @@ class LayersTest {
             entry("cluster.repair.context", "RepairContext RetentionTimes UploadNeedCheck"),
             entry("files.cleanup", "ReplacedVersionCleanup"),
             entry("files.content", "EmbeddedFileSnapshot"),
-            entry(
-                    "files.context",
-                    "ApplicationCalls AsyncSemaphore CallBudget CallWatcher ChunkBufferPool NodeContext"),
+            entry("files.admission", "NodeBudget"),
+            entry("files.context", "ApplicationCalls CallWatcher NodeContext"),
             entry("files.expiry", "LifecycleRounds RuleSource"),
             entry("files.lookup", "SalvagedVersion SalvagedVersionReader"),
             entry("follow.imports", "ImportRun"),

@@ -200,7 +200,8 @@ class ClosingTest {
         GetOptions patient = GetOptions.defaults().withTimeout(Duration.ofHours(1));
         PutOptions patientPut = PutOptions.defaults().withTimeout(Duration.ofHours(1));
         var read = bucket.snapshotAsync("k", patient);
-        var write = bucket.putAsync("k", new byte[1], patientPut);
+        var unsent = bucket.putAsync("k", new byte[1], patientPut);
+        var write = bucket.deleteAsync("k", DeleteOptions.defaults().withTimeout(Duration.ofHours(1)));
         CountDownLatch began = new CountDownLatch(1);
         InputStream source = new ByteArrayInputStream(new byte[1]) {
             @Override
@@ -210,7 +211,7 @@ class ClosingTest {
             }
         };
         var blocked = callers.submit(() -> {
-            // The put of a stream looks for its bucket before the point of no return.
+            // A put looks for its bucket before the point of no return.
             assertThatThrownBy(() -> bucket.put("k", source, patientPut))
                     .isInstanceOf(UnavailableException.class)
                     .hasMessageContaining("is closed");
@@ -221,6 +222,10 @@ class ClosingTest {
         assertTimeoutPreemptively(BOUND, lonely::close);
 
         assertThat(read)
+                .failsWithin(PATIENCE)
+                .withThrowableOfType(ExecutionException.class)
+                .withCauseInstanceOf(UnavailableException.class);
+        assertThat(unsent)
                 .failsWithin(PATIENCE)
                 .withThrowableOfType(ExecutionException.class)
                 .withCauseInstanceOf(UnavailableException.class);

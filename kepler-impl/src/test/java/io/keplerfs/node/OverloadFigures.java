@@ -13,6 +13,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,13 +40,14 @@ import org.junit.jupiter.api.io.TempDir;
 class OverloadFigures {
     private static final int THREADS = 10_000;
     private static final int ROUNDS = Integer.getInteger("rounds", 5);
+
+    /** The length of a period. The figures of the tenfold load are those of its first two periods, and of the next two. */
     private static final int SECONDS = Integer.getInteger("seconds", 4);
 
     /** What the threads do: put, stream or get. */
     private static final String CALL = System.getProperty("call", "put");
 
-    private static final PutOptions OPTIONS =
-            PutOptions.defaults().withTimeout(Duration.ofSeconds(Integer.getInteger("timeout", 15)));
+    private static final PutOptions OPTIONS = PutOptions.defaults();
 
     private final byte[] content = new byte[Integer.getInteger("bytes", 4096)];
     private final AtomicLong offered = new AtomicLong();
@@ -79,16 +81,16 @@ class OverloadFigures {
                         measure(64, 0, SECONDS).completed(),
                         measure(256, 0, SECONDS).completed());
                 waiting[i] = measure(THREADS, 0, SECONDS).completed();
-                List<Rates> periods = measure(THREADS, 10 * best[i], SECONDS, 3);
-                onset[i] = periods.get(0).completed();
-                Rates flood = periods.get(1).mean(periods.get(2));
+                List<Rates> periods = measure(THREADS, 10 * best[i], SECONDS, 4);
+                onset[i] = periods.get(0).mean(periods.get(1)).completed();
+                Rates flood = periods.get(2).mean(periods.get(3));
                 tenfold[i] = flood.completed();
                 System.out.printf(
                         "best %.0f/s | %d threads %.0f/s | with %.0f/s offered first %.0f/s, then %.0f/s%n",
                         best[i], THREADS, waiting[i], flood.offered(), onset[i], tenfold[i]);
             }
             System.out.printf(
-                    "%s of %d bytes, heap %d MiB, medians: best %.0f/s | %d threads %.0f/s (%.2f) | tenfold load first %.0f/s (%.2f), then %.0f/s (%.2f) | failures %s%n",
+                    "%s of %d bytes, heap %d MiB, medians: best %.0f/s | %d threads %.0f/s (%.2f) | tenfold load in its first %d s %.0f/s (%.2f), then %.0f/s (%.2f) | failures %s%n",
                     CALL,
                     content.length,
                     Runtime.getRuntime().maxMemory() >> 20,
@@ -96,6 +98,7 @@ class OverloadFigures {
                     THREADS,
                     median(waiting),
                     median(waiting) / median(best),
+                    2 * SECONDS,
                     median(onset),
                     median(onset) / median(best),
                     median(tenfold),
@@ -139,6 +142,7 @@ class OverloadFigures {
 
     private Rates offer(int threads, double offersPerSecond, int seconds) {
         long cpuBefore = cpuMicros();
+        long collectionsBefore = collectionMillis();
         long offeredBefore = offered.get();
         long completedBefore = completed.get();
         long begunNanos = System.nanoTime();
@@ -153,9 +157,18 @@ class OverloadFigures {
         Rates rates =
                 new Rates((offered.get() - offeredBefore) / elapsed, (completed.get() - completedBefore) / elapsed);
         System.out.printf(
-                "%d threads: %.0f us of CPU for each completed call%n",
-                threads, (cpuMicros() - cpuBefore) / (rates.completed() * elapsed));
+                "%d threads: %.0f calls/s, %d ms of collections, %.0f us of CPU for each completed call%n",
+                threads,
+                rates.completed(),
+                collectionMillis() - collectionsBefore,
+                (cpuMicros() - cpuBefore) / (rates.completed() * elapsed));
         return rates;
+    }
+
+    private static long collectionMillis() {
+        return ManagementFactory.getGarbageCollectorMXBeans().stream()
+                .mapToLong(collector -> collector.getCollectionTime())
+                .sum();
     }
 
     private static long cpuMicros() {

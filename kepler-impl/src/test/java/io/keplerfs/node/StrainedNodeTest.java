@@ -12,7 +12,7 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.OutOfMemory;
-import io.keplerfs.files.context.BufferBudget;
+import io.keplerfs.files.admission.BufferBudget;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -23,6 +23,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -93,7 +94,7 @@ class StrainedNodeTest {
         assertThatThrownBy(blocking::get)
                 .cause()
                 .isInstanceOf(UnavailableException.class)
-                .hasCause(error);
+                .hasRootCause(error);
         assertThatThrownBy(() -> files.get("kept"))
                 .isInstanceOf(UnavailableException.class)
                 .hasRootCauseMessage("planted");
@@ -179,9 +180,11 @@ class StrainedNodeTest {
 
     @Test
     void streamsGoOnInSmallPiecesWhenTheBudgetsAreUsedUp() throws Exception {
-        inside.limits().readPermits().drainPermits();
-        for (BufferBudget budget : List.of(
-                inside.calls().budget().copies(), inside.calls().budget().pieces())) {
+        assertThat(Stream.generate(inside.calls().budget().readChunks::tryAcquire)
+                        .anyMatch(taken -> !taken))
+                .isTrue();
+        for (BufferBudget budget :
+                List.of(inside.calls().budget().copies, inside.calls().budget().pieces)) {
             assertThat(IntStream.generate(budget::reserve).anyMatch(bytes -> bytes == BufferBudget.SMALL_BYTES))
                     .isTrue();
         }

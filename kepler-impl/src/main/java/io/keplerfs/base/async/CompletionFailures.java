@@ -11,6 +11,16 @@ import org.jspecify.annotations.Nullable;
 public final class CompletionFailures {
     private CompletionFailures() {}
 
+    /** Wraps a failure as the next stage of a future would, but without the stack trace, which is most of the cost of a refusal. */
+    public static CompletionException wrap(Throwable failure) {
+        return new CompletionException(failure) {
+            @Override
+            public synchronized Throwable fillInStackTrace() {
+                return this;
+            }
+        };
+    }
+
     /** Returns the original exception, or null for null. Nearly every failed future passes here, so it also reports a lack of memory. */
     public static @Nullable Throwable unwrap(@Nullable Throwable failure) {
         OutOfMemory.reportIfCauseOf(failure);

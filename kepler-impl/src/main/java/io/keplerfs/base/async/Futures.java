@@ -1,5 +1,6 @@
 package io.keplerfs.base.async;
 
+import io.keplerfs.KeplerException;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -9,6 +10,20 @@ import org.jspecify.annotations.Nullable;
 /** Steps that chains of futures often need. Those about failures are for {@link CompletableFuture#exceptionallyCompose}. */
 public final class Futures {
     private Futures() {}
+
+    /** Starts work, or refuses it at once. */
+    public interface Checked<T> {
+        CompletableFuture<T> start() throws KeplerException;
+    }
+
+    /** Returns the future of the work, or a failed one if the work refuses to start. */
+    public static <T> CompletableFuture<T> start(Checked<T> work) {
+        try {
+            return work.start();
+        } catch (KeplerException refused) {
+            return CompletableFuture.failedFuture(refused);
+        }
+    }
 
     /** Starts the work for all items at once. Completes when all of it has ended, even if some has failed. */
     public static <T> CompletableFuture<Void> all(Collection<T> items, Function<T, CompletableFuture<?>> work) {

@@ -3,6 +3,7 @@ package io.keplerfs.cluster.register;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import java.time.Duration;
@@ -33,14 +34,19 @@ public record Terms(
         return new Terms(false, false, BallotWindow.ANY, patience, WriteRoute.HERE, timeout);
     }
 
-    public static Terms of(PutOptions options, BallotWindow ballots, Patience patience) {
+    public static Terms of(PutOptions options, BallotWindow ballots, Patience patience, Duration left) {
         boolean all = options.durability() == Durability.ALL;
-        return new Terms(options.isRetry(), all, ballots, patience, WriteRoute.HERE, options.timeout());
+        return new Terms(options.isRetry(), all, ballots, patience, WriteRoute.HERE, left);
     }
 
-    public static Terms of(DeleteOptions options, Patience patience) {
+    public static Terms of(DeleteOptions options, Patience patience, Duration left) {
         boolean all = options.durability() == Durability.ALL;
-        return new Terms(options.isRetry(), all, BallotWindow.ANY, patience, WriteRoute.HERE, options.timeout());
+        return new Terms(options.isRetry(), all, BallotWindow.ANY, patience, WriteRoute.HERE, left);
+    }
+
+    /** The same terms for the time that is left. */
+    public Terms within(Deadline deadline) {
+        return then(false, route, deadline.left());
     }
 
     /** The same terms for a further attempt. */

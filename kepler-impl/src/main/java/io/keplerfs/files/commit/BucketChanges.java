@@ -30,6 +30,7 @@ import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.format.BucketRecord;
@@ -119,12 +120,13 @@ public final class BucketChanges {
     }
 
     /** Completes with the bucket as it is now, also if it existed. */
-    public CompletableFuture<BucketInfo> create(
-            String name, BucketSettings settings, VersionId write, Patience patience) throws InvalidRequestException {
+    public CompletableFuture<BucketInfo> create(String name, BucketSettings settings, VersionId write, CallContext call)
+            throws InvalidRequestException {
         NameRules.checkBucket(name);
         NameRules.checkSettings(BucketSettings.DEFAULTS, settings);
         return checkReserved(BucketSettings.DEFAULTS, settings)
-                .thenCompose(allowed -> createUnlessPresent(name, settings, write, patience));
+                .thenCompose(allowed -> node.views().awaitOwnership(call.left()))
+                .thenCompose(joined -> createUnlessPresent(name, settings, write, call));
     }
 
     /** Older nodes would neither honour nor guard the notes that the cluster acts on. */

@@ -3,6 +3,7 @@ package io.keplerfs.files.commit;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Times;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.Terms;
@@ -20,20 +21,18 @@ import java.util.concurrent.CompletableFuture;
 
 /** Commits one put or delete at the owners of its file. {@link #run} lists the stages. Each passes on an outcome that is not for it. */
 public final class FileCommit {
-    private static final Duration LEAST_TIMEOUT = Duration.ofMillis(1);
-
     private final BucketCatalog buckets;
     private final HistoryWriter history;
     private final CommitRequest request;
     private final NewVersion edit;
-    private final long begunNanos;
+    private final Deadline deadline;
 
     public FileCommit(BucketCatalog buckets, HistoryWriter history, CommitRequest request) {
         this.buckets = buckets;
         this.history = history;
         this.request = request;
         this.edit = new NewVersion(buckets, history.loop, history.date, request);
-        this.begunNanos = history.loop.nanoTime();
+        this.deadline = Deadline.after(history.loop, request.terms().timeout());
     }
 
     /** Fails with the public exception type of the outcome. */
@@ -71,16 +70,16 @@ public final class FileCommit {
 
     /** The owner gets half of the time, so that some is left if it hangs. */
     private CompletableFuture<CommitOutcome> atOwner(WriteForwarder forwarder, Forward forward) {
-        if (left().toNanos() <= 0) {
+        if (deadline.isOver()) {
             return completedFuture(new Failed(new ChangeResult.Unavailable(
                     name() + ": other nodes write the key too, and its time is over. Nothing was changed")));
         }
-        Duration share = Times.max(left().dividedBy(2), LEAST_TIMEOUT);
+        Duration share = Times.max(deadline.left().dividedBy(2), Duration.ofMillis(1));
         return forwarder.send(request.with(request.terms().then(false, forward.route(), share)));
     }
 
     private CompletableFuture<CommitOutcome> hereAgain(Returned back) {
-        Terms terms = request.terms().then(back.mayHaveBeenSent(), back.route(), Times.max(left(), LEAST_TIMEOUT));
+        Terms terms = request.terms().then(back.mayHaveBeenSent(), back.route(), deadline.left());
         return back.mayHaveBeenSent() ? here(terms, true).thenApply(this::afterUntoldAttempt) : here(terms, false);
     }
 
@@ -110,9 +109,12 @@ public final class FileCommit {
     /** Looks the bucket up again, because an upload can take hours. */
     private CompletableFuture<CommitOutcome> here(Terms terms, boolean triedElsewhere) {
         CompletableFuture<ChangeResult> written = buckets.requireForCommit(edit.key.bucket(), terms.timeout())
-                .thenCompose(bucket -> bucket.keepsVersions()
-                        ? history.add(edit, terms)
-                        : new HistoryCommit(history, edit.key, edit.id, edit, terms, false).run());
+                .thenCompose(bucket -> {
+                    Terms left = terms.within(deadline);
+                    return bucket.keepsVersions()
+                            ? history.add(edit, left)
+                            : new HistoryCommit(history, edit.key, edit.id, edit, left, false).run();
+                });
         return ChangeResult.orRejected(written).thenApply(result -> {
             if (result instanceof ChangeResult.Forward forward) {
                 return new Forward(WriteRoute.HERE.withdrawnIf(forward.withdrawn()));
@@ -128,16 +130,8 @@ public final class FileCommit {
     }
 
     private CompletableFuture<Committed> confirmBucket(BucketRemoval removal, Committed committed) {
-        return removal.confirm(
-                        edit.key,
-                        edit.id,
-                        committed.done().value(),
-                        request.terms().timeout())
+        return removal.confirm(edit.key, edit.id, committed.done().value(), deadline.left())
                 .thenApply(kept -> committed);
-    }
-
-    private Duration left() {
-        return request.terms().timeout().minusNanos(history.loop.nanoTime() - begunNanos);
     }
 
     private String name() {

@@ -7,6 +7,7 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.ChangeFunction;
@@ -20,7 +21,6 @@ import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -50,7 +50,7 @@ final class HistoryCommit implements ChangeFunction {
     private final HistoryEdit edit;
     private final Terms terms;
     private final boolean settlesDoubt;
-    private final long begunNanos;
+    private final Deadline deadline;
 
     /** Pages that lack a target, although its id lies between theirs. */
     private final Set<Map.Entry<HistoryPage, VersionId>> searched = ConcurrentHashMap.newKeySet();
@@ -74,13 +74,13 @@ final class HistoryCommit implements ChangeFunction {
         this.write = write;
         this.edit = edit;
         this.terms = terms;
-        this.begunNanos = writer.loop.nanoTime();
+        this.deadline = Deadline.after(writer.loop, terms.timeout());
     }
 
     /** Never completes with NeedsPreparation. */
     CompletableFuture<ChangeResult> run() {
         return attempt().thenCompose(first -> {
-            if (!(first instanceof ChangeResult.Indeterminate unknown) || !settlesDoubt || left().isNegative()) {
+            if (!(first instanceof ChangeResult.Indeterminate unknown) || !settlesDoubt || deadline.isOver()) {
                 return completedFuture(first);
             }
             doubt = unknown;
@@ -90,21 +90,17 @@ final class HistoryCommit implements ChangeFunction {
 
     private CompletableFuture<ChangeResult> attempt() {
         CompletableFuture<ChangeResult> result = doubt == null
-                ? writer.committer.change(key, write, this, terms)
-                : writer.committer.repeat(key, write, this, terms.then(true, terms.route(), left()));
+                ? writer.committer.change(key, write, this, terms.within(deadline))
+                : writer.committer.repeat(key, write, this, terms.then(true, terms.route(), deadline.left()));
         return result.thenCompose(ended -> ended instanceof ChangeResult.NeedsPreparation needs
                 ? attemptAfter(needs.work().get())
                 : completedFuture(ended));
     }
 
     private CompletableFuture<ChangeResult> attemptAfter(CompletableFuture<?> preparation) {
-        return ChangeResult.orRejected(preparation.thenCompose(cleared -> left().isNegative()
+        return ChangeResult.orRejected(preparation.thenCompose(cleared -> deadline.isOver()
                 ? completedFuture(new ChangeResult.Unavailable(cannotRearrange("other writers move them all the time")))
                 : attempt()));
-    }
-
-    private Duration left() {
-        return terms.timeout().minusNanos(writer.loop.nanoTime() - begunNanos);
     }
 
     @Override
@@ -168,7 +164,7 @@ final class HistoryCommit implements ChangeFunction {
                 : HistoryFormat.toBytes(next, write, intactSince);
         return payload.length <= HistoryWriter.MOST_BYTES
                 ? new Write(payload, false, token.orElse(0))
-                : first(() -> writer.makeRoom(key, before, terms.timeout()));
+                : first(() -> writer.makeRoom(key, before, deadline.left()));
     }
 
     private CompletableFuture<?> openIfItHas(History history, HistoryPage page, VersionId name) {
@@ -181,10 +177,10 @@ final class HistoryCommit implements ChangeFunction {
 
     private CompletableFuture<?> open(History history, HistoryPage page) {
         CompletableFuture<Void> closed =
-                hasClosedPages ? completedFuture(null) : writer.close(key, history, terms.timeout());
+                hasClosedPages ? completedFuture(null) : writer.close(key, history, deadline.left());
         hasClosedPages = true;
         return closed.thenCompose(
-                done -> writer.open(key, page, terms.timeout()).thenAccept(opened -> {}));
+                done -> writer.open(key, page, deadline.left()).thenAccept(opened -> {}));
     }
 
     /** This work changes no version. So the edit itself has not happened, however the work fails. */

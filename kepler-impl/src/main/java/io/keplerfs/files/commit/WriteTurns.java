@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.spi.RegisterKey;
@@ -42,9 +43,9 @@ final class WriteTurns {
             Function<T, CompletableFuture<Void>> afterwards) {
         CompletableFuture<Void> ended = new CompletableFuture<>();
         CompletableFuture<Void> turn = Objects.requireNonNullElse(lastTurns.put(key, ended), completedFuture(null));
-        long begunNanos = loop.nanoTime();
+        Deadline deadline = Deadline.after(loop, timeout);
         CompletableFuture<T> written = turn.thenComposeAsync(
-                mine -> loop.nanoTime() - begunNanos < timeout.toNanos()
+                mine -> !deadline.isOver()
                         ? write.get()
                         : failedFuture(new UnavailableException("too many writes of " + ManifestCommitter.name(key)
                                 + " wait on this node. Nothing was changed")),

@@ -72,7 +72,7 @@ final class ChunkStream extends BlockStream implements ReadableByteChannel {
     /** Lets the gateway copy from a chunk to the buffer of a socket, without an array in between. */
     @Override
     public int read(ByteBuffer target) throws IOException {
-        return calls.carryOn(timeout, calls.reading(), () -> readPiece(target));
+        return calls.carryOn(timeout, () -> readPiece(target));
     }
 
     @Override
@@ -132,7 +132,7 @@ final class ChunkStream extends BlockStream implements ReadableByteChannel {
         if (reader.holdsPermit()) {
             return piece;
         }
-        reservedBytes = calls.budget().pieces().reserve();
+        reservedBytes = calls.budget().pieces.reserve();
         if (piece.remaining() <= reservedBytes) {
             return piece;
         }
@@ -145,7 +145,7 @@ final class ChunkStream extends BlockStream implements ReadableByteChannel {
     @GuardedBy("this")
     private void dropPiece() {
         current = NOTHING;
-        calls.budget().pieces().release(reservedBytes);
+        calls.budget().pieces.release(reservedBytes);
         reservedBytes = 0;
     }
 
@@ -176,7 +176,7 @@ final class ChunkStream extends BlockStream implements ReadableByteChannel {
     /** Copies as much at a time as a slow target may hold. */
     @Override
     public long transferTo(OutputStream target) throws IOException {
-        int allowedBytes = calls.budget().copies().reserve();
+        int allowedBytes = calls.budget().copies.reserve();
         try {
             byte[] piece = new byte[allowedBytes];
             long copied = 0;
@@ -186,7 +186,7 @@ final class ChunkStream extends BlockStream implements ReadableByteChannel {
             }
             return copied;
         } finally {
-            calls.budget().copies().release(allowedBytes);
+            calls.budget().copies.release(allowedBytes);
         }
     }
 

@@ -6,9 +6,9 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.PartInfo;
 import io.keplerfs.base.wire.HeldContent;
 import io.keplerfs.cluster.replication.ChunkRef;
+import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.files.context.ChunkReader;
-import io.keplerfs.files.context.Demand;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.values.ChunkId;
@@ -68,11 +68,11 @@ public record EmbeddedFileSnapshot(
         if (manifest.content() instanceof Manifest.Inline inline) {
             return asAsked(inline).read(info, (int) offset, length);
         }
-        return calls.running()
-                .budget()
-                .fillArray(
+        return reader.budget()
+                .arrays
+                .inTurn(
                         reader.loop(),
-                        length,
+                        (length >> 10) + 1,
                         options.timeout(),
                         () -> new FileRangeReader(this, offset, offset + length).readAll());
     }

@@ -5,7 +5,7 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.wire.LentBuffer;
-import io.keplerfs.files.context.AsyncSemaphore;
+import io.keplerfs.files.admission.AsyncSemaphore;
 import io.keplerfs.files.context.ChunkReader;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.spi.Pin;
@@ -112,7 +112,7 @@ public final class FileRangeReader {
         while (inFlight.size() < READ_AHEAD && fetchOffset < end) {
             CompletableFuture<ChunkOffsets.Placed> chunk = offsets.chunkAt(fetchOffset);
             boolean known = chunk.isDone() && !chunk.isCompletedExceptionally();
-            if (known && !isSlow(chunk.join()) && chunks.readPermits().tryAcquire()) {
+            if (known && !isSlow(chunk.join()) && chunks.budget().readChunks.tryAcquire()) {
                 inFlight.add(fetch(chunk.join(), CompletableFuture.completedFuture(null), Integer.MAX_VALUE));
             } else if (inFlight.isEmpty()) {
                 return known
@@ -171,13 +171,13 @@ public final class FileRangeReader {
             if (bytes != null) {
                 bytes.release();
             }
-            chunks.readPermits().release();
+            chunks.budget().readChunks.release();
         });
     }
 
     /** The permit for a small piece limits the requests to other nodes. It is free again before the caller gets the bytes. */
     private CompletableFuture<ByteBuffer> fetchSmall(ChunkOffsets.Placed chunk) {
-        AsyncSemaphore permits = chunks.smallReads();
+        AsyncSemaphore permits = chunks.budget().smallReads;
         CompletableFuture<@Nullable Void> permit = permits.acquire(chunks.loop(), options.timeout());
         return fetch(chunk, permit, SMALL_BYTES)
                 .thenApply(LentBuffer::bytes)

@@ -7,7 +7,6 @@ import com.google.common.cache.CacheBuilder;
 import com.google.common.collect.Lists;
 import io.keplerfs.PartInfo;
 import io.keplerfs.base.wire.WireReader;
-import io.keplerfs.files.context.AsyncSemaphore;
 import io.keplerfs.files.context.ChunkReader;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.Segment;
@@ -32,11 +31,7 @@ public final class PartLists {
     /** What a part takes in memory beside the characters of its tag. */
     private static final int PART_BYTES = 88;
 
-    /** Lists that are being read. Each holds megabytes meanwhile. */
-    private static final int READS = 2;
-
     private final ChunkReader reader;
-    private final AsyncSemaphore reads = new AsyncSemaphore(READS, "too many lists of parts are being read");
 
     /** The hashes of the index chunks decide on the list, so an entry never gets outdated. */
     private final Cache<Manifest.JoinedTree, List<PartInfo>> lists = CacheBuilder.newBuilder()
@@ -62,8 +57,9 @@ public final class PartLists {
                             : List.of());
         }
         return cached(tree)
-                .orElseGet(() -> reads.inTurn(
-                        reader.loop(), timeout, () -> cached(tree).orElseGet(() -> read(tree, pin, timeout))))
+                .orElseGet(() -> reader.budget()
+                        .partLists
+                        .inTurn(reader.loop(), timeout, () -> cached(tree).orElseGet(() -> read(tree, pin, timeout))))
                 .thenApply(parts -> Collections.unmodifiableList(Lists.transform(
                         parts,
                         part -> new PartInfo(

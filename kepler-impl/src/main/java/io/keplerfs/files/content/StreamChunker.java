@@ -3,16 +3,15 @@ package io.keplerfs.files.content;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Loop;
-import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.cluster.replication.ChunkWrite;
-import io.keplerfs.files.context.ChunkBufferPool;
+import io.keplerfs.files.admission.ChunkBufferPool;
+import io.keplerfs.files.admission.UploadWindow;
 import io.keplerfs.files.context.IncomingChunk;
 import io.keplerfs.files.context.LocalDisk;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.context.UploadSource;
-import io.keplerfs.files.context.UploadWindow;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.values.ChunkId;
 import java.nio.ByteBuffer;
@@ -67,23 +66,15 @@ public final class StreamChunker {
     private record SentChunk(CompletableFuture<ChunkWrite> write, CompletableFuture<ChunkId> id, int bytes) {}
 
     /** @param hash runs on a worker. Tests replace it, because they cannot hash a terabyte */
-    public StreamChunker(
-            Loop loop,
-            LocalDisk disk,
-            NodeContext.Workers workers,
-            ChunkBufferPool buffers,
-            Upload upload,
-            UploadSource source,
-            Patience patience,
-            Function<ByteBuffer, ChunkId> hash) {
-        this.loop = loop;
-        this.disk = disk;
-        this.workers = workers;
-        this.buffers = buffers;
+    public StreamChunker(NodeContext node, Upload upload, UploadSource source, Function<ByteBuffer, ChunkId> hash) {
+        this.loop = node.loop();
+        this.disk = node.disk();
+        this.workers = node.workers();
+        this.buffers = node.uploadBuffers();
         this.upload = upload;
         this.options = upload.options();
         this.source = source;
-        this.place = buffers.window().enter(loop, options, patience, source::readBytes);
+        this.place = buffers.window().enter(loop, options, source.call(), source::readBytes);
         this.hash = hash;
     }
 
@@ -91,7 +82,7 @@ public final class StreamChunker {
      * Stores the stream to its end. Completes when every chunk is as durable as asked for. Thread-safe. Called once.
      */
     public CompletableFuture<Manifest> store() {
-        source.onCancel(this::fail);
+        source.call().onCancel(this::fail);
         loop.when(stored, (manifest, failure) -> place.leave());
         loop.execute(this::readNext);
         return stored;

@@ -12,7 +12,6 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
-import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.wire.LentBuffer;
 import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.cluster.replication.ChunkWrite;
@@ -21,7 +20,6 @@ import io.keplerfs.cluster.replication.StoredChunkPins;
 import io.keplerfs.cluster.replication.UploadReleasedException;
 import io.keplerfs.cluster.view.LaterStages;
 import io.keplerfs.cluster.view.Ownership;
-import io.keplerfs.files.context.ChunkBufferPool;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.context.UploadSource;
 import io.keplerfs.files.format.Manifest;
@@ -85,17 +83,8 @@ public final class Upload {
     }
 
     /** Stores a stream to its end. Thread-safe. */
-    public CompletableFuture<Manifest> store(UploadSource source, Patience patience) {
-        return new StreamChunker(
-                        loop,
-                        node.disk(),
-                        node.workers(),
-                        node.limits().uploadBuffers(),
-                        this,
-                        source,
-                        patience,
-                        ChunkId::of)
-                .store();
+    public CompletableFuture<Manifest> store(UploadSource source) {
+        return new StreamChunker(node, this, source, ChunkId::of).store();
     }
 
     /** Stores one chunk. Completes when it is durable. Thread-safe. */
@@ -126,7 +115,7 @@ public final class Upload {
 
     /** Completes with the last attempt, when that is durable or has failed. */
     private CompletableFuture<ChunkWrite> write(ChunkId chunk, ByteBuffer bytes) {
-        int fullBytes = node.limits().uploadBuffers().sizeBytes();
+        int fullBytes = node.uploadBuffers().sizeBytes();
         return withOwnership(ownership -> {
             ChunkWrite write = noteAsked(node.chunkWriter().write(chunk, bytes, fullBytes, pin, durability, ownership));
             return write.durable()
@@ -241,16 +230,17 @@ public final class Upload {
                                 lost)));
     }
 
-    /** Holds a buffer meanwhile, so that it shares the limit of memory with all uploads. */
     private CompletableFuture<ChunkRef> copy(ChunkRef chunk) {
-        ChunkBufferPool buffers = node.limits().uploadBuffers();
-        return buffers.acquire(loop, options.timeout())
-                .thenCompose(turn -> node.chunkReader()
-                        .read(chunk, pin, 0, chunk.sizeBytes(), true, options.timeout())
-                        .thenApplyAsync(
-                                LentBuffer::copyAndRelease, node.workers().hashing())
-                        .thenCompose(bytes -> store(chunk, bytes))
-                        .whenComplete((stored, failure) -> buffers.release(turn)));
+        return node.uploadBuffers()
+                .inTurn(
+                        loop,
+                        options.timeout(),
+                        () -> node.chunkReader()
+                                .read(chunk, pin, 0, chunk.sizeBytes(), true, options.timeout())
+                                .thenApplyAsync(
+                                        LentBuffer::copyAndRelease,
+                                        node.workers().hashing())
+                                .thenCompose(bytes -> store(chunk, bytes)));
     }
 
     /** Records which owners have a durable chunk. */

@@ -1,17 +1,22 @@
 package io.keplerfs.files.context;
 
 import io.keplerfs.IndeterminateException;
-import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Alarm;
 import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.NodeFailure;
 import io.keplerfs.base.async.OutOfMemory;
-import io.keplerfs.values.VersionId;
+import io.keplerfs.base.async.Patience;
+import io.keplerfs.files.admission.Demand;
+import io.keplerfs.files.admission.NodeBudget;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -20,6 +25,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,10 +38,14 @@ import org.slf4j.LoggerFactory;
  * {@link #end}, stop the loop and the store, and call {@link #cutOff}.
  *
  * <p>Calls are also cut off when the node has failed, or when its loop stands still for longer than their timeout.
+ * A call whose steps outlast its deadline is cut off too.
  * A write that is cut off fails with {@link IndeterminateException} if it may have been sent.
  */
 public final class ApplicationCalls {
     private static final Logger log = LoggerFactory.getLogger(ApplicationCalls.class);
+
+    /** A step that ends at the deadline knows more about the outcome than this class, so it gets a moment to tell it. */
+    private static final Duration GRACE = Duration.ofMillis(40);
 
     private enum State {
         OPEN,
@@ -45,13 +56,16 @@ public final class ApplicationCalls {
     private final String node;
     private final CallWatcher watcher;
     private final NodeFailure latch;
-    private final CallBudget budget;
+    private final NodeBudget budget;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition callEnded = lock.newCondition();
 
-    private final Set<Async> async = ConcurrentHashMap.newKeySet();
+    /** For each async call, how it is failed. */
+    private final Map<CallContext, Consumer<KeplerException>> async = new ConcurrentHashMap<>();
 
     private final Set<Blocking> blocking = ConcurrentHashMap.newKeySet();
+    private final Alarm deadlines = new Alarm(this::expireOverdue);
+
     /** Changed under the lock. */
     private volatile State state = State.OPEN;
 
@@ -61,14 +75,14 @@ public final class ApplicationCalls {
     private volatile Supplier<Optional<String>> refusal = Optional::empty;
 
     /** @param label name of the node, for messages */
-    public ApplicationCalls(String label, CallWatcher watcher, NodeFailure latch, CallBudget budget) {
+    public ApplicationCalls(String label, CallWatcher watcher, NodeFailure latch, NodeBudget budget) {
         this.node = "node " + label;
         this.watcher = watcher;
         this.latch = latch;
         this.budget = budget;
     }
 
-    public CallBudget budget() {
+    public NodeBudget budget() {
         return budget;
     }
 
@@ -91,17 +105,16 @@ public final class ApplicationCalls {
     }
 
     /** Starts a call, and tells the watcher of its end before any callback of the application can delay that. */
-    public <T> CompletableFuture<T> watched(String name, String bucket, String key, AsyncCalls.Call<T> call)
-            throws InvalidRequestException {
-        var end = name.isEmpty() ? null : watcher.begin(name, bucket, key);
+    <T> CompletableFuture<T> watched(Demand demand, Futures.Checked<T> call) {
+        var end = demand.name().isEmpty() ? null : watcher.begin(demand.name(), demand.bucket(), demand.key());
         if (end == null) {
-            return call.start();
+            return Futures.start(call);
         }
         try {
-            return call.start().whenComplete(end);
-        } catch (InvalidRequestException | RuntimeException refused) {
-            end.accept(null, refused);
-            throw refused;
+            return Futures.start(call).whenComplete(end);
+        } catch (RuntimeException bug) {
+            end.accept(null, bug);
+            throw bug;
         }
     }
 
@@ -118,16 +131,6 @@ public final class ApplicationCalls {
     /** Work on the thread of the caller. */
     public interface Work<T> {
         T run() throws IOException;
-    }
-
-    private static final class Async {
-        private final Duration timeout;
-        private final Runnable cutOff;
-
-        Async(Duration timeout, Runnable cutOff) {
-            this.timeout = timeout;
-            this.cutOff = cutOff;
-        }
     }
 
     /** One blocking call. */
@@ -162,30 +165,6 @@ public final class ApplicationCalls {
         }
     }
 
-    /** The outcome of a read that is cut off. */
-    public Supplier<KeplerException> reading() {
-        return this::closed;
-    }
-
-    /**
-     * The outcome of a write that is cut off.
-     *
-     * @param version completes with the id of the write before anything is sent. A cut before that fails it, so nothing is sent later
-     */
-    public Supplier<KeplerException> writing(CompletableFuture<VersionId> version) {
-        return () -> {
-            if (version.completeExceptionally(closed()) || version.isCompletedExceptionally()) {
-                return closed();
-            }
-            VersionId id = version.join();
-            return new IndeterminateException(
-                    (isClosing() ? node + " was closed before the write had ended. It" : whyCutOff() + ". The write")
-                            + " may still appear. Repeating version " + id + " is safe",
-                    id,
-                    latch.cause());
-        };
-    }
-
     UnavailableException closed() {
         return isClosing() || closedByHost
                 ? UnavailableException.closed(whyCutOff(), latch.cause())
@@ -207,10 +186,11 @@ public final class ApplicationCalls {
     }
 
     /** Asks the node about itself. Completes with the fallback if the node has failed, is closed or stands still. */
-    public <T> CompletableFuture<T> probe(Supplier<CompletableFuture<T>> question, Supplier<T> fallback) {
+    public <T> CompletableFuture<T> probe(Loop loop, Supplier<CompletableFuture<T>> question, Supplier<T> fallback) {
+        CallContext call = new CallContext(this, loop, Demand.of(Demand.Kind.EXEMPT, Duration.ZERO), Patience.ENDLESS);
         return !stall.isZero()
                 ? CompletableFuture.completedFuture(fallback.get())
-                : track(new CompletableFuture<T>(), Runnable::run, Duration.ZERO, reading(), question)
+                : track(new CompletableFuture<T>(), Runnable::run, call, question)
                         .exceptionallyCompose(failure -> hasFailed() || isClosing() || !stall.isZero()
                                 ? CompletableFuture.completedFuture(fallback.get())
                                 : CompletableFuture.failedFuture(failure));
@@ -227,28 +207,24 @@ public final class ApplicationCalls {
      * @param callbacks where the future completes, because everything that the application has added to it runs there
      */
     <T> CompletableFuture<T> track(
-            CompletableFuture<T> result,
-            Executor callbacks,
-            Duration timeout,
-            Supplier<KeplerException> ifCutOff,
-            Supplier<CompletableFuture<T>> call) {
-        Async open = new Async(timeout, () -> {
-            KeplerException outcome = ifCutOff.get();
-            callbacks.execute(() -> result.completeExceptionally(outcome));
-        });
-        if (!begin(async, open, State.OPEN)) {
+            CompletableFuture<T> result, Executor callbacks, CallContext call, Supplier<CompletableFuture<T>> work) {
+        async.put(call, outcome -> callbacks.execute(() -> result.completeExceptionally(outcome)));
+        if (!mayBegin(async.keySet(), call, State.OPEN)) {
             return CompletableFuture.failedFuture(closed());
         }
         try {
-            CompletableFuture<T> running = call.get();
+            CompletableFuture<T> running = work.get();
             boolean endedAtOnce = running.isDone();
+            if (!endedAtOnce && call.demand.endsAtDeadline()) {
+                deadlines.ringBy(call.loop, call.deadline.endNanos());
+            }
             running.whenComplete((value, failure) -> {
                 try {
-                    end(async, open);
+                    end(async.keySet(), call);
                     if (failure == null) {
                         callbacks.execute(() -> result.complete(value));
                     } else {
-                        Throwable outcome = OutOfMemory.reveal(outcome(failure, ifCutOff));
+                        Throwable outcome = OutOfMemory.reveal(outcome(failure, call::giveUp));
                         // A refusal must cost little, and the future has no callback before it is returned.
                         Executor completer =
                                 endedAtOnce && outcome instanceof UnavailableException ? Runnable::run : callbacks;
@@ -261,44 +237,64 @@ public final class ApplicationCalls {
                 }
             });
         } catch (RejectedExecutionException closing) {
-            end(async, open);
-            result.completeExceptionally(outcome(closing, ifCutOff));
+            end(async.keySet(), call);
+            result.completeExceptionally(outcome(closing, call::giveUp));
         } catch (RuntimeException | Error bug) {
-            end(async, open);
+            end(async.keySet(), call);
             throw bug;
         }
         return result;
     }
 
-    /** Runs a blocking call. */
-    public <T> T run(Duration timeout, Supplier<KeplerException> ifCutOff, Work<T> work) throws IOException {
-        Optional<UnavailableException> refused = refusal();
-        if (refused.isPresent()) {
-            throw refused.get();
+    /** Cuts off the calls whose deadline has passed, and sets the alarm for the others. One pass is cheaper than a timer for each call. */
+    private void expireOverdue(Loop loop) {
+        long soonNanos = loop.nanoTime() + GRACE.toNanos();
+        for (CallContext call : async.keySet()) {
+            if (call.demand.endsAtDeadline()) {
+                long endNanos = call.deadline.endNanos();
+                deadlines.ringBy(loop, endNanos - soonNanos > 0 ? endNanos : soonNanos);
+                if (call.deadline.isOver()) {
+                    loop.schedule(GRACE, () -> expire(call));
+                }
+            }
         }
-        return run(ifCutOff, work, State.OPEN, new Blocking(1, timeout));
+    }
+
+    private void expire(CallContext call) {
+        if (call.deadline.isOver()) {
+            long millis = call.demand.timeout().toMillis();
+            cutOff(call, new UnavailableException("the call did not end within its timeout of " + millis + " ms"));
+        }
+    }
+
+    private void cutOff(CallContext call, UnavailableException why) {
+        Consumer<KeplerException> fail = async.get(call);
+        if (fail != null) {
+            fail.accept(call.giveUp(why));
+            end(async.keySet(), call);
+        }
     }
 
     /** Runs a part of something that began earlier, such as the next read of a stream. Allowed until the node has ended. */
-    public <T> T carryOn(Duration timeout, Supplier<KeplerException> ifCutOff, Work<T> work) throws IOException {
-        return run(ifCutOff, work, State.DRAINING, new Blocking(1, timeout));
+    public <T> T carryOn(Duration timeout, Work<T> work) throws IOException {
+        return run(work, new Blocking(1, timeout));
     }
 
     /** Runs a part of an async call. Allowed until the node has ended. */
-    <T> T carryOnAsync(Supplier<KeplerException> ifCutOff, Work<T> work) throws IOException {
-        return run(ifCutOff, work, State.DRAINING, new Blocking(2, ChronoUnit.FOREVER.getDuration()));
+    <T> T carryOnAsync(Work<T> work) throws IOException {
+        return run(work, new Blocking(2, ChronoUnit.FOREVER.getDuration()));
     }
 
-    private <T> T run(Supplier<KeplerException> ifCutOff, Work<T> work, State latest, Blocking call)
-            throws IOException {
-        if (!begin(blocking, call, latest)) {
+    private <T> T run(Work<T> work, Blocking call) throws IOException {
+        blocking.add(call);
+        if (!mayBegin(blocking, call, State.DRAINING)) {
             call.leave();
             throw closed();
         }
         try {
             return work.run();
         } catch (IOException | RuntimeException failure) {
-            Throwable outcome = call.interrupted && !hasEnded() ? ifCutOff.get() : outcome(failure, ifCutOff);
+            Throwable outcome = call.interrupted && !hasEnded() ? closed() : outcome(failure, why -> why);
             if (outcome instanceof IOException ended) {
                 throw ended;
             }
@@ -309,9 +305,8 @@ public final class ApplicationCalls {
         }
     }
 
-    /** Adds the call before it reads the state, so a thread that changes the state either sees the call or has it refused. */
-    private <C> boolean begin(Set<C> calls, C call, State latest) {
-        calls.add(call);
+    /** The call was added before this reads the state, so a thread that changes the state either sees the call or has it refused. */
+    private <C> boolean mayBegin(Set<C> calls, C call, State latest) {
         boolean allowed = state.compareTo(latest) <= 0 && !hasFailed();
         if (!allowed) {
             end(calls, call);
@@ -333,20 +328,17 @@ public final class ApplicationCalls {
     }
 
     /** The failure for the caller. When the node has ended, its parts fail in ways that only this class can explain. */
-    private Throwable outcome(Throwable thrown, Supplier<KeplerException> ifCutOff) {
+    private Throwable outcome(Throwable thrown, Function<UnavailableException, KeplerException> giveUp) {
         Throwable failure = CompletionFailures.unwrap(thrown);
         if (failure instanceof RejectedExecutionException) {
             // The step that was rejected may be one after the commit.
-            KeplerException cutOff = ifCutOff.get();
-            return cutOff instanceof IndeterminateException
-                    ? cutOff
-                    : UnavailableException.closed(node + " is closed", failure);
+            return giveUp.apply(UnavailableException.closed(node + " is closed", failure));
         }
         boolean explained = failure instanceof KeplerException && !(failure.getCause() instanceof InterruptedException);
         if (failure == null || explained || !hasEnded()) {
             return failure == null ? thrown : failure;
         }
-        KeplerException outcome = ifCutOff.get();
+        KeplerException outcome = giveUp.apply(closed());
         outcome.addSuppressed(failure);
         return outcome;
     }
@@ -401,17 +393,14 @@ public final class ApplicationCalls {
     }
 
     private void cutOffWithin(Duration timeout) {
-        List<Async> futures = async.stream()
-                .filter(call -> call.timeout.compareTo(timeout) <= 0)
+        List<CallContext> futures = async.keySet().stream()
+                .filter(call -> call.demand.timeout().compareTo(timeout) <= 0)
                 .toList();
         List<Blocking> threads = blocking.stream()
                 .filter(call -> call.timeout.compareTo(timeout) <= 0)
                 .toList();
         threads.forEach(Blocking::cutOff);
-        for (Async call : futures) {
-            call.cutOff.run();
-            end(async, call);
-        }
+        futures.forEach(call -> cutOff(call, closed()));
         if (futures.size() + threads.size() > 0) {
             log.warn("{}, and {} running calls are cut off", whyCutOff(), futures.size() + threads.size());
         }

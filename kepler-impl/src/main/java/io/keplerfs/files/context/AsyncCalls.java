@@ -2,16 +2,16 @@ package io.keplerfs.files.context;
 
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
-import io.keplerfs.Waiting;
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.files.admission.Demand;
 import io.keplerfs.values.VersionId;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.Supplier;
+import java.util.function.Function;
 
 /**
  * Starts the application's async calls and completes their futures. Thread-safe.
@@ -27,9 +27,6 @@ public record AsyncCalls(
         Executor callbacks,
         Executor completion,
         Patience patience) {
-    /** Is not worth a timer. */
-    private static final Duration SHORT_WAIT = Duration.ofMillis(50);
-
     public AsyncCalls(ApplicationCalls running, Loop loop, Registers registers, Executor callbacks) {
         this(running, loop, registers, callbacks, callbacks, Patience.ENDLESS);
     }
@@ -48,53 +45,31 @@ public record AsyncCalls(
         return new AsyncCalls(running, loop, registers, callbacks, callbacks, patience);
     }
 
-    /** Starts a call, or refuses its arguments. */
-    public interface Call<T> {
-        CompletableFuture<T> start() throws InvalidRequestException;
+    /** Starts a call whose steps share its deadline, or refuses its arguments. */
+    public interface Stages<T> {
+        CompletableFuture<T> start(CallContext call) throws KeplerException;
     }
 
-    /** Starts a write with this id, or refuses its arguments. It must pass the patience on to its commit. */
+    /** Starts a write with this id, or refuses its arguments. It must pass the call on to its commit, as its patience. */
     public interface Write<T> {
-        CompletableFuture<T> start(VersionId version, Patience patience) throws InvalidRequestException;
+        CompletableFuture<T> start(VersionId version, CallContext call) throws InvalidRequestException;
     }
 
-    public <T> CompletableFuture<T> read(Call<T> call) {
-        return read(Demand.OTHER, call);
+    public <T> CompletableFuture<T> read(Futures.Checked<T> read) {
+        return read(Demand.OTHER, read);
     }
 
-    public <T> CompletableFuture<T> read(Demand demand, Call<T> call) {
-        return unlessRefused(demand, () -> trackRead(demand, call));
+    public <T> CompletableFuture<T> read(Demand demand, Futures.Checked<T> read) {
+        return read(demand, call -> read.start());
+    }
+
+    public <T> CompletableFuture<T> read(Demand demand, Stages<T> read) {
+        return unlessRefused(demand, call -> track(new CompletableFuture<>(), call, inTurn(read)));
     }
 
     /** Reads even while this node is overloaded or {@linkplain ApplicationCalls#refuseWhile refuses calls}. */
-    public <T> CompletableFuture<T> readAsOperator(Call<T> call) {
-        return trackRead(Demand.EXEMPT, call);
-    }
-
-    private <T> CompletableFuture<T> trackRead(Demand demand, Call<T> call) {
-        long begunNanos = loop.nanoTime();
-        Call<T> inTime = () -> withinTimeLeft(demand, begunNanos, call.start());
-        return running.track(
-                new CompletableFuture<>(),
-                completion,
-                demand.timeout(),
-                running.reading(),
-                () -> inTurn(demand, inTime));
-    }
-
-    /** A get or head that has waited for its turn ends at its timeout. Its snapshot keeps the whole timeout for later reads. */
-    private <T> CompletableFuture<T> withinTimeLeft(Demand demand, long begunNanos, CompletableFuture<T> read) {
-        Duration left = demand.timeLeft(loop, begunNanos);
-        boolean hasOneStep = demand.kind() == Demand.Kind.GET || demand.kind() == Demand.Kind.HEAD;
-        if (hasOneStep && left.compareTo(demand.timeout().minus(SHORT_WAIT)) < 0) {
-            Loop.Timer timer = loop.schedule(
-                    left,
-                    () -> read.completeExceptionally(demand.refusal(
-                            "this node is overloaded: the read waited for its turn, and did not end within "
-                                    + demand.timeout().toMillis() + " ms")));
-            read.whenComplete((result, failure) -> timer.cancel());
-        }
-        return read;
+    public <T> CompletableFuture<T> readAsOperator(Futures.Checked<T> read) {
+        return track(new CompletableFuture<>(), begin(Demand.EXEMPT), call -> read.start());
     }
 
     public <T> CompletableFuture<T> write(Write<T> write) {
@@ -107,71 +82,47 @@ public record AsyncCalls(
 
     /** Starts a write once its id is known: the chosen one, or a new one. A caller that does not get its result learns the id. */
     public <T> CompletableFuture<T> write(Demand demand, Optional<VersionId> chosen, Write<T> write) {
-        return unlessRefused(demand, () -> trackWrite(demand, chosen, write));
+        return unlessRefused(demand, call -> track(call.newWrite(), call, withId(chosen, write)));
     }
 
     /** Writes even while this node is overloaded or {@linkplain ApplicationCalls#refuseWhile refuses calls}. */
     public <T> CompletableFuture<T> writeAsOperator(Write<T> write) {
-        return trackWrite(Demand.EXEMPT, Optional.empty(), write);
+        CallContext call = begin(Demand.EXEMPT);
+        return track(call.newWrite(), call, withId(Optional.empty(), write));
     }
 
     /** The id is made after the wait for a turn, because a write with an old id needs a second round. */
-    private <T> CompletableFuture<T> trackWrite(Demand demand, Optional<VersionId> chosen, Write<T> write) {
-        CompletableFuture<VersionId> version = new CompletableFuture<>();
-        demand.retried().ifPresent(version::complete);
-        CompletableFuture<Boolean> givenUp = new CompletableFuture<>();
-        Call<T> call = () -> registers.chosenOrNewVersion(chosen).thenCompose(made -> {
-            version.complete(made);
-            return version.thenCompose(id -> start(() -> write.start(id, patience.until(givenUp))));
-        });
-        return track(version, () -> givenUp.complete(true), demand.timeout(), () -> inTurn(demand, call));
+    private <T> Stages<T> withId(Optional<VersionId> chosen, Write<T> write) {
+        return inTurn(call -> registers
+                .chosenOrNewVersion(chosen)
+                .thenCompose(call::beginCommit)
+                .thenCompose(id -> Futures.start(() -> write.start(id, call))));
     }
 
-    /** Starts a put that gets its id later, when its commit begins. It takes its turns through the source. */
-    public <T> CompletableFuture<T> upload(UploadSource source, Duration timeout, Call<T> put) {
-        return unlessRefused(Demand.EXEMPT, () -> track(source.commit(), source::giveUp, timeout, () -> start(put)));
+    /** Starts a put, which takes its turns and begins its commit itself. That of an interrupted thread never starts. */
+    public <T> CompletableFuture<T> put(Demand demand, PutContent content, Stages<T> put) {
+        boolean isInterrupted =
+                content.caller() != null && Thread.currentThread().isInterrupted();
+        return unlessRefused(demand, call -> isInterrupted ? call.newWrite() : track(call.newWrite(), call, put));
     }
 
-    private <T> CompletableFuture<T> track(
-            CompletableFuture<VersionId> version,
-            Runnable giveUp,
-            Duration timeout,
-            Supplier<CompletableFuture<T>> write) {
-        Supplier<KeplerException> ifCutOff = () -> {
-            giveUp.run();
-            return running.writing(version).get();
-        };
-        return running.track(new Waiting.Write<>(version, giveUp), completion, timeout, ifCutOff, write);
+    private <T> CompletableFuture<T> track(CompletableFuture<T> result, CallContext call, Stages<T> work) {
+        return running.track(result, completion, call, () -> running.watched(call.demand, () -> work.start(call)));
     }
 
-    private <T> CompletableFuture<T> inTurn(Demand demand, Call<T> call) {
-        Call<T> queued = () -> running.budget().calls().inTurn(loop, demand, () -> start(call));
-        return start(() -> running.watched(demand.name(), demand.bucket(), demand.key(), queued));
+    private static <T> Stages<T> inTurn(Stages<T> work) {
+        return call -> call.inTurn(call.demand, () -> Futures.start(() -> work.start(call)));
     }
 
-    private <T> CompletableFuture<T> unlessRefused(Demand demand, Supplier<CompletableFuture<T>> call) {
-        return refusalOf(demand).map(CompletableFuture::<T>failedFuture).orElseGet(call);
+    private CallContext begin(Demand demand) {
+        return new CallContext(running, loop, demand, patience);
     }
 
-    /** For a blocking call that takes its turn later. During a flood it fails here, where that costs least. */
-    public void throwIfRefused(Demand demand) throws KeplerException {
-        Optional<? extends KeplerException> refused = refusalOf(demand);
-        if (refused.isPresent()) {
-            throw refused.get();
-        }
-    }
-
-    private Optional<? extends KeplerException> refusalOf(Demand demand) {
-        return running.budget().calls().refusesAtOnce(loop, demand)
+    private <T> CompletableFuture<T> unlessRefused(Demand demand, Function<CallContext, CompletableFuture<T>> work) {
+        CallContext call = begin(demand);
+        Optional<? extends KeplerException> refusal = running.budget().calls.refusesAtOnce(loop, demand, call.deadline)
                 ? Optional.of(running.watchedRefusal(demand))
                 : running.refusal();
-    }
-
-    private static <T> CompletableFuture<T> start(Call<T> call) {
-        try {
-            return call.start();
-        } catch (InvalidRequestException refused) {
-            return CompletableFuture.failedFuture(refused);
-        }
+        return refusal.isPresent() ? CompletableFuture.failedFuture(refusal.get()) : work.apply(call);
     }
 }

@@ -5,20 +5,14 @@ import io.keplerfs.base.wire.LentBuffer;
 import io.keplerfs.cluster.replication.ChunkFetcher;
 import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.cluster.view.Views;
+import io.keplerfs.files.admission.NodeBudget;
 import io.keplerfs.spi.Pin;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 
-/**
- * Reads chunks from this node or any other that has a good copy. Thread-safe.
- *
- * @param readPermits one permit per chunk that readers hold in memory
- * @param smallReads one permit per small read that is on its way
- */
-public record ChunkReader(
-        Loop loop, Views views, ChunkFetcher fetcher, Semaphore readPermits, AsyncSemaphore smallReads) {
+/** Reads chunks from this node or any other that has a good copy. Thread-safe. */
+public record ChunkReader(Loop loop, Views views, ChunkFetcher fetcher, NodeBudget budget) {
     /**
      * Reads a range of a chunk.
      *

@@ -2,6 +2,7 @@ package io.keplerfs.files.context;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.files.admission.ChunkBufferPool;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

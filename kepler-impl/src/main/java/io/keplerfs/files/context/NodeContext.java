@@ -8,11 +8,12 @@ import io.keplerfs.cluster.replication.ChunkWriter;
 import io.keplerfs.cluster.replication.ReplicationQueue;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.view.Views;
+import io.keplerfs.files.admission.ChunkBufferPool;
+import io.keplerfs.files.admission.NodeBudget;
 import io.keplerfs.spi.Store;
 import java.time.Duration;
 import java.util.OptionalInt;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Semaphore;
 
 /**
  * The parts of a node that file operations use. Only a class that coordinates most of them takes the whole context.
@@ -56,10 +57,7 @@ public record NodeContext(
      * @param smallBytes largest file that is always stored within its manifest
      * @param mediumBytes largest file that an ordinary put stores within its manifest
      * @param compressFromBytes smallest such file that is compressed. Empty if none is
-     * @param uploadBuffers chunk buffers of all uploads
-     * @param readPermits one permit per chunk that readers hold in memory
-     * @param smallReads one permit per small read that is on its way
-     * @param listings one permit per listing that fetches its entries
+     * @param budget the limits on calls and their memory
      * @param longestUpload time after which an upload can no longer be committed. It must be the same on every node
      * @param conflictRetention time for which the losing version of a conflict is kept
      * @param tombstoneRetention shortest time for which a tombstone is kept
@@ -69,10 +67,7 @@ public record NodeContext(
             int smallBytes,
             int mediumBytes,
             OptionalInt compressFromBytes,
-            ChunkBufferPool uploadBuffers,
-            Semaphore readPermits,
-            AsyncSemaphore smallReads,
-            AsyncSemaphore listings,
+            NodeBudget budget,
             Duration longestUpload,
             Duration conflictRetention,
             Duration tombstoneRetention,
@@ -81,6 +76,10 @@ public record NodeContext(
     /** The time of the cluster. */
     public long nowMillis() {
         return loop.time().millis();
+    }
+
+    public ChunkBufferPool uploadBuffers() {
+        return limits.budget().uploadBuffers;
     }
 
     public LocalDisk disk() {
@@ -92,6 +91,6 @@ public record NodeContext(
     }
 
     public ChunkReader chunkReader() {
-        return new ChunkReader(loop, views, chunkHandoff.fetcher(), limits.readPermits(), limits.smallReads());
+        return new ChunkReader(loop, views, chunkHandoff.fetcher(), limits.budget());
     }
 }

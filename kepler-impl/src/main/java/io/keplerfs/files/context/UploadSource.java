@@ -2,18 +2,14 @@ package io.keplerfs.files.context;
 
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
-import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.keplerfs.KeplerException;
 import io.keplerfs.ProgressListener;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.Waiting;
-import io.keplerfs.base.async.CompletionFailures;
-import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.OutOfMemory;
 import io.keplerfs.base.encryption.Keystream;
 import io.keplerfs.base.wire.PushedStream;
-import io.keplerfs.values.VersionId;
+import io.keplerfs.files.admission.Demand;
+import io.keplerfs.files.admission.NodeBudget;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -21,18 +17,14 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Future;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the caller's stream for one put, and knows whether the caller still waits for that put. Thread-safe, but only one read
- * may run at a time.
+ * Reads the content of one put, on the thread that suits it. Thread-safe, but only one read may run at a time.
  *
  * <p>A read fails with what the stream throws, or as unavailable after the node was closed or the caller was interrupted.
  */
@@ -41,19 +33,20 @@ public final class UploadSource {
     /** Small enough to stay in the cache of a processor. */
     private static final int ENCRYPTED_BYTES = 16 << 10;
 
-    private final String file;
     private final InputStream in;
+    /** -1 for a stream. */
+    private final long totalBytes;
+
     /** The same stream, if it is read without waiting. */
     private final @Nullable PushedStream pushed;
 
     private final ProgressListener progress;
     private final ApplicationCalls calls;
-    private final CallerThread caller = new CallerThread();
+    private final CallContext call;
     private final Executor reader;
-    /** Completes when the commit begins, or fails when the caller is interrupted. Whichever is first decides about the put. */
-    private final CompletableFuture<VersionId> commit = new CompletableFuture<>();
 
-    private final CompletableFuture<Boolean> givenUp = new CompletableFuture<>();
+    /** Whether the reads hold one of the node's threads while the application blocks. */
+    private final boolean needsWorker;
 
     /**
      * What the stream reads into. The application may keep this array and write to it later, so it must never be a buffer that
@@ -76,29 +69,26 @@ public final class UploadSource {
     private @Nullable Keystream keystream;
     private LongFunction<CompletableFuture<?>> chunkCheck = bytes -> CompletableFuture.completedFuture(null);
 
-    /**
-     * @param file bucket and key, for messages
-     * @param workers the threads that read: for a {@link PushedStream}, its {@link PushedStream#whenReadable}. Null for the thread
-     *     that calls {@link #waitFor}
-     */
-    public UploadSource(
-            String file,
-            InputStream in,
-            ProgressListener progress,
-            ApplicationCalls calls,
-            @Nullable Executor workers) {
-        this.file = file;
-        this.in = in;
-        this.pushed = workers != null && in instanceof PushedStream stream ? stream : null;
-        this.progress = progress;
-        this.calls = calls;
-        this.reader = workers == null ? caller : read -> workers.execute(() -> runUntilClosed(read));
+    public UploadSource(PutContent content, PutOptions options, CallContext call, NodeContext.Workers workers) {
+        byte[] array = content instanceof PutContent.Bytes bytes ? bytes.array() : null;
+        CallerThread caller = content.caller();
+        this.in = array == null ? ((PutContent.Stream) content).in() : new ByteArrayInputStream(array);
+        this.totalBytes = array == null ? -1 : array.length;
+        this.pushed = caller == null && in instanceof PushedStream stream ? stream : null;
+        this.needsWorker =
+                caller == null && pushed == null && (array == null || PutContent.runsApplicationCode(options));
+        this.progress = options.progress();
+        this.call = call;
+        this.calls = call.calls;
+        Executor own = needsWorker ? workers.blocking() : workers.hashing();
+        Executor thread = caller != null ? caller : pushed != null ? pushed::whenReadable : own;
+        this.reader = read -> thread.execute(() -> runUntilClosed(read));
     }
 
     /** Closing the node interrupts the read. */
     private void runUntilClosed(Runnable read) {
         try {
-            calls.carryOnAsync(calls.reading(), () -> {
+            calls.carryOnAsync(() -> {
                 read.run();
                 return true;
             });
@@ -108,17 +98,23 @@ public final class UploadSource {
         }
     }
 
-    /** Starts the put when its stream may be read. The gateway has counted a pushed stream against its own budget. */
-    public <T> CompletableFuture<T> readInTurn(Loop loop, PutOptions options, Supplier<CompletableFuture<T>> put) {
-        Demand demand = isPushed()
-                ? Demand.EXEMPT
-                : Demand.of(Demand.Kind.WRITE, options).named("", "", file);
-        return calls.budget().streams().inTurn(loop, demand, () -> waitsForStream, put);
+    /**
+     * Starts the put when its stream may be read, and suspends its deadline. The gateway has counted a pushed stream against its own
+     * budget.
+     */
+    public <T> CompletableFuture<T> inTurn(Supplier<CompletableFuture<T>> put) {
+        NodeBudget budget = calls.budget();
+        Demand demand = isPushed() ? Demand.EXEMPT : call.demand;
+        Supplier<CompletableFuture<T>> admitted =
+                () -> budget.streams.inTurn(call.loop, demand, call.deadline, () -> waitsForStream, () -> {
+                    call.deadline.suspend();
+                    return put.get();
+                });
+        return needsWorker ? budget.workers.inTurn(call.loop, call.left(), admitted) : admitted.get();
     }
 
-    /** Starts the commit of a file that was read to its end, in turn with the other calls of the node. */
-    public <T> CompletableFuture<T> commitInTurn(Loop loop, Demand demand, Supplier<CompletableFuture<T>> put) {
-        return calls.budget().calls().inTurn(loop, demand, put);
+    public CallContext call() {
+        return call;
     }
 
     /** Whether the stream needs no thread while it waits. There can be thousands of these. */
@@ -180,7 +176,7 @@ public final class UploadSource {
     private CompletableFuture<@Nullable ByteBuffer> readInto(IncomingChunk chunk, int bytes) {
         return new Read<@Nullable ByteBuffer>(bytes, keystream == null ? chunk : encrypting(keystream, chunk), read -> {
                     if (read > 0) {
-                        progress.onProgress(readBytes, -1);
+                        progress.onProgress(readBytes, totalBytes);
                     }
                     return chunk.take();
                 })
@@ -237,8 +233,8 @@ public final class UploadSource {
         @Override
         public void run() {
             try {
-                if (commit.isCompletedExceptionally()) {
-                    throw new UnavailableException("the caller of the put of " + file + " has stopped waiting");
+                if (call.isCancelled()) {
+                    throw new UnavailableException("the caller of the put of " + name() + " has stopped waiting");
                 }
                 if (readOn()) {
                     result.complete(finish.apply(total));
@@ -253,7 +249,7 @@ public final class UploadSource {
         /** Returns false if it has to wait for bytes. A stream that outlives the node fails, so that its upload ends too. */
         private boolean readOn() throws IOException {
             boolean complete;
-            transferBytes = pushed == null ? calls.budget().copies().reserve() : 0;
+            transferBytes = pushed == null ? calls.budget().copies.reserve() : 0;
             try {
                 complete = copy();
             } catch (IOException broken) {
@@ -266,7 +262,7 @@ public final class UploadSource {
             } finally {
                 waitsForStream = false;
                 transfer = null;
-                calls.budget().copies().release(transferBytes);
+                calls.budget().copies.release(transferBytes);
             }
             if (calls.hasEnded()) {
                 throw calls.closed();
@@ -293,7 +289,7 @@ public final class UploadSource {
         /** Runs on the thread that receives the bytes. It leaves the last ones, and every failure, to {@link #run}. */
         private boolean takeAtOnce(ByteBuffer bytes) {
             boolean taken = bytes.remaining() < length - total
-                    && !commit.isDone()
+                    && !call.isCancelled()
                     && !calls.hasEnded()
                     && target.tryAdd(bytes.duplicate());
             if (taken) {
@@ -337,92 +333,12 @@ public final class UploadSource {
         waitsForStream = false;
         if (bytes > asked) {
             throw new IOException(
-                    "the stream of " + file + " returned " + bytes + " bytes, but was asked for " + asked);
+                    "the stream of " + name() + " returned " + bytes + " bytes, but was asked for " + asked);
         }
         return bytes < 0 ? null : ByteBuffer.wrap(buffer, 0, bytes);
     }
 
-    /** Fails if the caller was interrupted first. Otherwise the file may appear from now on. */
-    public CompletableFuture<VersionId> beginCommit(VersionId version) {
-        commit.complete(version);
-        return commit;
-    }
-
-    /** Completes with the id of the version when the commit begins. */
-    public CompletableFuture<VersionId> commit() {
-        return commit;
-    }
-
-    /** Is done when the caller was interrupted, before or during the commit. */
-    public Future<?> givenUp() {
-        return givenUp;
-    }
-
-    void giveUp() {
-        givenUp.complete(true);
-    }
-
-    /** Runs the action if the caller is interrupted before the commit begins. */
-    public void onCancel(Consumer<Throwable> action) {
-        commit.whenComplete((version, cancelled) -> {
-            if (cancelled != null) {
-                action.accept(cancelled);
-            }
-        });
-    }
-
-    /** Blocks until the put has ended. Also fails with what the stream threw, or if this thread is interrupted. */
-    public <T> T waitFor(CompletableFuture<T> put) throws IOException {
-        try {
-            caller.runUntil(put);
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            giveUp();
-            throw Waiting.interrupted(commit, interrupted);
-        } finally {
-            caller.close();
-        }
-        Throwable failure =
-                CompletionFailures.unwrap(put.handle((done, thrown) -> thrown).join());
-        failure = failure == null ? null : OutOfMemory.reveal(failure);
-        if (failure instanceof IOException thrown && !(failure instanceof KeplerException)) {
-            throw thrown;
-        } else if (failure instanceof RuntimeException thrown) {
-            throw thrown;
-        } else if (failure instanceof Error thrown) {
-            throw thrown;
-        }
-        return Waiting.forResult(put);
-    }
-
-    /** Runs tasks on the thread that waits for a put. */
-    private static final class CallerThread implements Executor {
-        private final LinkedBlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
-
-        @GuardedBy("this")
-        private boolean closed;
-
-        @Override
-        public synchronized void execute(Runnable task) {
-            if (closed) {
-                throw new RejectedExecutionException("the caller has stopped waiting");
-            }
-            tasks.add(task);
-        }
-
-        void runUntil(CompletableFuture<?> done) throws InterruptedException {
-            done.whenComplete((result, failure) -> tasks.add(() -> {}));
-            while (!done.isDone()) {
-                tasks.take().run();
-            }
-        }
-
-        /** A read that is left finds its put cancelled, and frees what it holds. */
-        synchronized void close() {
-            closed = true;
-            for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
-                task.run();
-            }
-        }
+    private String name() {
+        return call.demand.bucket() + "/" + call.demand.key();
     }
 }

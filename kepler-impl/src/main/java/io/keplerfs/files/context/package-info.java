@@ -1,4 +1,4 @@
-/** The limits, workers and calls that all operations on the files of a node share. */
+/** The workers and calls that all operations on the files of a node share. */
 @NullMarked
 package io.keplerfs.files.context;
 

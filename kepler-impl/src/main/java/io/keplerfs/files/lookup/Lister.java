@@ -12,7 +12,7 @@ import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.register.value.ListResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
-import io.keplerfs.files.context.AsyncSemaphore;
+import io.keplerfs.files.admission.AsyncSemaphore;
 import io.keplerfs.files.context.LocalDisk;
 import io.keplerfs.files.context.RegisterReader;
 import io.keplerfs.files.format.BucketRecord;

@@ -4,7 +4,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.BucketSettings;
-import io.keplerfs.Durability;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.PutOptions;
@@ -15,6 +14,7 @@ import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.WriteFateResult;
+import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.PartUploadName;
 import io.keplerfs.files.format.StoredVersion;
@@ -62,19 +62,17 @@ public final class QuotaGuard {
     /**
      * Saves the caller from sending more towards a refusal. The check at the commit is the one that counts.
      *
-     * @param register of a file or a part
-     * @param sizeBytes the least that it will have
+     * @param sizeBytes the least that the file or part will have
      */
-    public CompletableFuture<Boolean> checkEarly(RegisterKey register, long sizeBytes, PutOptions options) {
+    public CompletableFuture<Boolean> checkEarly(PutTarget put, long sizeBytes) {
+        Tally least = Tally.ofWrite(sizeBytes, filesIn(put.register()));
         return withQuota(
-                register,
-                options,
+                put,
                 () -> HAS_ROOM,
                 (quota, meter) -> meter.refresh()
-                        .thenCompose(fresh -> meter.fits(quota, Tally.ofWrite(sizeBytes, filesIn(register)))
+                        .thenCompose(fresh -> meter.fits(quota, least)
                                 ? HAS_ROOM
-                                : admit(meter, quota, register, sizeBytes, options, false)
-                                        .thenApply(growth -> true)));
+                                : admit(meter, quota, put, sizeBytes, false).thenApply(growth -> true)));
     }
 
     /**
@@ -82,13 +80,11 @@ public final class QuotaGuard {
      *
      * @param sizeBytes what the usage does not have yet. That is 0 for a file that is made of its parts
      */
-    public <T> CompletableFuture<T> commit(
-            RegisterKey register, long sizeBytes, PutOptions options, Supplier<CompletableFuture<T>> commit) {
+    public <T> CompletableFuture<T> commit(PutTarget put, long sizeBytes, Supplier<CompletableFuture<T>> commit) {
         return withQuota(
-                register,
-                options,
-                () -> noted(register, commit.get()),
-                (quota, meter) -> admit(meter, quota, register, sizeBytes, options, true)
+                put,
+                () -> noted(put.register(), commit.get()),
+                (quota, meter) -> admit(meter, quota, put, sizeBytes, true)
                         .thenCompose(growth -> completedFuture(growth)
                                 .thenCompose(reserved -> commit.get())
                                 .whenCompleteAsync(
@@ -121,14 +117,13 @@ public final class QuotaGuard {
 
     /** @param limited runs on the loop */
     private <T> CompletableFuture<T> withQuota(
-            RegisterKey register,
-            PutOptions options,
+            PutTarget put,
             Supplier<CompletableFuture<T>> unlimited,
             BiFunction<Quota, QuotaMeter, CompletableFuture<T>> limited) {
-        String space = PartUploadName.spaceOf(register);
+        String space = PartUploadName.spaceOf(put.register());
         // A fast write may know its bucket only from an earlier run, and the cache lacks such a record.
-        CompletableFuture<BucketRecord> bucket = options.durability() == Durability.FAST
-                ? buckets.requireLocal(BucketNames.bucketOf(space), options.timeout())
+        CompletableFuture<BucketRecord> bucket = put.isFast()
+                ? buckets.requireLocal(BucketNames.bucketOf(space), put.call().left())
                 : completedFuture(buckets.known(space));
         return bucket.thenCompose(record -> record.quota().isNone()
                 ? unlimited.get()
@@ -146,38 +141,48 @@ public final class QuotaGuard {
 
     /** Completes with what the write adds, if there is room for that. */
     private CompletableFuture<Tally> admit(
-            QuotaMeter meter, Quota quota, RegisterKey register, long sizeBytes, PutOptions options, boolean reserves) {
-        return loop.onLoop(growth(register, sizeBytes, options))
+            QuotaMeter meter, Quota quota, PutTarget put, long sizeBytes, boolean reserves) {
+        return loop.onLoop(growth(put, sizeBytes))
                 .thenCompose(growth -> meter.admit(quota, growth, reserves)
                         .thenCompose(hasRoom -> hasRoom
                                 ? completedFuture(growth)
-                                : failedFuture(refusal(register, quota, meter.used(), growth))));
+                                : failedFuture(refusal(put.register(), quota, meter.used(), growth))));
     }
 
     /**
      * A refusal says that nothing was changed. So an earlier attempt that may still be on its way is settled first. If it may have
      * happened, the repetition adds nothing, and its commit tells the outcome.
      */
-    private CompletableFuture<Tally> growth(RegisterKey register, long sizeBytes, PutOptions options) {
-        boolean isFast = options.durability() == Durability.FAST;
-        if (options.isRetry() && !isFast) {
+    private CompletableFuture<Tally> growth(PutTarget put, long sizeBytes) {
+        RegisterKey register = put.register();
+        PutOptions options = put.options();
+        if (options.isRetry() && !put.isFast()) {
             return versions.registers()
-                    .resolve(register, options.version().orElseThrow(), BallotWindow.ANY, options.timeout())
+                    .resolve(
+                            register,
+                            options.version().orElseThrow(),
+                            BallotWindow.ANY,
+                            put.call().left())
                     .thenCompose(earlier -> earlier.fate() == WriteFateResult.Fate.NEVER
-                            ? growthOver(earlier.current(), register, sizeBytes, options)
+                            ? growthOver(earlier.current(), put, sizeBytes)
                             : completedFuture(Tally.ofWrite(0, 0)));
         }
         if (!replaces(register) && !options.isRetry()) {
             return completedFuture(Tally.ofWrite(sizeBytes, filesIn(register)));
         }
-        return (isFast ? versions.local(register) : versions.newest(register, options.timeout()))
-                .thenCompose(value -> growthOver(value, register, sizeBytes, options));
+        return (put.isFast()
+                        ? versions.local(register)
+                        : versions.newest(register, put.call().left()))
+                .thenCompose(value -> growthOver(value, put, sizeBytes));
     }
 
     /** An overwrite adds only the difference, and the repetition of a write that is stored adds nothing. */
-    private CompletableFuture<Tally> growthOver(
-            RegisterValue value, RegisterKey register, long sizeBytes, PutOptions options) {
-        return find(register, value, options.isRetry() ? options.version() : Optional.empty())
+    private CompletableFuture<Tally> growthOver(RegisterValue value, PutTarget put, long sizeBytes) {
+        RegisterKey register = put.register();
+        return find(
+                        register,
+                        value,
+                        put.options().version().filter(id -> put.options().isRetry()))
                 .thenCompose(earlier -> earlier.isPresent()
                         ? completedFuture(Tally.ofWrite(0, 0))
                         : find(register, value, replaces(register) ? Optional.of(VersionId.NONE) : Optional.empty())

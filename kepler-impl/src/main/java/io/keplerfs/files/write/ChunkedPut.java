@@ -7,25 +7,23 @@ import io.keplerfs.Consistency;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.InvalidRequestException;
-import io.keplerfs.KeplerException;
+import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
-import io.keplerfs.Receipt;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.OutOfMemory;
-import io.keplerfs.base.async.Patience;
+import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.register.Registers;
-import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.BallotWindow;
-import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.files.commit.CommitOutcome;
-import io.keplerfs.files.commit.CommitRequest;
 import io.keplerfs.files.commit.WriteCondition;
+import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.content.RunningUploads;
 import io.keplerfs.files.content.Upload;
 import io.keplerfs.files.content.UploadCommit;
-import io.keplerfs.files.context.ManifestCommitter;
+import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.context.UploadSource;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.NameRules;
@@ -33,12 +31,11 @@ import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.CurrentVersionReader;
 import io.keplerfs.files.usage.QuotaGuard;
 import io.keplerfs.spi.DiskFullException;
-import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,7 +50,8 @@ public record ChunkedPut(
         CurrentVersionReader versions,
         RunningUploads uploads,
         FileCommitter committer,
-        QuotaGuard quotas) {
+        QuotaGuard quotas,
+        FileEncryption encryption) {
     /** The last step before a commit, which can still stop it. */
     interface CommitGate {
         CommitGate OPEN = (version, manifest) -> completedFuture(BallotWindow.ANY);
@@ -65,76 +63,49 @@ public record ChunkedPut(
         default long addedBytes(Manifest manifest) {
             return manifest.sizeBytes();
         }
-
-        /** Stops the commit if the caller was interrupted. */
-        static CommitGate of(UploadSource source) {
-            return (version, manifest) -> source.beginCommit(version).thenApply(begun -> BallotWindow.ANY);
-        }
     }
 
-    /** Where a put goes, under which id, and for whom. */
-    private record Target(RegisterKey register, VersionId version, PutOptions options, Patience patience) {}
-
     /**
-     * The stages of a put, in order.
+     * The stages of a put in chunks, in order. The chunks may take any time, and the commit gets a new deadline.
      *
      * @param chunker stores the chunks, and completes with their manifest
      */
     CompletableFuture<FileInfo> run(
-            String bucket,
-            String key,
-            PutOptions options,
-            BiFunction<RegisterKey, Upload, CompletableFuture<Manifest>> chunker,
-            CommitGate gate,
-            Patience patience) {
-        return committer
-                .findRegister(bucket, key, options.durability(), options.timeout())
-                .thenCompose(register -> run(register, options, chunker, gate, patience));
-    }
-
-    /** For a caller that has found the bucket. */
-    CompletableFuture<FileInfo> run(
-            RegisterKey register,
-            PutOptions options,
-            BiFunction<RegisterKey, Upload, CompletableFuture<Manifest>> chunker,
-            CommitGate gate,
-            Patience patience) {
-        return findTarget(register, options, patience)
-                .thenCompose(target -> uploads.begin(target.register(), options)
-                        .thenCompose(commit -> completedFuture(commit.upload())
-                                .thenCompose(upload -> chunker.apply(target.register(), upload))
-                                .thenCompose(manifest -> addNotesAtEnd(manifest, options))
-                                .thenCompose(manifest -> reachOwners(target, manifest, commit.upload())
-                                        .thenCompose(reached -> commitBehind(gate, reached, manifest, commit)))
-                                .whenComplete((file, failure) -> commit.end())));
+            PutTarget put, Function<Upload, CompletableFuture<Manifest>> chunker, CommitGate gate) {
+        var checkKey =
+                encryption.beforeCommit(BucketNames.bucketOf(put.register().bucket()), put.options());
+        return checkConditionEarly(put)
+                .thenCompose(holds -> registers.chosenOrNewVersion(put.options().version()))
+                .thenCompose(version -> uploads.begin(put.register(), put.options())
+                        .thenCompose(commit -> {
+                            put.call().deadline.suspend();
+                            return completedFuture(commit.upload())
+                                    .thenCompose(chunker)
+                                    .thenCompose(manifest -> addNotesAtEnd(manifest, put.options()))
+                                    .thenCompose(manifest -> reachOwners(put, manifest, commit.upload())
+                                            .thenCompose(reached ->
+                                                    commit(reached, version, manifest, commit, checkKey, gate)))
+                                    .whenComplete((file, failure) -> commit.end());
+                        }));
     }
 
     /** Stores the chunks of a stream, as long as the quota of the bucket has room for them. */
-    CompletableFuture<Manifest> store(RegisterKey register, Upload upload, UploadSource source, Patience patience) {
-        source.checkBeforeEachChunk(readBytes -> quotas.checkEarly(register, readBytes, upload.options()));
-        return upload.store(source, patience);
-    }
-
-    private CompletableFuture<Target> findTarget(RegisterKey register, PutOptions options, Patience patience) {
-        return checkConditionEarly(register, options)
-                .thenCompose(holds -> registers.chosenOrNewVersion(options.version()))
-                .thenApply(version -> new Target(register, version, options, patience));
+    CompletableFuture<Manifest> store(PutTarget put, Upload upload, UploadSource source) {
+        source.checkBeforeEachChunk(readBytes -> quotas.checkEarly(put, readBytes));
+        return upload.store(source);
     }
 
     /** Saves the caller from sending gigabytes towards a refusal. The check at the commit is the one that counts. */
-    public CompletableFuture<@Nullable Void> checkConditionEarly(RegisterKey register, PutOptions options) {
-        WriteCondition condition = WriteCondition.of(options);
-        if (condition.isNone() || options.isRetry()) {
-            return completedFuture(null);
+    public CompletableFuture<Boolean> checkConditionEarly(PutTarget put) {
+        WriteCondition condition = WriteCondition.of(put.options());
+        if (condition.isNone() || put.options().isRetry()) {
+            return completedFuture(true);
         }
-        return versions.summary(register, Consistency.QUORUM, options.timeout()).thenCompose(current -> {
-            try {
-                condition.check(register, current, StoredVersion.listed(current));
-                return completedFuture(null);
-            } catch (KeplerException violated) {
-                return failedFuture(violated);
-            }
-        });
+        return versions.summary(put.register(), Consistency.QUORUM, put.call().left())
+                .thenCompose(current -> Futures.start(() -> {
+                    condition.check(put.register(), current, StoredVersion.listed(current));
+                    return completedFuture(true);
+                }));
     }
 
     private CompletableFuture<Manifest> addNotesAtEnd(Manifest manifest, PutOptions options) {
@@ -161,69 +132,60 @@ public record ChunkedPut(
     }
 
     /** The members may have changed during the upload. Completes with the target as it can be committed now. */
-    private CompletableFuture<Target> reachOwners(Target target, Manifest manifest, Upload upload) {
-        if (target.options().durability() != Durability.FAST) {
-            return upload.followOwners(manifest).thenApply(stored -> target);
-        } else if (committer.takesFastWrites()) {
-            return completedFuture(target);
+    private CompletableFuture<PutTarget> reachOwners(PutTarget put, Manifest manifest, Upload upload) {
+        if (!put.isFast()) {
+            return upload.followOwners(manifest).thenApply(stored -> put);
+        } else if (!committer.mustReachOwners(Durability.FAST)) {
+            return completedFuture(put);
         }
-        PutOptions quorum = target.options().withDurability(Durability.QUORUM);
-        return upload.raiseToQuorum(manifest)
-                .thenApply(stored -> new Target(target.register(), target.version(), quorum, target.patience()));
+        PutOptions quorum = put.options().withDurability(Durability.QUORUM);
+        return upload.raiseToQuorum(manifest).thenApply(stored -> new PutTarget(put.register(), quorum, put.call()));
     }
 
-    /** The gate is the point of no return. Behind it the file may appear, even if this node crashes. */
-    private CompletableFuture<FileInfo> commitBehind(
-            CommitGate gate, Target target, Manifest manifest, UploadCommit commit) {
-        Function<BallotWindow, CompletableFuture<FileInfo>> write =
-                allowed -> target.options().durability() == Durability.FAST
-                        ? commitHere(target, manifest, commit)
-                        : commitAtOwners(target, manifest, commit, allowed);
-        return quotas.commit(
-                target.register(),
-                gate.addedBytes(manifest),
-                target.options(),
-                () -> gate.pass(target.version(), manifest).thenComposeAsync(write, loop::execute));
+    /** Asks the quota, the encryption key and the gate. Behind them the file may appear, even if this node crashes. */
+    private CompletableFuture<FileInfo> commit(
+            PutTarget put,
+            VersionId version,
+            Manifest manifest,
+            UploadCommit commit,
+            Function<Notes, CompletableFuture<?>> checkKey,
+            CommitGate gate) {
+        put.call().deadline.restart();
+        Function<BallotWindow, CompletableFuture<FileInfo>> write = allowed -> put.isFast()
+                ? commitHere(put, version, manifest, commit)
+                : commitAtOwners(put, version, manifest, commit, allowed);
+        Supplier<CompletableFuture<FileInfo>> checked = () -> checkKey.apply(manifest.notes())
+                .thenCompose(known -> gate.pass(version, manifest))
+                .thenCompose(allowed -> put.call().beginCommit(version).thenApply(begun -> allowed))
+                .thenComposeAsync(write, loop::execute);
+        return quotas.commit(put, gate.addedBytes(manifest), checked);
     }
 
     private CompletableFuture<FileInfo> commitAtOwners(
-            Target target, Manifest manifest, UploadCommit commit, BallotWindow allowed) {
-        PutOptions options = target.options();
-        Upload upload = commit.upload();
-        Function<BallotWindow, CommitRequest> request = inTime -> new CommitRequest(
-                target.register(),
-                target.version(),
-                manifest,
-                WriteCondition.of(options),
-                Terms.of(options, allowed.and(inTime), target.patience()));
-        return commit.run(target.version(), manifest, request.andThen(committer::commit), CommitOutcome.Committed::done)
-                .thenApply(put -> {
-                    ChangeResult.Done done = put.done();
-                    int copies = Math.min(upload.fewestCopies(), done.acked().size());
-                    Receipt receipt =
-                            FileCommitter.receipt(options, done, copies, upload.owners(), upload.lackingOwners());
-                    return manifest.info(target.register(), target.version(), put.versioned())
-                            .withReceipt(receipt);
-                });
+            PutTarget put, VersionId version, Manifest manifest, UploadCommit commit, BallotWindow allowed) {
+        Function<BallotWindow, CompletableFuture<CommitOutcome.Committed>> write =
+                inTime -> committer.commit(put, version, manifest, allowed.and(inTime));
+        return commit.run(version, manifest, write, CommitOutcome.Committed::done)
+                .thenApply(written -> manifest.info(put.register(), version, written.versioned())
+                        .withReceipt(FileCommitter.receipt(put, written.done(), commit.upload())));
     }
 
-    private CompletableFuture<FileInfo> commitHere(Target target, Manifest manifest, UploadCommit commit) {
+    private CompletableFuture<FileInfo> commitHere(
+            PutTarget put, VersionId version, Manifest manifest, UploadCommit commit) {
         Upload upload = commit.upload();
         return upload.hintsOfFastWrite(manifest)
-                .exceptionallyCompose(failure -> failedFuture(withoutHints(target, CompletionFailures.unwrap(failure))))
+                .exceptionallyCompose(failure -> failedFuture(withoutHints(put, CompletionFailures.unwrap(failure))))
                 .thenCompose(hints -> committer
-                        .confirmFast(target.register(), target.patience())
-                        .thenApply(waits -> hints))
-                .thenCompose(hints -> {
-                    commit.keepReferences();
-                    return committer.putFast(
-                            target.register(), target.version(), manifest, target.options(), hints, upload.owners());
-                });
+                        .confirmFast(put.register(), put.call())
+                        .thenCompose(waits -> {
+                            commit.keepReferences();
+                            return committer.putFast(put, version, manifest, hints, upload.owners());
+                        }));
     }
 
-    private static UnavailableException withoutHints(Target target, @Nullable Throwable failure) {
-        String message = "put " + ManifestCommitter.name(target.register())
-                + ": this node could not record which owners lack its chunks (" + failure + "). Nothing was changed";
+    private static UnavailableException withoutHints(PutTarget put, @Nullable Throwable failure) {
+        String message = "put " + put.name() + ": this node could not record which owners lack its chunks (" + failure
+                + "). Nothing was changed";
         return failure instanceof DiskFullException
                 ? UnavailableException.noSpace(message, failure)
                 : new UnavailableException(message, failure);

@@ -4,14 +4,16 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.Consistency;
+import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.InvalidRequestException;
-import io.keplerfs.PutOptions;
 import io.keplerfs.Receipt;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Patience;
+import io.keplerfs.cluster.register.Terms;
+import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
@@ -23,13 +25,20 @@ import io.keplerfs.files.commit.CommitOutcome;
 import io.keplerfs.files.commit.CommitRequest;
 import io.keplerfs.files.commit.FileCommit;
 import io.keplerfs.files.commit.HistoryWriter;
+import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.commit.WriteForwarder;
+import io.keplerfs.files.content.Upload;
+import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.ManifestCommitter;
+import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.fast.FastWrites;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.files.lookup.BucketCatalog;
+import io.keplerfs.files.lookup.CurrentVersionReader;
+import io.keplerfs.files.usage.QuotaGuard;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
@@ -40,8 +49,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Makes a put or a delete the newest version of its file: at the owners, or on this node for a fast write. Thread-safe. */
 public record FileCommitter(
@@ -52,24 +61,28 @@ public record FileCommitter(
         BucketRemoval removal,
         HistoryWriter history,
         WriteForwarder forwarder,
-        FastWrites fastWrites) {
-    /** Finds the register of a file. Fails if its bucket is missing, or takes no write of this durability. */
-    CompletableFuture<RegisterKey> findRegister(String bucket, String key, Durability durability, Duration timeout) {
-        return findBucket(bucket, durability, timeout).thenApply(record -> record.registerOf(bucket, key));
-    }
-
-    CompletableFuture<BucketRecord> findBucket(String bucket, Durability durability, Duration timeout) {
+        FastWrites fastWrites,
+        CurrentVersionReader versions,
+        QuotaGuard quotas) {
+    /** Fails if the bucket is missing, or takes no write of this durability. */
+    private CompletableFuture<BucketRecord> findBucket(String bucket, Durability durability, Duration timeout) {
         return durability == Durability.FAST ? bucketForFast(bucket, timeout) : buckets.require(bucket, timeout);
     }
 
-    /** Fails if the bucket was made anew after a put began, because the content was meant for its namesake. */
-    CompletableFuture<BucketRecord> requireBucketFromBefore(long begunNanos, String bucket, PutOptions options) {
-        return findBucket(bucket, options.durability(), options.timeout()).thenCompose(record -> {
-            long tookMillis = TimeUnit.NANOSECONDS.toMillis(loop.nanoTime() - begunNanos);
-            return record.sinceMillis() <= loop.time().millis() - tookMillis
-                    ? completedFuture(record)
-                    : failedFuture(BucketCatalog.deletedMeanwhile(bucket));
-        });
+    /** Also fails if the bucket was made anew after the put began, because the content was meant for its namesake. */
+    CompletableFuture<BucketRecord> requireBucketFromBefore(CallContext call, String bucket, Durability durability) {
+        return findBucket(bucket, durability, call.left())
+                .thenCompose(record -> record.sinceMillis()
+                                <= loop.time().millis() - call.deadline.age().toMillis()
+                        ? completedFuture(record)
+                        : failedFuture(BucketCatalog.deletedMeanwhile(bucket)));
+    }
+
+    static void refuseFastConditions(Durability durability, WriteCondition condition) throws InvalidRequestException {
+        if (durability == Durability.FAST && !condition.isNone()) {
+            throw new InvalidRequestException("a fast write asks no other node, so it cannot be conditional. "
+                    + "Use durability quorum or all, or drop the condition");
+        }
     }
 
     private CompletableFuture<BucketRecord> bucketForFast(String bucket, Duration timeout) {
@@ -82,7 +95,7 @@ public record FileCommitter(
     }
 
     /** A pending fast write of this node that the commit overwrites must not become a conflict. */
-    CompletableFuture<CommitOutcome.Committed> commit(CommitRequest request) {
+    private CompletableFuture<CommitOutcome.Committed> commit(CommitRequest request) {
         return new FileCommit(buckets, history, request)
                 .run(forwarder, removal)
                 .thenCompose(committed -> fastWrites
@@ -90,19 +103,30 @@ public record FileCommitter(
                         .thenApply(noted -> committed));
     }
 
-    static Receipt receipt(
-            PutOptions options, ChangeResult.Done done, int copies, Set<NodeId> chunkOwners, Set<NodeId> lacking) {
-        Set<NodeId> owners = new TreeSet<>(chunkOwners);
-        owners.addAll(done.acked());
-        owners.addAll(done.unacked());
-        Set<NodeId> pending = new TreeSet<>(lacking);
-        pending.addAll(done.unacked());
-        return new Receipt(options.durability(), copies, List.copyOf(owners), List.copyOf(pending));
+    /** Commits a put at the owners, under one of these ballots. */
+    CompletableFuture<CommitOutcome.Committed> commit(
+            PutTarget put, VersionId version, Manifest manifest, BallotWindow ballots) {
+        Terms terms = Terms.of(put.options(), ballots, put.call(), put.call().left());
+        return commit(new CommitRequest(put.register(), version, manifest, WriteCondition.of(put.options()), terms));
     }
 
-    /** Whether a fast write can wait on this node's disk. A node without data has none, and that of a drained one may be wiped. */
-    boolean takesFastWrites() {
-        return views.ownsData() && !isLeavingIn(Ownership::newest);
+    /** @param chunks null for a file that is stored within its manifest */
+    static Receipt receipt(PutTarget put, ChangeResult.Done done, @Nullable Upload chunks) {
+        Set<NodeId> pending = new TreeSet<>(done.unacked());
+        Set<NodeId> owners = new TreeSet<>(pending);
+        owners.addAll(done.acked());
+        int copies = done.acked().size();
+        if (chunks != null) {
+            owners.addAll(chunks.owners());
+            pending.addAll(chunks.lackingOwners());
+            copies = Math.min(copies, chunks.fewestCopies());
+        }
+        return new Receipt(put.options().durability(), copies, List.copyOf(owners), List.copyOf(pending));
+    }
+
+    /** Whether a fast write cannot wait on this node's disk. A node without data has none, and that of a drained one may be wiped. */
+    boolean mustReachOwners(Durability durability) {
+        return durability == Durability.FAST && (!views.ownsData() || isLeavingIn(Ownership::newest));
     }
 
     private boolean isLeavingIn(Function<Ownership, View> which) {
@@ -130,15 +154,11 @@ public record FileCommitter(
 
     /** Makes the manifest and the hints for its chunks durable on this node only. {@link FastWrites} delivers it later. */
     CompletableFuture<FileInfo> putFast(
-            RegisterKey register,
-            VersionId version,
-            Manifest manifest,
-            PutOptions options,
-            List<QueueRow> hints,
-            Set<NodeId> chunkOwners) {
+            PutTarget put, VersionId version, Manifest manifest, List<QueueRow> hints, Set<NodeId> chunkOwners) {
+        RegisterKey register = put.register();
         ChangeFunction.Write write = new ChangeFunction.Write(manifest.toBytes(), false);
         return fastWrites
-                .write(register, version, options.isRetry(), write, tables -> hints.forEach(tables::enqueue))
+                .write(register, version, put.options().isRetry(), write, tables -> hints.forEach(tables::enqueue))
                 .thenApply(value ->
                         manifest.info(register, value.id(), false).withReceipt(fastReceipt(register, chunkOwners)));
     }
@@ -151,8 +171,36 @@ public record FileCommitter(
         return new Receipt(Durability.FAST, 1, owners, List.copyOf(pending));
     }
 
+    /** Completes with whether there was a file. */
+    public CompletableFuture<Boolean> delete(
+            String bucket, String key, DeleteOptions asked, VersionId version, CallContext call)
+            throws InvalidRequestException {
+        NameRules.checkFile(bucket, key);
+        refuseFastConditions(asked.durability(), WriteCondition.of(asked));
+        DeleteOptions options = mustReachOwners(asked.durability()) ? asked.withDurability(Durability.QUORUM) : asked;
+        return findBucket(bucket, asked.durability(), call.left())
+                .thenCompose(record -> delete(record.registerOf(bucket, key), options, version, call, call.left()));
+    }
+
+    CompletableFuture<Boolean> delete(
+            RegisterKey register, DeleteOptions options, VersionId version, Patience patience, Duration left) {
+        if (options.durability() == Durability.FAST) {
+            return quotas.noted(
+                    register,
+                    versions.local(register)
+                            .thenCompose(current -> confirmFast(register, patience)
+                                    .thenCompose(waits -> deleteFast(register, version, current, options.isRetry()))));
+        }
+        Manifest marker = Manifest.marker(version, WriteTime.now(loop));
+        Terms terms = Terms.of(options, patience, left);
+        return quotas.noted(
+                        register,
+                        commit(new CommitRequest(register, version, marker, WriteCondition.of(options), terms)))
+                .thenApply(delete -> delete.existed().orElse(options.isRetry()));
+    }
+
     /** Makes a tombstone durable on this node only. Completes with whether the current value is a file. */
-    CompletableFuture<Boolean> deleteFast(
+    private CompletableFuture<Boolean> deleteFast(
             RegisterKey register, VersionId version, RegisterValue current, boolean isRetry) {
         WriteTime now = WriteTime.fast(loop, Optional.of(version), isRetry);
         ChangeFunction.Write write = new ChangeFunction.Write(Manifest.tombstone(Manifest.tokenOf(current), now), true);

@@ -17,17 +17,19 @@ import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Futures;
-import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.encryption.Keystream;
 import io.keplerfs.base.rules.CopyGrants;
+import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.WriteFateResult.Fate;
+import io.keplerfs.files.admission.AsyncSemaphore;
 import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.content.PartLists;
 import io.keplerfs.files.content.Upload;
-import io.keplerfs.files.context.AsyncSemaphore;
+import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.StoredVersion;
@@ -43,33 +45,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /** Copies files, and joins pieces of them. Thread-safe. */
 public final class FileJoiner {
-    /** Each join holds up to a few megabytes of ids and hints. */
-    private static final int MOST_RUNNING = 16;
-
     private final NodeContext node;
     private final CurrentVersionReader versions;
     private final BucketCatalog buckets;
-    private final FileWriter writer;
+    private final FilePut put;
     private final PieceReader reader;
-    private final AsyncSemaphore turns =
-            new AsyncSemaphore(MOST_RUNNING, "this node joins " + MOST_RUNNING + " files already");
 
     public FileJoiner(
-            NodeContext node,
-            CurrentVersionReader versions,
-            BucketCatalog buckets,
-            FileWriter writer,
-            PartLists partLists) {
+            NodeContext node, CurrentVersionReader versions, BucketCatalog buckets, FilePut put, PartLists partLists) {
         this.node = node;
         this.versions = versions;
         this.buckets = buckets;
-        this.writer = writer;
-        this.reader = new PieceReader(node, versions, partLists, writer.encryption());
+        this.put = put;
+        this.reader = new PieceReader(node, versions, partLists, put.encryption());
     }
 
     public static void refuseFast(PutOptions options) throws InvalidRequestException {
@@ -81,25 +73,26 @@ public final class FileJoiner {
 
     /** @param options with a version id */
     public CompletableFuture<FileInfo> join(
-            String bucket, String key, List<Piece> pieces, PutOptions options, Patience patience) {
+            String bucket, String key, List<Piece> pieces, PutOptions options, CallContext call) {
         if (options.notesAtEnd().isPresent()) {
-            return writer.chunkedPut()
+            return put.chunked()
                     .withLastNotesOnWorker(options)
-                    .thenCompose(noted -> join(bucket, key, pieces, noted, patience));
+                    .thenCompose(noted -> join(bucket, key, pieces, noted, call));
         }
         CompletableFuture<FileInfo> written = pieces.size() == 1
-                ? find(pieces.get(0), options.timeout())
+                ? find(pieces.get(0), call.left())
                         .thenCompose(source -> describe(bucket, key, source, options)
-                                .thenCompose(described -> copy(bucket, key, source, described, patience)))
+                                .thenCompose(
+                                        described -> Futures.start(() -> copy(bucket, key, source, described, call))))
                         .exceptionallyCompose(Futures.recover(
                                 ForbiddenException.class,
                                 refused -> failedFuture(explained(refused, bucket, key, pieces.get(0)))))
-                : joinAll(bucket, key, pieces, options, patience);
+                : joinAll(bucket, key, pieces, options, call);
         return !options.isRetry()
                 ? written
-                : written.thenCompose(file -> asStored(file, options.timeout()))
+                : written.thenCompose(file -> asStored(file, call.left()))
                         .exceptionallyCompose(Futures.recover(
-                                NotFoundException.class, gone -> earlierAttempt(bucket, key, options, gone)));
+                                NotFoundException.class, gone -> earlierAttempt(bucket, key, options, call, gone)));
     }
 
     /** The usual advice for a full bucket is to delete older versions. Whoever restores one must keep them. */
@@ -118,33 +111,24 @@ public final class FileJoiner {
 
     /** Gathers the bytes of the first pieces as long as they fit into a manifest. Only a larger file needs an upload. */
     private CompletableFuture<FileInfo> joinAll(
-            String bucket, String key, List<Piece> pieces, PutOptions options, Patience patience) {
+            String bucket, String key, List<Piece> pieces, PutOptions options, CallContext call) {
         Sources sources = new Sources(pieces, options);
         // The record of the bucket tells how much fits.
-        return buckets.require(bucket, options.timeout())
-                .thenCompose(known -> writer.encryption()
-                        .forNew(
-                                bucket,
-                                known,
-                                options,
-                                target -> sources.gather(bucket)
-                                        .thenCompose(tooLarge -> tooLarge.isEmpty()
-                                                ? putInline(
-                                                        bucket,
-                                                        key,
-                                                        new Manifest.Inline(
-                                                                target.encrypt(sources.gathered.toByteArray())),
-                                                        target.options(),
-                                                        patience)
-                                                : write(
-                                                        bucket,
-                                                        key,
-                                                        target.options(),
-                                                        join -> sources.addAll(
-                                                                recoding(join, target.keystream(), options),
-                                                                tooLarge.get()),
-                                                        writer.checkingKey(bucket, target.options(), CommitGate.OPEN),
-                                                        patience))));
+        return buckets.require(bucket, call.left())
+                .thenCompose(known -> put.encryption().forNew(bucket, known, options, target -> {
+                    PutTarget to = new PutTarget(known.registerOf(bucket, key), target.options(), call);
+                    call.deadline.suspend();
+                    return sources.gather(bucket).thenCompose(tooLarge -> {
+                        call.deadline.restart();
+                        if (tooLarge.isEmpty()) {
+                            return put.putInline(
+                                    to, new Manifest.Inline(target.encrypt(sources.gathered.toByteArray())));
+                        }
+                        Function<Join, CompletableFuture<Manifest>> all =
+                                join -> sources.addAll(recoding(join, target.keystream(), options), tooLarge.get());
+                        return write(to, all, CommitGate.OPEN);
+                    });
+                }));
     }
 
     Recoding recoding(Join join, Optional<Keystream> target, PutOptions given) {
@@ -205,66 +189,37 @@ public final class FileJoiner {
 
     /** A whole file in chunks is shared however small it is, because that moves no byte. */
     private boolean staysInline(String bucket, int bytesBefore, StoredRange source, PutOptions options) {
-        return !source.isShared() && writer.inline().fits(bucket, bytesBefore + source.length(), options);
-    }
-
-    private CompletableFuture<FileInfo> putInline(
-            String bucket, String key, Manifest.Inline content, PutOptions options, Patience patience) {
-        return writer.putInline(bucket, key, content, options, options.version().orElseThrow(), patience);
+        return !source.isShared() && put.inline().fits(bucket, bytesBefore + source.length(), options);
     }
 
     private CompletableFuture<FileInfo> copy(
-            String bucket, String key, StoredRange source, PutOptions options, Patience patience) {
-        try {
-            NameRules.checkDescription(options);
-        } catch (InvalidRequestException tooLong) {
-            return failedFuture(tooLong);
-        }
-        return buckets.require(bucket, options.timeout()).thenCompose(target -> {
+            String bucket, String key, StoredRange source, PutOptions options, CallContext call)
+            throws InvalidRequestException {
+        NameRules.checkDescription(options);
+        return buckets.require(bucket, call.left()).thenCompose(target -> {
+            RegisterKey register = target.registerOf(bucket, key);
             if (source.isWhole() && PieceReader.needsDecryption(source, options)) {
-                return writer.encryption()
-                        .forCopy(
-                                bucket,
-                                source.manifest().notes(),
-                                target,
-                                options,
-                                shared -> copy(
-                                        bucket,
-                                        key,
-                                        source,
-                                        shared,
-                                        new FileEncryption.Write(shared, Optional.empty()),
-                                        patience));
+                Function<PutOptions, CompletableFuture<FileInfo>> asStored = shared ->
+                        copy(register, source, shared, new FileEncryption.Write(shared, Optional.empty()), call);
+                return put.encryption().forCopy(bucket, source.manifest().notes(), target, options, asStored);
             }
-            return writer.encryption()
-                    .forNew(bucket, target, options, anew -> copy(bucket, key, source, options, anew, patience));
+            return put.encryption()
+                    .forNew(bucket, target, options, anew -> copy(register, source, options, anew, call));
         });
     }
 
     private CompletableFuture<FileInfo> copy(
-            String bucket,
-            String key,
-            StoredRange source,
-            PutOptions given,
-            FileEncryption.Write target,
-            Patience patience) {
-        PutOptions options = target.options();
+            RegisterKey register, StoredRange source, PutOptions given, FileEncryption.Write target, CallContext call) {
+        PutTarget to = new PutTarget(register, target.options(), call);
         if (source.manifest().content() instanceof Manifest.Inline inline
                 && target.key().isEmpty()
                 && !PieceReader.needsDecryption(source, given)) {
-            return source.copyOf(inline).thenCompose(content -> putInline(bucket, key, content, options, patience));
+            return source.copyOf(inline).thenCompose(content -> put.putInline(to, content));
         }
-        return staysInline(bucket, 0, source, options)
+        return staysInline(BucketNames.bucketOf(register.bucket()), 0, source, to.options())
                 ? reader.content(source, given)
-                        .thenCompose(bytes ->
-                                putInline(bucket, key, new Manifest.Inline(target.encrypt(bytes)), options, patience))
-                : write(
-                        bucket,
-                        key,
-                        options,
-                        join -> recoding(join, target.keystream(), given).copy(source),
-                        writer.checkingKey(bucket, options, CommitGate.OPEN),
-                        patience);
+                        .thenCompose(bytes -> put.putInline(to, new Manifest.Inline(target.encrypt(bytes))))
+                : write(to, join -> recoding(join, target.keystream(), given).copy(source), CommitGate.OPEN);
     }
 
     /** The copy of a whole file takes over its description, with those grants that count for the original. */
@@ -299,19 +254,13 @@ public final class FileJoiner {
 
     /** Writes the file that a join builds. */
     CompletableFuture<FileInfo> write(
-            String bucket,
-            String key,
-            PutOptions options,
-            Function<Join, CompletableFuture<Manifest>> build,
-            CommitGate gate,
-            Patience patience) {
-
-        BiFunction<RegisterKey, Upload, CompletableFuture<Manifest>> join =
-                (register, upload) -> build.apply(new Join(node, versions, upload));
-        return turns.inTurn(
+            PutTarget to, Function<Join, CompletableFuture<Manifest>> build, CommitGate gate) {
+        Function<Upload, CompletableFuture<Manifest>> join = upload -> build.apply(new Join(node, versions, upload));
+        AsyncSemaphore joins = node.limits().budget().joins;
+        return joins.inTurn(
                 node.loop(),
-                options.timeout(),
-                () -> writer.chunkedPut().run(bucket, key, options, join, gate, patience));
+                to.call().deadline.leftToWait(),
+                () -> put.chunked().run(to, join, gate));
     }
 
     /** The first attempt may have found other versions of the sources than this one. */
@@ -325,15 +274,15 @@ public final class FileJoiner {
 
     /** The source of a repeated join is gone. The first attempt may have found it, and may even have replaced it. */
     private CompletableFuture<FileInfo> earlierAttempt(
-            String bucket, String key, PutOptions options, NotFoundException gone) {
+            String bucket, String key, PutOptions options, CallContext call, NotFoundException gone) {
         VersionId version = options.version().orElseThrow();
         IndeterminateException unknown = new IndeterminateException(
                 gone.getMessage() + ", but an earlier attempt may have written version " + version
                         + ". Read the target to see what it holds",
                 version);
-        return buckets.registerOf(bucket, key, options.timeout())
+        return buckets.registerOf(bucket, key, call.left())
                 .thenCompose(register -> node.registers()
-                        .resolve(register, version, BallotWindow.ANY, options.timeout())
+                        .resolve(register, version, BallotWindow.ANY, call.left())
                         .exceptionallyCompose(Futures.translate(UnavailableException.class, tooFew -> unknown))
                         .thenCompose(resolved -> versions.find(register, resolved.current(), Optional.of(version))
                                 .thenCompose(found -> found.isPresent()

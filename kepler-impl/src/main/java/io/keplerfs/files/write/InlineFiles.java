@@ -2,14 +2,13 @@ package io.keplerfs.files.write;
 
 import io.keplerfs.Durability;
 import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Loop;
-import io.keplerfs.files.context.AsyncSemaphore;
+import io.keplerfs.files.admission.NodeBudget;
 import io.keplerfs.files.context.UploadSource;
 import io.keplerfs.settings.Settings;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -21,23 +20,17 @@ import java.util.function.Supplier;
  * change of a history writes all of its recent versions, and a node reads all of its pending fast writes at once.
  */
 public final class InlineFiles {
-    /** The register of a put holds some six copies of the content. */
-    static final int MOST_COMMITS = 64;
-    /** Streams that may be read beyond the size of a small file. Further ones become chunks, whose buffers have their own limit. */
-    static final int MOST_STREAMS = 256;
-
     private final int smallBytes;
     private final int mediumBytes;
     private final Predicate<String> keepsVersions;
-    private final AsyncSemaphore commits =
-            new AsyncSemaphore(MOST_COMMITS, "too many puts run on this node, or other nodes are too slow");
-    private final Semaphore streams = new Semaphore(MOST_STREAMS);
+    private final NodeBudget budget;
 
     /** @param keepsVersions whether a bucket does, as far as this node knows. A wrong answer costs only time */
-    public InlineFiles(int smallBytes, int mediumBytes, Predicate<String> keepsVersions) {
+    public InlineFiles(int smallBytes, int mediumBytes, Predicate<String> keepsVersions, NodeBudget budget) {
         this.smallBytes = smallBytes;
         this.mediumBytes = mediumBytes;
         this.keepsVersions = keepsVersions;
+        this.budget = budget;
     }
 
     /** Whether a file of this size is stored within its manifest. */
@@ -57,10 +50,12 @@ public final class InlineFiles {
             PutOptions options,
             Function<Optional<byte[]>, CompletableFuture<T>> put) {
         return upTo(smallBytes, source).thenCompose(small -> {
-            if (small.isPresent() || !fits(bucket, smallBytes + 1, options) || !streams.tryAcquire()) {
+            if (small.isPresent() || !fits(bucket, smallBytes + 1, options) || !budget.mediumStreams.tryAcquire()) {
                 return put.apply(small);
             }
-            return upTo(mediumBytes, source).thenCompose(put).whenComplete((done, failure) -> streams.release());
+            return upTo(mediumBytes, source)
+                    .thenCompose(put)
+                    .whenComplete((done, failure) -> budget.mediumStreams.release());
         });
     }
 
@@ -70,7 +65,10 @@ public final class InlineFiles {
     }
 
     /** Runs the commit of a file. One above the default size of small files waits for its turn. */
-    <T> CompletableFuture<T> inTurn(Loop loop, int sizeBytes, Duration timeout, Supplier<CompletableFuture<T>> commit) {
-        return sizeBytes <= Settings.SMALL_INLINE_BYTES ? commit.get() : commits.inTurn(loop, timeout, commit);
+    <T> CompletableFuture<T> inTurn(
+            Loop loop, int sizeBytes, Deadline deadline, Supplier<CompletableFuture<T>> commit) {
+        return sizeBytes <= Settings.SMALL_INLINE_BYTES
+                ? commit.get()
+                : budget.mediumCommits.inTurn(loop, deadline.leftToWait(), commit);
     }
 }

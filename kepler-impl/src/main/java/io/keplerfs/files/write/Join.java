@@ -13,7 +13,6 @@ import io.keplerfs.cluster.replication.StoredChunkPins;
 import io.keplerfs.files.content.ChunkOffsets;
 import io.keplerfs.files.content.FileRangeReader;
 import io.keplerfs.files.content.Upload;
-import io.keplerfs.files.context.ChunkBufferPool;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.format.ChunkPage;
 import io.keplerfs.files.format.Manifest;
@@ -120,7 +119,7 @@ public final class Join {
 
     /** Appends bytes that are in no chunk. Neighbours share one, because a chunk costs far more than its bytes. */
     CompletableFuture<Void> addLoose(byte[] bytes) {
-        int most = Math.min(MOST_LOOSE_BYTES, node.limits().uploadBuffers().sizeBytes());
+        int most = Math.min(MOST_LOOSE_BYTES, node.uploadBuffers().sizeBytes());
         sizeBytes += bytes.length;
         return (loose.size() + bytes.length > most ? storeLoose() : CompletableFuture.<Void>completedFuture(null))
                 .thenRun(() -> loose.writeBytes(bytes));
@@ -186,21 +185,26 @@ public final class Join {
                 chunk -> storeAnew(chunk, Objects.requireNonNull(unpinned.get(chunk)), 0, chunk.sizeBytes()));
     }
 
-    /**
-     * Holds a buffer of the uploads meanwhile, so that joins and puts share one limit of memory. A whole chunk must keep its id, so its
-     * hash is checked. An edge is checked like any read of a range.
-     */
+    /** A whole chunk must keep its id, so its hash is checked. An edge is checked like any read of a range. */
     private CompletableFuture<ChunkRef> storeAnew(ChunkRef chunk, Origin origin, int from, int length) {
-        ChunkBufferPool buffers = node.limits().uploadBuffers();
-        return buffers.acquire(loop, timeout)
-                .thenCompose(turn -> unlessGone(
-                                origin,
-                                node.chunkReader()
-                                        .read(chunk, origin.pin(), from, length, length == chunk.sizeBytes(), timeout))
-                        .thenApplyAsync(
-                                LentBuffer::copyAndRelease, node.workers().hashing())
-                        .thenCompose(upload::store)
-                        .whenComplete((stored, failure) -> buffers.release(turn)));
+        return node.uploadBuffers()
+                .inTurn(
+                        loop,
+                        timeout,
+                        () -> unlessGone(
+                                        origin,
+                                        node.chunkReader()
+                                                .read(
+                                                        chunk,
+                                                        origin.pin(),
+                                                        from,
+                                                        length,
+                                                        length == chunk.sizeBytes(),
+                                                        timeout))
+                                .thenApplyAsync(
+                                        LentBuffer::copyAndRelease,
+                                        node.workers().hashing())
+                                .thenCompose(upload::store));
     }
 
     /** A chunk that no node has is no damage if its version was deleted. */

@@ -16,18 +16,18 @@ import io.keplerfs.PartUploadInfo.State;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.CompletionFailures;
-import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.encryption.SaltedTag;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.content.RunningUploads;
+import io.keplerfs.files.context.CallContext;
+import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.PartUploadName;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.write.PartUploadRecord.Attempt;
 import io.keplerfs.values.VersionId;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -63,8 +63,7 @@ public final class PartCompletion {
     private final PartUploadRecords records;
     private final PartUploadName name;
     private final PutOptions given;
-    private final Patience patience;
-    private final Duration timeout;
+    private final CallContext call;
 
     /** The record as this completion has set it to COMPLETING. */
     private volatile @Nullable PartUploadRecord claimed;
@@ -76,15 +75,14 @@ public final class PartCompletion {
             RunningUploads uploads,
             PartUploadName name,
             PutOptions given,
-            Patience patience) {
+            CallContext call) {
         this.parts = parts;
         this.buckets = buckets;
         this.uploads = uploads;
         this.records = parts.records();
         this.name = name;
         this.given = given;
-        this.patience = patience;
-        this.timeout = given.timeout();
+        this.call = call;
     }
 
     /** The tags of the chosen parts by number. */
@@ -101,10 +99,10 @@ public final class PartCompletion {
     public CompletableFuture<FileInfo> run(Optional<SortedMap<Integer, String>> choice) {
         return unlessDone(
                 choice,
-                open -> parts.writer()
+                open -> parts.put()
                         .encryption()
                         .requireShared(name.bucket(), open.notes(), given)
-                        .thenCompose(allowed -> parts.list(name, timeout))
+                        .thenCompose(allowed -> listParts())
                         .thenCompose(stored -> check(open, choice, stored))
                         .thenCompose(tags -> write(open, tags))
                         // The reason may be a completion through another node, which has written the file and deleted
@@ -114,10 +112,16 @@ public final class PartCompletion {
                                 : failedFuture(failure)));
     }
 
+    /** Thousands of parts take many pages, and each has the whole timeout. */
+    private CompletableFuture<List<PartInfo>> listParts() {
+        call.deadline.suspend();
+        return parts.list(name, call.left()).whenComplete((listed, failure) -> call.deadline.restart());
+    }
+
     private CompletableFuture<FileInfo> unlessDone(
             Optional<SortedMap<Integer, String>> choice,
             Function<PartUploadRecord, CompletableFuture<FileInfo>> ifOpen) {
-        return records.settled(name, timeout)
+        return records.settled(name, call.left())
                 .thenCompose(found -> PartUploadRecords.require(name, found))
                 .thenCompose(record -> {
                     if (record.state() == State.OPEN) {
@@ -160,7 +164,7 @@ public final class PartCompletion {
         ChunkedPut.CommitGate gate = new ChunkedPut.CommitGate() {
             @Override
             public CompletableFuture<BallotWindow> pass(VersionId version, Manifest manifest) {
-                return buckets.requireSpace(name.bucket(), timeout)
+                return buckets.requireSpace(name.bucket(), call.left())
                         .thenCompose(same -> claim(open, version, choice, manifest));
             }
 
@@ -170,14 +174,9 @@ public final class PartCompletion {
                 return 0;
             }
         };
-        return parts.joiner()
-                .write(
-                        BucketNames.bucketOf(name.bucket()),
-                        name.key(),
-                        options(open, choice),
-                        join -> addParts(join, tags),
-                        gate,
-                        patience)
+        return buckets.registerOf(BucketNames.bucketOf(name.bucket()), name.key(), call.left())
+                .thenCompose(file -> parts.joiner()
+                        .write(new PutTarget(file, options(open, choice), call), join -> addParts(join, tags), gate))
                 .exceptionallyCompose(failure -> reopen(open, failure).thenCompose(tried -> failedFuture(failure)))
                 .thenCompose(this::finish);
     }
@@ -192,7 +191,7 @@ public final class PartCompletion {
                 .withNotes(given.notes().equals(Notes.NONE) ? open.notes() : given.notes());
         VersionId own = given.version().orElseThrow();
         PutOptions asked = given.notesAtEnd().map(options::withNotesAtEnd).orElse(options);
-        PutOptions noted = parts.writer()
+        PutOptions noted = parts.put()
                 .encryption()
                 .forCompletion(open.notes(), given.storedBytes() ? asked.withStoredBytes() : asked);
         return open.attempt()
@@ -204,7 +203,7 @@ public final class PartCompletion {
     /** Compares the tags again, because a part may have been replaced or deleted since the check. */
     private CompletableFuture<Manifest> addParts(Join join, SortedMap<Integer, String> tags) {
         Map<Integer, String> left = new TreeMap<>(tags);
-        return parts.forEach(name, timeout, stored -> {
+        return parts.forEach(name, call.left(), stored -> {
                     PartInfo part = Parts.info(stored);
                     return isChosen(left, part.number(), part.tag()) && left.remove(part.number()) != null
                             ? join.add(part.number(), part.tag(), stored)
@@ -220,7 +219,7 @@ public final class PartCompletion {
             boolean versioned = buckets.known(name.bucket()).settings().versioning() == Versioning.ON;
             Attempt attempt = new Attempt(
                     version, fence, choice, manifest.sizeBytes(), date, Optional.empty(), versioned, manifest.notes());
-            return records.become(name, open, State.COMPLETING, Optional.of(attempt), timeout)
+            return records.become(name, open, State.COMPLETING, Optional.of(attempt), call.left())
                     .thenApply(mine -> {
                         claimed = open.become(
                                 State.COMPLETING,
@@ -236,7 +235,7 @@ public final class PartCompletion {
         PartUploadRecord completing = claimed;
         return completing == null || CompletionFailures.unwrap(failure) instanceof IndeterminateException
                 ? completedFuture(null)
-                : records.become(name, completing, State.OPEN, open.attempt(), timeout)
+                : records.become(name, completing, State.OPEN, open.attempt(), call.left())
                         .exceptionally(settledLater -> null);
     }
 
@@ -244,7 +243,7 @@ public final class PartCompletion {
     private CompletableFuture<FileInfo> finish(FileInfo file) {
         PartUploadRecord completing = Objects.requireNonNull(claimed);
         Optional<Attempt> answered = completing.attempt().map(attempt -> attempt.answered(file));
-        return records.become(name, completing, State.DONE, answered, timeout)
+        return records.become(name, completing, State.DONE, answered, call.left())
                 .thenRun(() -> parts.deleteSoon(name))
                 .handle((done, settledLater) -> file);
     }

@@ -13,6 +13,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.async.Times;
@@ -111,13 +112,13 @@ public record PartUploadRecords(
 
     /** Reads a record that is not COMPLETING. Waits for the end of a commit, and settles one whose time is over. */
     public CompletableFuture<Optional<PartUploadRecord>> settled(PartUploadName name, Duration timeout) {
-        long begunNanos = loop.nanoTime();
+        Deadline deadline = Deadline.after(loop, timeout);
         return read(name, timeout).thenCompose(found -> {
             if (found.isEmpty() || found.get().state() != State.COMPLETING) {
                 return completedFuture(found);
             }
-            return settle(name, found.get(), timeout).thenCompose(tried -> {
-                Duration left = timeout.minusNanos(loop.nanoTime() - begunNanos);
+            return settle(name, found.get(), deadline.left()).thenCompose(tried -> {
+                Duration left = deadline.left();
                 return left.compareTo(LOOK_AGAIN) > 0
                         ? settled(name, left)
                         : failedFuture(

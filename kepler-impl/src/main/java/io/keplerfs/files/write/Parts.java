@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.common.hash.Hashing;
+import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
@@ -25,6 +26,8 @@ import io.keplerfs.base.encryption.SaltedTag;
 import io.keplerfs.cluster.register.value.ListResult;
 import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.content.Upload;
+import io.keplerfs.files.context.CallContext;
+import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.context.RegisterReader;
 import io.keplerfs.files.context.UploadSource;
 import io.keplerfs.files.format.BucketRecord;
@@ -40,7 +43,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -49,12 +51,7 @@ import java.util.function.Supplier;
  * like any other. It is never inline, and its metadata holds its tag. Thread-safe.
  */
 public record Parts(
-        Loop loop,
-        RegisterReader reader,
-        PartUploadRecords records,
-        FileWriter writer,
-        FileJoiner joiner,
-        Lister lister) {
+        Loop loop, RegisterReader reader, PartUploadRecords records, FilePut put, FileJoiner joiner, Lister lister) {
     private static final String TAG = "tag";
 
     /**
@@ -70,9 +67,8 @@ public record Parts(
         }
     }
 
-    public CompletableFuture<PartInfo> put(
-            PartUploadName name, int number, UploadSource source, PutOptions given, Patience patience) {
-        RegisterKey part = name.part(number);
+    public CompletableFuture<PartInfo> put(PartUploadName name, int number, UploadSource source, PutOptions given) {
+        PutTarget part = new PutTarget(name.part(number), plain(given), source.call());
         boolean hasOwnTag =
                 given.notesAtEnd().isPresent() || !given.notes().tag().isEmpty();
         Supplier<String> sha256 = hasOwnTag ? () -> "" : source.startSha256();
@@ -80,21 +76,19 @@ public record Parts(
         return whileOpen(
                 name,
                 number,
-                given.timeout(),
+                source.call(),
                 record -> cipherOf(name, record, given).thenCompose(cipher -> {
                     cipher.keystream.ifPresent(source::encryptWith);
-                    BiFunction<RegisterKey, Upload, CompletableFuture<Manifest>> store =
-                            (register, upload) -> writer.chunkedPut()
-                                    .store(register, upload, source, patience)
-                                    .thenCompose(manifest -> tagOf(given, sha256)
-                                            .thenCompose(tag -> tagged(record, number, manifest, cipher.tag(tag))));
-                    return writer.chunkedPut()
-                            .run(part.bucket(), part.key(), plain(given), store, CommitGate.of(source), patience);
+                    Function<Upload, CompletableFuture<Manifest>> store = upload -> put.chunked()
+                            .store(part, upload, source)
+                            .thenCompose(manifest -> tagOf(given, sha256)
+                                    .thenCompose(tag -> tagged(record, number, manifest, cipher.tag(tag))));
+                    return put.chunked().run(part, store, CommitGate.OPEN);
                 }));
     }
 
     private CompletableFuture<PartCipher> cipherOf(PartUploadName name, PartUploadRecord record, PutOptions given) {
-        FileEncryption encryption = writer.encryption();
+        FileEncryption encryption = put.encryption();
         return encryption
                 .requireShared(name.bucket(), record.notes(), given)
                 .thenCompose(allowed -> given.storedBytes()
@@ -109,35 +103,27 @@ public record Parts(
     }
 
     public CompletableFuture<PartInfo> join(
-            PartUploadName name, int number, Piece piece, PutOptions given, Patience patience) {
+            PartUploadName name, int number, Piece piece, PutOptions given, CallContext call) {
+        PutTarget part = new PutTarget(name.part(number), plain(given), call);
         return whileOpen(
                 name,
                 number,
-                given.timeout(),
+                call,
                 record -> cipherOf(name, record, given)
-                        .thenCompose(cipher -> join(name.part(number), record, piece, cipher, given, patience)));
-    }
-
-    private CompletableFuture<FileInfo> join(
-            RegisterKey part,
-            PartUploadRecord record,
-            Piece piece,
-            PartCipher cipher,
-            PutOptions given,
-            Patience patience) {
-        return joiner.find(piece, given.timeout()).thenCompose(source -> {
-            Supplier<String> range = () -> shortHash(source.version() + " " + source.offset() + " " + source.end());
-            Function<Join, CompletableFuture<Manifest>> copy = join -> joiner.recoding(join, cipher.keystream, given)
-                    .copy(source)
-                    .thenCompose(manifest -> tagOf(given, range)
-                            .thenCompose(
-                                    tag -> tagged(record, PartUploadName.numberOf(part), manifest, cipher.tag(tag))));
-            return joiner.write(part.bucket(), part.key(), plain(given), copy, CommitGate.OPEN, patience);
-        });
+                        .thenCompose(cipher -> joiner.find(piece, call.left()).thenCompose(source -> {
+                            Supplier<String> range =
+                                    () -> shortHash(source.version() + " " + source.offset() + " " + source.end());
+                            Function<Join, CompletableFuture<Manifest>> copy = join -> joiner.recoding(
+                                            join, cipher.keystream, given)
+                                    .copy(source)
+                                    .thenCompose(manifest -> tagOf(given, range)
+                                            .thenCompose(tag -> tagged(record, number, manifest, cipher.tag(tag))));
+                            return joiner.write(part, copy, CommitGate.OPEN);
+                        })));
     }
 
     private CompletableFuture<String> tagOf(PutOptions given, Supplier<String> otherwise) {
-        return writer.chunkedPut()
+        return put.chunked()
                 .withLastNotesOnWorker(given)
                 .thenApply(noted -> noted.notes().tag().isEmpty()
                         ? otherwise.get()
@@ -158,17 +144,17 @@ public record Parts(
     private CompletableFuture<PartInfo> whileOpen(
             PartUploadName name,
             int number,
-            Duration timeout,
+            CallContext call,
             Function<PartUploadRecord, CompletableFuture<FileInfo>> write) {
-        return requireOpen(name, timeout)
+        return requireOpen(name, call.left())
                 .thenCompose(record -> {
                     int most = record.layout().map(PartLayout::parts).orElse(PartUpload.MAX_PARTS);
                     return number < 1 || number > most
                             ? failedFuture(new InvalidRequestException(
                                     name + " has the parts 1 to " + most + ", not " + number))
-                            : records.touch(name, record, timeout).thenCompose(touched -> write.apply(record));
+                            : records.touch(name, record, call.left()).thenCompose(touched -> write.apply(record));
                 })
-                .thenCompose(file -> requireOpen(name, timeout)
+                .thenCompose(file -> requireOpen(name, call.left())
                         .exceptionallyCompose(Futures.translate(
                                 UnavailableException.class,
                                 unknown -> new IndeterminateException(
@@ -261,6 +247,10 @@ public record Parts(
     }
 
     CompletableFuture<Boolean> delete(RegisterKey part) {
-        return writer.delete(part.bucket(), part.key());
+        DeleteOptions options = DeleteOptions.defaults();
+        return put.node()
+                .registers()
+                .newVersion()
+                .thenCompose(id -> put.committer().delete(part, options, id, Patience.ENDLESS, options.timeout()));
     }
 }

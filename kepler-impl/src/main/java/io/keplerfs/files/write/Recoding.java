@@ -2,7 +2,6 @@ package io.keplerfs.files.write;
 
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.encryption.Keystream;
-import io.keplerfs.files.context.ChunkBufferPool;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.format.Manifest;
 import java.util.List;
@@ -39,7 +38,7 @@ record Recoding(PieceReader reader, Join join, Optional<Keystream> target, PutOp
     }
 
     private CompletableFuture<Void> addAnew(StoredRange rest, Optional<Keystream> cipher) {
-        int step = reader.node().limits().uploadBuffers().sizeBytes();
+        int step = reader.node().uploadBuffers().sizeBytes();
         List<Long> starts = LongStream.iterate(rest.offset(), start -> start < rest.end(), start -> start + step)
                 .boxed()
                 .toList();
@@ -57,16 +56,16 @@ record Recoding(PieceReader reader, Join join, Optional<Keystream> target, PutOp
                                 cipher));
     }
 
-    /** Holds a buffer of the uploads meanwhile, so that joins and puts share one limit of memory. */
     private CompletableFuture<Void> addSlice(StoredRange slice, Optional<Keystream> cipher) {
         NodeContext node = reader.node();
-        ChunkBufferPool buffers = node.limits().uploadBuffers();
-        return buffers.acquire(node.loop(), given.timeout())
-                .thenCompose(turn -> reader.stored(slice, given.timeout())
-                        .thenComposeAsync(
-                                bytes -> join.addOwn(apply(target, apply(cipher, bytes))),
-                                node.workers().hashing())
-                        .whenComplete((added, failure) -> buffers.release(turn)));
+        return node.uploadBuffers()
+                .inTurn(
+                        node.loop(),
+                        given.timeout(),
+                        () -> reader.stored(slice, given.timeout())
+                                .thenComposeAsync(
+                                        bytes -> join.addOwn(apply(target, apply(cipher, bytes))),
+                                        node.workers().hashing()));
     }
 
     private static byte[] apply(Optional<Keystream> cipher, byte[] bytes) {

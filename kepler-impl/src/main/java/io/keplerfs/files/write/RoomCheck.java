@@ -3,15 +3,12 @@ package io.keplerfs.files.write;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import io.keplerfs.Durability;
-import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.cluster.register.OwnerSets;
 import io.keplerfs.cluster.replication.DiskUsageRpc;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.view.Views;
-import io.keplerfs.files.context.ManifestCommitter;
-import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.spi.Store;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -23,20 +20,20 @@ public record RoomCheck(Store store, Views views, Rpc rpc) {
      * delete, and it would use the space that is kept for deletes. To save the others a round trip, only a node whose own disk is
      * full asks the owners.
      */
-    CompletableFuture<@Nullable Void> require(RegisterKey register, int bytes, PutOptions options) {
+    CompletableFuture<@Nullable Void> require(PutTarget put, int bytes) {
         Store.Usage usage = store.usage();
         if (bytes == 0 || usage.hasRoomForNew(bytes)) {
             return completedFuture(null);
         }
-        String refused = "put " + ManifestCommitter.name(register) + ": ";
-        if (options.durability() == Durability.FAST) {
+        String refused = "put " + put.name() + ": ";
+        if (put.isFast()) {
             return failedFuture(UnavailableException.noSpace(
                     refused + "the disk of this node is full (" + usage.freeBytes() + " bytes free, "
                             + usage.newBytesFloor()
                             + " are kept for deletes and repair), and a fast put is stored there first. Delete files, add disk, or ask another node",
                     null));
         }
-        OwnerSets owners = views.ownersOf(register);
+        OwnerSets owners = views.ownersOf(put.register());
         return new DiskUsageRpc(rpc)
                 .full(owners.owners())
                 .thenCompose(full -> full.isEmpty() || owners.isMajority(owner -> !full.contains(owner))

@@ -21,7 +21,7 @@ class FileRangeReaderTest {
                 cluster.await(cluster.node(1).bucket().snapshotAsync("a", GetOptions.defaults()));
         Loop loop = file.reader().loop();
         CompletableFuture<byte[]> other = new CompletableFuture<>();
-        file.calls().running().budget().arrays().inTurn(loop, Integer.MAX_VALUE, Duration.ofMinutes(1), () -> other);
+        file.calls().running().budget().arrays.inTurn(loop, Integer.MAX_VALUE, Duration.ofMinutes(1), () -> other);
 
         assertThatThrownBy(() -> cluster.await(file.readAsync(0, content.length)))
                 .hasMessageContaining("read into arrays");
@@ -43,7 +43,7 @@ class FileRangeReaderTest {
         for (int stalled = 0; stalled < 100; stalled++) {
             cluster.await(new FileRangeReader(file, 0, content.length).next());
         }
-        assertThat(file.reader().readPermits().availablePermits()).isZero();
+        assertThat(file.reader().budget().readChunks.tryAcquire()).isFalse();
         long beganNanos = file.reader().loop().nanoTime();
 
         assertThat(cluster.get(1, "a")).isEqualTo(content);

@@ -1,17 +1,18 @@
 package io.keplerfs.files.context;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.IndeterminateException;
-import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Patience;
+import io.keplerfs.files.admission.Demand;
+import io.keplerfs.sim.SimLoop;
+import io.keplerfs.sim.SimProcess;
 import io.keplerfs.values.VersionId;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.Supplier;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 class ApplicationCallsTest {
@@ -19,18 +20,15 @@ class ApplicationCallsTest {
 
     @Test
     void aWriteThatLosesItsThreadsMayStillAppearOnceItsCommitHasBegun() {
-        assertThatThrownBy(rejected(calls.writing(completedFuture(VersionId.notBefore(1, 2))))::join)
+        assertThatThrownBy(rejected(call -> call.beginCommit(VersionId.notBefore(1, 2)))::join)
                 .hasCauseInstanceOf(IndeterminateException.class);
-        assertThatThrownBy(rejected(calls.writing(new CompletableFuture<>()))::join)
-                .hasCauseInstanceOf(UnavailableException.class);
+        assertThatThrownBy(rejected(call -> {})::join).hasCauseInstanceOf(UnavailableException.class);
     }
 
-    private CompletableFuture<Object> rejected(Supplier<KeplerException> ifCutOff) {
+    private CompletableFuture<Object> rejected(Consumer<CallContext> before) {
+        CallContext call = new CallContext(calls, new SimProcess(new SimLoop(1), 0), Demand.OTHER, Patience.ENDLESS);
+        before.accept(call);
         return calls.track(
-                new CompletableFuture<>(),
-                Runnable::run,
-                Duration.ofSeconds(30),
-                ifCutOff,
-                () -> failedFuture(new RejectedExecutionException()));
+                new CompletableFuture<>(), Runnable::run, call, () -> failedFuture(new RejectedExecutionException()));
     }
 }

@@ -5,8 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.NotFoundException;
-import io.keplerfs.ProgressListener;
+import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Patience;
+import io.keplerfs.files.admission.Demand;
+import io.keplerfs.sim.SimLoop;
+import io.keplerfs.sim.SimProcess;
 import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -15,6 +19,7 @@ import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
@@ -23,10 +28,17 @@ import org.junit.jupiter.api.Test;
 class UploadSourceTest {
     private static final VersionId VERSION = new VersionId(new UUID(0, 7));
 
-    private final ApplicationCalls calls = TestCalls.of("a");
+    private final CallerThread caller = new CallerThread();
+    private final CallContext call =
+            new CallContext(TestCalls.of("a"), new SimProcess(new SimLoop(1), 0), Demand.EXEMPT, Patience.ENDLESS);
 
     private UploadSource onCaller(InputStream in) {
-        return new UploadSource("photos/a", in, ProgressListener.NONE, calls, null);
+        Executor none = task -> {};
+        return new UploadSource(
+                new PutContent.Stream(in, caller),
+                PutOptions.defaults(),
+                call,
+                new NodeContext.Workers(none, none, none));
     }
 
     @AfterEach
@@ -48,7 +60,7 @@ class UploadSourceTest {
         CompletableFuture<byte[]> first = source.first(10);
         assertThat(first).isNotDone();
 
-        assertThat(source.waitFor(first)).hasSize(5);
+        assertThat(caller.waitFor(first)).hasSize(5);
         assertThat(reader[0]).isSameAs(Thread.currentThread());
         assertThat(source.first(10))
                 .failsWithin(Duration.ZERO)
@@ -68,40 +80,38 @@ class UploadSourceTest {
         });
         CompletableFuture<byte[]> first = source.first(10);
 
-        assertThatThrownBy(() -> source.waitFor(first)).isSameAs(broken);
+        assertThatThrownBy(() -> caller.waitFor(first)).isSameAs(broken);
     }
 
     @Test
     void anOutcomeKeepsItsType() {
         CompletableFuture<?> put = CompletableFuture.failedFuture(new NotFoundException("no such bucket"));
-        assertThatThrownBy(() -> onCaller(InputStream.nullInputStream()).waitFor(put))
-                .isInstanceOf(NotFoundException.class);
+        assertThatThrownBy(() -> caller.waitFor(put)).isInstanceOf(NotFoundException.class);
     }
 
     @Test
     void aPutThatIsInterruptedBeforeItsCommitIsCancelled() {
         UploadSource source = onCaller(InputStream.nullInputStream());
         AtomicReference<Throwable> cancelled = new AtomicReference<>();
-        source.onCancel(cancelled::set);
+        call.onCancel(cancelled::set);
         CompletableFuture<byte[]> leftOver = source.first(10);
         Thread.currentThread().interrupt();
 
-        assertThatThrownBy(() -> source.waitFor(new CompletableFuture<>())).isInstanceOf(UnavailableException.class);
+        assertThatThrownBy(() -> caller.waitFor(call.newWrite())).isInstanceOf(UnavailableException.class);
         assertThat(Thread.interrupted()).isTrue();
-        assertThat(source.beginCommit(VERSION)).isCompletedExceptionally();
+        assertThat(call.beginCommit(VERSION)).isCompletedExceptionally();
         assertThat(cancelled).doesNotHaveValue(null);
         assertThat(leftOver).isCompletedExceptionally();
     }
 
     @Test
     void aCallerThatIsInterruptedDuringTheCommitLearnsTheVersion() {
-        UploadSource source = onCaller(InputStream.nullInputStream());
         AtomicReference<Throwable> cancelled = new AtomicReference<>();
-        source.onCancel(cancelled::set);
-        assertThat(source.beginCommit(VERSION)).isCompleted();
+        call.onCancel(cancelled::set);
+        assertThat(call.beginCommit(VERSION)).isCompleted();
         Thread.currentThread().interrupt();
 
-        assertThatThrownBy(() -> source.waitFor(new CompletableFuture<>()))
+        assertThatThrownBy(() -> caller.waitFor(call.newWrite()))
                 .isInstanceOfSatisfying(
                         IndeterminateException.class,
                         maybe -> assertThat(maybe.version()).isEqualTo(VERSION));

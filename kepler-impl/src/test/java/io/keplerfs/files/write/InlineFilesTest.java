@@ -2,8 +2,8 @@ package io.keplerfs.files.write;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.keplerfs.ProgressListener;
 import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.Deadline;
 import io.keplerfs.files.context.TestCalls;
 import io.keplerfs.files.context.UploadSource;
 import io.keplerfs.sim.SimLoop;
@@ -18,10 +18,12 @@ import org.junit.jupiter.api.Test;
 /** Tests that many puts of medium files need bounded memory. */
 class InlineFilesTest {
     private static final int SMALL = 16 * 1024;
+    private static final int MOST_COMMITS = 64;
+    private static final int MOST_STREAMS = 256;
 
     private final SimLoop time = new SimLoop(1);
     private final SimProcess loop = new SimProcess(time, 0);
-    private final InlineFiles inline = new InlineFiles(SMALL, 4 * SMALL, bucket -> false);
+    private final InlineFiles inline = new InlineFiles(SMALL, 4 * SMALL, bucket -> false, TestCalls.budget(100, 1));
     private final List<CompletableFuture<Boolean>> running = new ArrayList<>();
 
     private CompletableFuture<Boolean> begin() {
@@ -30,36 +32,35 @@ class InlineFilesTest {
     }
 
     private void commit(int sizeBytes) {
-        inline.inTurn(loop, sizeBytes, Duration.ofMinutes(1), this::begin);
+        inline.inTurn(loop, sizeBytes, Deadline.after(loop, Duration.ofMinutes(1)), this::begin);
     }
 
     @Test
     void mediumFilesWaitForTheirTurnAndSmallOnesPassThem() {
-        for (int i = 0; i < InlineFiles.MOST_COMMITS + 5; i++) {
+        for (int i = 0; i < MOST_COMMITS + 5; i++) {
             commit(SMALL + 1);
         }
-        assertThat(running).hasSize(InlineFiles.MOST_COMMITS);
+        assertThat(running).hasSize(MOST_COMMITS);
 
         commit(SMALL);
-        assertThat(running).hasSize(InlineFiles.MOST_COMMITS + 1);
+        assertThat(running).hasSize(MOST_COMMITS + 1);
 
         running.get(0).completeExceptionally(new IllegalStateException("failed"));
         time.runUntil(() -> false, Duration.ofSeconds(1));
-        assertThat(running).hasSize(InlineFiles.MOST_COMMITS + 2);
+        assertThat(running).hasSize(MOST_COMMITS + 2);
     }
 
     /** Begins a put that does not end, and returns how many bytes it has read. */
     private int readAhead() {
         ByteArrayInputStream content = new ByteArrayInputStream(new byte[5 * SMALL]);
-        UploadSource source =
-                new UploadSource("photos/a", content, ProgressListener.NONE, TestCalls.of("a"), Runnable::run);
+        UploadSource source = TestCalls.source(content, loop, Runnable::run);
         inline.read("photos", source, PutOptions.defaults(), whole -> begin());
         return 5 * SMALL - content.available();
     }
 
     @Test
     void onlySoManyStreamsAreReadBeyondTheSizeOfASmallFile() {
-        for (int i = 0; i < InlineFiles.MOST_STREAMS; i++) {
+        for (int i = 0; i < MOST_STREAMS; i++) {
             assertThat(readAhead()).isEqualTo(4 * SMALL + 1);
         }
         assertThat(readAhead()).isEqualTo(SMALL + 1);

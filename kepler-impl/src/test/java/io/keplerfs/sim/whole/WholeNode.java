@@ -14,8 +14,6 @@ import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.Releases;
 import io.keplerfs.cluster.view.ViewPolicy;
-import io.keplerfs.files.context.AsyncSemaphore;
-import io.keplerfs.files.context.ChunkBufferPool;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.context.TestCalls;
 import io.keplerfs.node.NodeParts;
@@ -31,7 +29,6 @@ import io.keplerfs.values.Network;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +38,6 @@ import java.util.OptionalInt;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import javax.crypto.SecretKey;
@@ -209,10 +205,7 @@ final class WholeNode {
                 INLINE,
                 INLINE,
                 compresses ? OptionalInt.of(0) : OptionalInt.empty(),
-                new ChunkBufferPool(CHUNK, BUFFERS, Path.of(System.getProperty("java.io.tmpdir"))),
-                new Semaphore(BUFFERS),
-                new AsyncSemaphore(BUFFERS, "too many reads"),
-                new AsyncSemaphore(2, "too many listings"),
+                TestCalls.budget(CHUNK, BUFFERS),
                 retention.upload(),
                 world.conflictsKept(),
                 TombstoneSweep.AGE,
@@ -231,7 +224,7 @@ final class WholeNode {
                         listeners,
                         workers,
                         limits,
-                        TestCalls.of(name()),
+                        TestCalls.of(name(), limits.budget()),
                         SignedLink.Signer.NONE,
                         Runnable::run,
                         keys(loop)),

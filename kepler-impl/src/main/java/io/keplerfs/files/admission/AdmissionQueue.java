@@ -1,5 +1,8 @@
-package io.keplerfs.files.context;
+package io.keplerfs.files.admission;
 
+import io.keplerfs.KeplerException;
+import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.register.Registers;
 import java.time.Duration;
@@ -25,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A call first enters its {@linkplain Demand#lane lane}, then the line of its kind, and then runs. While nobody waits, a call starts
  * on the thread of its caller, and the loop gets no task or timer.
  */
-public final class AdmissionQueue {
+public final class AdmissionQueue implements NodeBudget.Limit {
     /** Calls of one lane that run or wait in the line of their kind. So a hot key leaves turns to others. */
     static final int LANE_WIDTH = 48;
 
@@ -54,6 +57,9 @@ public final class AdmissionQueue {
     private final Map<Demand.Kind, Line> lines = new LinkedHashMap<>();
 
     private final Flood flood = new Flood();
+
+    /** Whether a call was refused at once, and none has entered since. The next one is then likely to be refused too. */
+    private volatile boolean isRefusing;
 
     /** No waiting call expires sooner. */
     private long nextExpiryNanos;
@@ -89,8 +95,8 @@ public final class AdmissionQueue {
         }
 
         /** Whether the line is too long for the timeout of a new call. The pace of its first moments says little, so a burst gets in. */
-        boolean isHopelessFor(Demand demand, long nowNanos) {
-            double waits = (double) (nowNanos - sinceNanos) / demand.longestWaitNanos();
+        boolean isHopelessFor(long longestWaitNanos, long nowNanos) {
+            double waits = (double) (nowNanos - sinceNanos) / Math.max(1, longestWaitNanos);
             return waits > 0.25 && turns.size() > served / waits;
         }
 
@@ -100,7 +106,7 @@ public final class AdmissionQueue {
          */
         Turn takeNext(long nowNanos) {
             Turn oldest = turns.first();
-            boolean isLate = nowNanos - oldest.sinceNanos > oldest.demand.longestWaitNanos() / 2;
+            boolean isLate = nowNanos - oldest.sinceNanos > oldest.expiryNanos - nowNanos;
             Turn next = isLate ? turns.last() : oldest;
             turns.remove(next);
             served++;
@@ -128,12 +134,16 @@ public final class AdmissionQueue {
         /** When the call began to wait, and then when it began to run. */
         long sinceNanos;
 
-        Turn(Demand demand, BooleanSupplier isIdle, long nowNanos) {
+        Turn(Demand demand, Deadline deadline, BooleanSupplier isIdle, long nowNanos) {
             this.demand = demand;
             this.laneKey = demand.lane();
             this.isIdle = isIdle;
             this.sinceNanos = nowNanos;
-            this.expiryNanos = nowNanos + demand.longestWaitNanos();
+            this.expiryNanos = nowNanos + deadline.leftToWait().toNanos();
+        }
+
+        void refuse(Loop loop, Supplier<KeplerException> outcome) {
+            loop.execute(() -> granted.completeExceptionally(CompletionFailures.wrap(outcome.get())));
         }
     }
 
@@ -150,26 +160,25 @@ public final class AdmissionQueue {
         this.limit = leastRunning;
     }
 
-    /** Starts the work now, or later on the loop, or fails without starting it. The turn is free before the future completes. */
-    <T> CompletableFuture<T> inTurn(Loop loop, Demand demand, Supplier<CompletableFuture<T>> work) {
-        return inTurn(loop, demand, () -> false, work);
-    }
-
-    /** @param isIdle whether the work waits for the application. It loses its turn then */
-    <T> CompletableFuture<T> inTurn(
-            Loop loop, Demand demand, BooleanSupplier isIdle, Supplier<CompletableFuture<T>> work) {
+    /**
+     * Starts the work now, or later on the loop, or fails without starting it. The turn is free before the future completes.
+     *
+     * @param isIdle whether the work waits for the application. It loses its turn then
+     */
+    public <T> CompletableFuture<T> inTurn(
+            Loop loop, Demand demand, Deadline deadline, BooleanSupplier isIdle, Supplier<CompletableFuture<T>> work) {
         if (demand.kind() == Demand.Kind.EXEMPT) {
             return work.get();
         }
-        Turn turn = new Turn(demand, isIdle, loop.nanoTime());
+        Turn turn = new Turn(demand, deadline, isIdle, loop.nanoTime());
         Arrival arrival;
         synchronized (entrance) {
             arrival = arrive(loop, turn);
         }
         return switch (arrival) {
             case RUNS -> run(loop, turn, work);
-            case WAITS -> runLater(loop, turn, work);
-            case REFUSED -> CompletableFuture.failedFuture(demand.refusalAtOnce());
+            case WAITS -> turn.granted.thenCompose(granted -> run(loop, turn, work));
+            case REFUSED -> CompletableFuture.failedFuture(CompletionFailures.wrap(demand.refusalAtOnce()));
         };
     }
 
@@ -182,36 +191,35 @@ public final class AdmissionQueue {
         }
     }
 
-    private <T> CompletableFuture<T> runLater(Loop loop, Turn turn, Supplier<CompletableFuture<T>> work) {
-        return turn.granted.thenCompose(granted -> run(loop, turn, work));
-    }
-
-    /** Tells during a flood whether the call would be refused, before anything is allocated for it. */
-    boolean refusesAtOnce(Loop loop, Demand demand) {
-        if (!flood.isOn() || demand.kind() == Demand.Kind.EXEMPT) {
+    /** Tells under overload whether the call would be refused, before it has cost more. */
+    public boolean refusesAtOnce(Loop loop, Demand demand, Deadline deadline) {
+        if (!(isRefusing || flood.isOn()) || demand.kind() == Demand.Kind.EXEMPT) {
             return false;
         }
         Object laneKey = demand.lane();
         long nowNanos = loop.nanoTime();
         synchronized (entrance) {
-            return refuses(loop, demand, laneKey, nowNanos);
+            return refuses(loop, demand, laneKey, deadline.leftToWait().toNanos(), nowNanos);
         }
     }
 
-    private synchronized boolean refuses(Loop loop, Demand demand, @Nullable Object laneKey, long nowNanos) {
+    private synchronized boolean refuses(
+            Loop loop, Demand demand, @Nullable Object laneKey, long longestWaitNanos, long nowNanos) {
         flood.update(nowNanos);
         Lane lane = laneKey == null ? null : lanes.get(laneKey);
         Line line = lane == null || lane.inside < LANE_WIDTH ? lines.get(demand.kind()) : lane.outside;
-        if (line == null || !isTooLong(line, demand, nowNanos)) {
+        if (line == null || !isTooLong(line, longestWaitNanos, nowNanos)) {
+            isRefusing = false;
             return false;
         }
+        isRefusing = true;
         countRefusal();
         if (flood.isOn() && line.turns.size() > lengthInAFlood()) {
             // The line has grown before the flood was known. It shrinks only while the flood lasts, so a single burst
             // keeps its places.
             Turn newest = line.turns.last();
             withdraw(loop, newest);
-            loop.execute(() -> newest.granted.completeExceptionally(newest.demand.refusalAtOnce()));
+            newest.refuse(loop, newest.demand::refusalAtOnce);
         }
         return true;
     }
@@ -222,7 +230,7 @@ public final class AdmissionQueue {
     }
 
     private synchronized Arrival arrive(Loop loop, Turn turn) {
-        if (refuses(loop, turn.demand, turn.laneKey, turn.sinceNanos)) {
+        if (refuses(loop, turn.demand, turn.laneKey, turn.expiryNanos - turn.sinceNanos, turn.sinceNanos)) {
             return Arrival.REFUSED;
         }
         Lane lane = turn.laneKey == null ? null : lanes.get(turn.laneKey);
@@ -253,12 +261,12 @@ public final class AdmissionQueue {
     }
 
     /** A short line always takes the call, so that a flood of one kind or key does not shut out the others. */
-    private boolean isTooLong(Line line, Demand demand, long nowNanos) {
+    private boolean isTooLong(Line line, long longestWaitNanos, long nowNanos) {
         int length = line.turns.size();
         return length >= leastRunning
                 && (waiting >= mostWaiting
                         || (flood.isOn() && length >= lengthInAFlood())
-                        || line.isHopelessFor(demand, nowNanos));
+                        || line.isHopelessFor(longestWaitNanos, nowNanos));
     }
 
     /** With two calls for each turn, a line never runs empty. A longer one serves no more calls, and keeps the garbage collector busy. */
@@ -281,9 +289,11 @@ public final class AdmissionQueue {
                 noteExpiry(turn);
             } else {
                 withdraw(loop, turn);
-                loop.execute(() -> turn.granted.completeExceptionally(turn.demand.refusal(
-                        "this node is overloaded: the call" + " got no turn in time for its timeout of "
-                                + turn.demand.timeout().toMillis() + " ms")));
+                turn.refuse(
+                        loop,
+                        () -> turn.demand.refusal(
+                                "this node is overloaded: the call got no turn in time for its timeout of "
+                                        + turn.demand.timeout().toMillis() + " ms"));
             }
         }
     }
@@ -369,11 +379,8 @@ public final class AdmissionQueue {
         sweepLater(loop);
     }
 
-    synchronized int waiting() {
-        return waiting;
-    }
-
-    synchronized long refused() {
-        return refused;
+    @Override
+    public synchronized NodeBudget.Load load() {
+        return new NodeBudget.Load(Math.min(1, (double) running.size() / limit), waiting, refused);
     }
 }

@@ -1,4 +1,4 @@
-package io.keplerfs.files.context;
+package io.keplerfs.files.admission;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.base.async.Deadline;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimProcess;
 import io.keplerfs.values.VersionId;
@@ -14,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -26,7 +29,15 @@ class AdmissionQueueTest {
     private AdmissionQueue queue = new AdmissionQueue(1, 1, 3);
 
     private CompletableFuture<Boolean> call(String name, Demand demand) {
-        return queue.inTurn(loop, demand, () -> started.computeIfAbsent(name, first -> new CompletableFuture<>()));
+        return inTurn(demand, () -> started.computeIfAbsent(name, first -> new CompletableFuture<>()));
+    }
+
+    private CompletableFuture<Boolean> inTurn(Demand demand, Supplier<CompletableFuture<Boolean>> work) {
+        return queue.inTurn(loop, demand, Deadline.after(loop, demand.timeout()), () -> false, work);
+    }
+
+    private boolean refusesAtOnce(Demand demand) {
+        return queue.refusesAtOnce(loop, demand, Deadline.after(loop, demand.timeout()));
     }
 
     private static Demand put(String key) {
@@ -54,8 +65,8 @@ class AdmissionQueueTest {
         assertThatThrownBy(() -> late.getNow(true))
                 .hasCauseInstanceOf(UnavailableException.class)
                 .hasMessageContaining("Nothing was changed");
-        assertThat(queue.waiting()).isZero();
-        assertThat(queue.refused()).isOne();
+        assertThat(queue.load().waiting()).isZero();
+        assertThat(queue.load().refused()).isOne();
     }
 
     @Test
@@ -98,12 +109,12 @@ class AdmissionQueueTest {
         for (int i = 0; i < 200; i++) {
             end("hot" + i);
         }
-        assertThat(queue.waiting()).isZero();
+        assertThat(queue.load().waiting()).isZero();
     }
 
     @Test
     void aNestedCallDoesNotWaitForEver() {
-        queue.inTurn(loop, GET, () -> call("inner", Demand.OTHER));
+        inTurn(GET, () -> call("inner", Demand.OTHER));
         assertThat(started).isEmpty();
         pass(AdmissionQueue.LONGEST_TURN.toMillis() + 100);
 
@@ -112,7 +123,7 @@ class AdmissionQueueTest {
 
     @Test
     void aStreamThatBlocksGivesUpItsTurn() {
-        queue.inTurn(loop, GET, () -> true, CompletableFuture::new);
+        queue.inTurn(loop, GET, Deadline.after(loop, GET.timeout()), () -> true, CompletableFuture::new);
         call("next", GET);
         pass(200);
 
@@ -121,7 +132,7 @@ class AdmissionQueueTest {
 
     @Test
     void workThatThrowsFreesItsTurn() {
-        assertThatThrownBy(() -> queue.inTurn(loop, GET, () -> {
+        assertThatThrownBy(() -> inTurn(GET, () -> {
                     throw new IllegalStateException("bug");
                 }))
                 .hasMessage("bug");
@@ -171,13 +182,15 @@ class AdmissionQueueTest {
         IntStream.range(0, 8).forEach(i -> end("a" + i));
         pass(Flood.WINDOW.toMillis());
 
-        assertThat(queue.waiting()).isEqualTo(2);
-        assertThat(call("more", patient).handle((done, failure) -> failure).getNow(null))
+        assertThat(queue.load().waiting()).isEqualTo(2);
+        assertThat(call("more", patient)
+                        .handle((done, failure) -> CompletionFailures.unwrap(failure))
+                        .getNow(null))
                 .isInstanceOfSatisfying(
                         UnavailableException.class,
                         refusal -> assertThat(refusal.getStackTrace()).isEmpty());
-        assertThat(queue.refusesAtOnce(loop, patient)).isTrue();
-        assertThat(queue.refusesAtOnce(loop, put("other kind"))).isFalse();
+        assertThat(refusesAtOnce(patient)).isTrue();
+        assertThat(refusesAtOnce(put("other kind"))).isFalse();
 
         pass(2 * Flood.WINDOW.toMillis());
         assertThat(call("after the flood", patient)).isNotDone();
@@ -190,16 +203,16 @@ class AdmissionQueueTest {
         var calls =
                 IntStream.range(0, 100).mapToObj(i -> call("a" + i, patient)).toList();
         pass(Flood.WINDOW.toMillis());
-        assertThat(queue.waiting()).isEqualTo(10);
+        assertThat(queue.load().waiting()).isEqualTo(10);
 
         IntStream.range(0, 100).forEach(i -> call("b" + i, patient));
         pass(10);
 
-        assertThat(queue.waiting()).isEqualTo(2);
+        assertThat(queue.load().waiting()).isEqualTo(2);
         assertThat(calls.subList(3, 11))
                 .allSatisfy(call ->
                         assertThatThrownBy(() -> call.getNow(true)).hasCauseInstanceOf(UnavailableException.class));
-        assertThat(queue.refused()).isEqualTo(197);
+        assertThat(queue.load().refused()).isEqualTo(197);
         IntStream.range(0, 3).forEach(i -> end("a" + i));
         assertThat(started).containsOnlyKeys("a0", "a1", "a2");
     }

@@ -1,11 +1,10 @@
-package io.keplerfs.files.context;
+package io.keplerfs.files.admission;
 
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.base.async.Loop;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.Arrays;
@@ -15,17 +14,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Describes a call to the {@link AdmissionQueue}.
  *
- * @param name for the {@link CallWatcher}. Empty if the call is not measured
+ * @param name for the metrics of calls. Empty if the call is not measured
  * @param timeout for the wait and the work together
  * @param retried the id of a write that may have been sent before
  */
 public record Demand(Kind kind, String name, String bucket, String key, Duration timeout, Optional<VersionId> retried) {
     public static final Demand OTHER = of(Kind.OTHER, PutOptions.DEFAULT_TIMEOUT);
+    public static final Demand RECORD = of(Kind.RECORD, PutOptions.DEFAULT_TIMEOUT);
     public static final Demand LISTING = of(Kind.LISTING, PutOptions.DEFAULT_TIMEOUT);
     public static final Demand EXEMPT = of(Kind.EXEMPT, PutOptions.DEFAULT_TIMEOUT);
-
-    /** The part of a long timeout that the wait leaves for the work. A write that starts without time ends indeterminate. */
-    static final Duration LEAST_FOR_WORK = Duration.ofSeconds(5);
 
     /** The kinds are served in rotation, so a flood of one does not hold up the others. */
     public enum Kind {
@@ -34,6 +31,10 @@ public record Demand(Kind kind, String name, String bucket, String key, Duration
         WRITE,
         /** A conditional put without content, which is how a lease is taken and renewed. */
         LEASE,
+        /** A put that reads its content piece by piece. It waits in the queue of streams. */
+        STREAM,
+        /** Reads or changes the record of one bucket or upload. */
+        RECORD,
         LISTING,
         CHANGES,
         JOIN,
@@ -68,6 +69,14 @@ public record Demand(Kind kind, String name, String bucket, String key, Duration
                 options.isRetry() ? options.version() : Optional.empty());
     }
 
+    /** Whether one deadline holds for the whole call. The work of the others grows with what is stored, so each step has the timeout. */
+    public boolean endsAtDeadline() {
+        return switch (kind) {
+            case GET, HEAD, WRITE, LEASE, STREAM, RECORD, JOIN -> true;
+            case LISTING, CHANGES, CONTENT, OTHER, EXEMPT -> false;
+        };
+    }
+
     public Demand named(String call, String inBucket, String ofKey) {
         return new Demand(kind, call, inBucket, ofKey, timeout, retried);
     }
@@ -77,29 +86,20 @@ public record Demand(Kind kind, String name, String bucket, String key, Duration
     Object lane() {
         return switch (kind) {
             case WRITE, LEASE -> Arrays.asList(bucket, key);
+            case STREAM -> Arrays.asList(kind, bucket, key);
             case LISTING, CHANGES, JOIN, CONTENT -> kind;
-            case GET, HEAD, OTHER, EXEMPT -> null;
+            case GET, HEAD, RECORD, OTHER, EXEMPT -> null;
         };
     }
 
-    long longestWaitNanos() {
-        long nanos = timeout.toNanos();
-        return nanos - Math.min(nanos / 2, LEAST_FOR_WORK.toNanos());
-    }
-
-    /** What is left of the timeout for a call that began at that time, and has got its turn now. */
-    public Duration timeLeft(Loop loop, long begunNanos) {
-        long waitedMillis = Math.min(loop.nanoTime() - begunNanos, longestWaitNanos()) / 1_000_000;
-        return timeout.minusMillis(waitedMillis);
-    }
-
-    KeplerException refusalAtOnce() {
+    public KeplerException refusalAtOnce() {
         return retried.isPresent()
                 ? refusal("this node is overloaded: too many calls wait already")
                 : UnavailableException.overloaded();
     }
 
-    KeplerException refusal(String problem) {
+    /** The outcome of a call that has sent nothing. */
+    public KeplerException refusal(String problem) {
         return retried.isPresent()
                 ? new IndeterminateException(
                         problem + ". An earlier attempt at version " + retried.get()

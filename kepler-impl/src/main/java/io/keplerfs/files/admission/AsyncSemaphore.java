@@ -1,4 +1,4 @@
-package io.keplerfs.files.context;
+package io.keplerfs.files.admission;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.UnavailableException;
@@ -12,10 +12,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Hands out a fixed number of permits. Callers that find none free are served in turn and block no thread. Thread-safe. */
 @SuppressWarnings("CollectionUndefinedEquality") // a waiting future is found by its identity
-public final class AsyncSemaphore {
+public final class AsyncSemaphore implements NodeBudget.Limit {
     private final String overload;
 
     private final int all;
+    private final int mostWaiting;
 
     /** The permits that each caller needs. The lock is held for a few instructions, never while a future completes. */
     @GuardedBy("this")
@@ -24,11 +25,28 @@ public final class AsyncSemaphore {
     @GuardedBy("this")
     private int available;
 
+    @GuardedBy("this")
+    private long refused;
+
     /** @param overload the message for a caller that gets no permit in time */
-    public AsyncSemaphore(int permits, String overload) {
+    AsyncSemaphore(int permits, int mostWaiting, String overload) {
+        this.mostWaiting = mostWaiting;
         this.all = permits;
         this.available = permits;
         this.overload = overload;
+    }
+
+    /** Takes a permit if one is free now. */
+    public synchronized boolean tryAcquire() {
+        boolean taken = tryTake(1);
+        refused += taken ? 0 : 1;
+        return taken;
+    }
+
+    private synchronized boolean tryTake(int permits) {
+        boolean free = available >= permits && waiting.isEmpty();
+        available -= free ? permits : 0;
+        return free;
     }
 
     /** Completes when a permit was taken. Fails with {@link UnavailableException} after the timeout. */
@@ -39,9 +57,11 @@ public final class AsyncSemaphore {
     private CompletableFuture<@Nullable Void> acquire(Loop loop, int permits, Duration timeout) {
         CompletableFuture<@Nullable Void> acquired = new CompletableFuture<>();
         synchronized (this) {
-            if (available >= permits && waiting.isEmpty()) {
-                available -= permits;
+            if (tryTake(permits)) {
                 return CompletableFuture.completedFuture(null);
+            } else if (waiting.size() >= mostWaiting) {
+                refused++;
+                return CompletableFuture.failedFuture(UnavailableException.overloaded());
             }
             waiting.put(acquired, permits);
         }
@@ -58,7 +78,7 @@ public final class AsyncSemaphore {
     /** The same with several permits. Work that needs more than there are runs alone. */
     public <T> CompletableFuture<T> inTurn(
             Loop loop, int needed, Duration timeout, Supplier<CompletableFuture<T>> work) {
-        int permits = Math.min(needed, Math.max(1, all));
+        int permits = Math.min(needed, all);
         CompletableFuture<@Nullable Void> turn = acquire(loop, permits, timeout);
         // The loop passes the turn on. Otherwise a queue of callers that fail at once would overflow the stack.
         return turn.thenCompose(mine -> work.get())
@@ -69,14 +89,20 @@ public final class AsyncSemaphore {
         acquired.completeExceptionally(
                 new UnavailableException(overload + ". Waited for " + timeout.toMillis() + " ms"));
         synchronized (this) {
-            waiting.remove(acquired);
+            refused += waiting.remove(acquired) == null ? 0 : 1;
         }
         // Those behind it may need fewer.
         release(0);
     }
 
-    synchronized int waiters() {
-        return waiting.size();
+    @Override
+    public synchronized NodeBudget.Load load() {
+        return new NodeBudget.Load(1 - (double) available / all, waiting.size(), refused);
+    }
+
+    /** How many callers wait for each permit. */
+    synchronized double waitersPerPermit() {
+        return (double) waiting.size() / all;
     }
 
     public void release() {

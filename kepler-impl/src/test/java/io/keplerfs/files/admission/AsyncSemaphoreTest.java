@@ -1,4 +1,4 @@
-package io.keplerfs.files.context;
+package io.keplerfs.files.admission;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class AsyncSemaphoreTest {
     private final SimLoop time = new SimLoop(1);
     private final SimProcess loop = new SimProcess(time, 0);
-    private final AsyncSemaphore permits = new AsyncSemaphore(2, "none free");
+    private final AsyncSemaphore permits = new AsyncSemaphore(2, 3, "none free");
 
     private CompletableFuture<Void> acquire(int seconds) {
         return permits.acquire(loop, Duration.ofSeconds(seconds));
@@ -40,6 +40,19 @@ class AsyncSemaphoreTest {
         assertThat(acquire(1)).isCompleted();
         assertThat(acquire(1)).isCompleted();
         assertThat(acquire(1)).isNotDone();
+    }
+
+    @Test
+    void theLoadTellsWhoWaitsAndWhoWasRefused() {
+        acquire(1);
+        assertThat(permits.load()).isEqualTo(new NodeBudget.Load(0.5, 0, 0));
+        List.of(1, 1, 60, 60).forEach(this::acquire);
+        assertThat(acquire(60)).as("beyond the most that may wait").isCompletedExceptionally();
+        assertThat(permits.tryAcquire()).isFalse();
+        assertThat(permits.load()).isEqualTo(new NodeBudget.Load(1, 3, 2));
+
+        time.runUntil(() -> false, Duration.ofSeconds(2));
+        assertThat(permits.load()).isEqualTo(new NodeBudget.Load(1, 2, 3));
     }
 
     @Test

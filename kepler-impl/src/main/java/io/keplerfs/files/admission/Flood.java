@@ -1,4 +1,4 @@
-package io.keplerfs.files.context;
+package io.keplerfs.files.admission;
 
 import java.time.Duration;
 

@@ -1,6 +1,4 @@
-package io.keplerfs.files.context;
-
-import java.util.concurrent.Semaphore;
+package io.keplerfs.files.admission;
 
 /** Counts the large buffers that streams hold. A stream that gets none goes on with a small one, so none waits for another. Thread-safe. */
 public final class BufferBudget {
@@ -9,10 +7,10 @@ public final class BufferBudget {
     /** About what the stack of the calling thread takes anyway. */
     public static final int SMALL_BYTES = 4 << 10;
 
-    private final Semaphore large;
+    private final AsyncSemaphore large;
 
-    BufferBudget(long budgetBytes) {
-        large = new Semaphore((int) Math.min(Integer.MAX_VALUE, budgetBytes / LARGE_BYTES));
+    BufferBudget(AsyncSemaphore large) {
+        this.large = large;
     }
 
     /** Returns how many bytes the caller may hold, until it passes that number to {@link #release}. */

@@ -1,4 +1,4 @@
-package io.keplerfs.files.context;
+package io.keplerfs.files.admission;
 
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Loop;
@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
 
 /**
  * Lends chunk buffers to the uploads of a node. Their number is limited, so uploads of any size and any number cannot exhaust
@@ -16,25 +16,23 @@ import java.util.concurrent.Semaphore;
  */
 public final class ChunkBufferPool {
     private final int sizeBytes;
-    private final int count;
+
     private final Path directory;
     private final UploadWindow window;
     private final AsyncSemaphore permits;
     /** One permit for each buffer that may be replaced while slow owners still read it. */
-    private final Semaphore replacements;
+    private final AsyncSemaphore replacements;
 
     private final ConcurrentLinkedQueue<ByteBuffer> idle = new ConcurrentLinkedQueue<>();
 
     /** @param directory for the bytes of slow uploads, which get no buffer */
-    public ChunkBufferPool(int sizeBytes, int count, Path directory) {
+    ChunkBufferPool(
+            int sizeBytes, Path directory, UploadWindow window, AsyncSemaphore permits, AsyncSemaphore replacements) {
         this.sizeBytes = sizeBytes;
-        this.count = count;
         this.directory = directory;
-        this.window = new UploadWindow(sizeBytes);
-        this.replacements = new Semaphore(count);
-        this.permits = new AsyncSemaphore(
-                count,
-                "no chunk buffer became free: too many uploads run on this node, its peers are too slow, or its disk has no room for slow uploads");
+        this.window = window;
+        this.permits = permits;
+        this.replacements = replacements;
     }
 
     public int sizeBytes() {
@@ -46,7 +44,7 @@ public final class ChunkBufferPool {
         return window;
     }
 
-    Path directory() {
+    public Path directory() {
         return directory;
     }
 
@@ -58,14 +56,19 @@ public final class ChunkBufferPool {
         });
     }
 
+    /** Counts work that copies a chunk on the heap as one buffer, so that joins and puts share one limit of memory. */
+    public <T> CompletableFuture<T> inTurn(Loop loop, Duration timeout, Supplier<CompletableFuture<T>> work) {
+        return permits.inTurn(loop, timeout, work);
+    }
+
     /** Whether an upload waits for a buffer. */
-    boolean isAwaited() {
-        return permits.waiters() > 0;
+    public boolean isAwaited() {
+        return permits.waitersPerPermit() > 0;
     }
 
     /** Whether several uploads wait for each buffer. */
     public boolean isCrowded() {
-        return permits.waiters() >= 4 * count;
+        return permits.waitersPerPermit() >= 4;
     }
 
     public void release(ByteBuffer buffer) {

@@ -1,4 +1,4 @@
-package io.keplerfs.files.context;
+package io.keplerfs.files.admission;
 
 import io.keplerfs.Durability;
 import io.keplerfs.PutOptions;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The oldest upload is served first. An upload whose caller's time already runs goes before it.
  */
-public final class UploadWindow {
+public final class UploadWindow implements NodeBudget.Limit {
     /** Far above the time for a sync, and far below the 24 s that a put has after the end of its request. */
     private static final Duration HORIZON = Duration.ofSeconds(4);
 
@@ -60,10 +60,19 @@ public final class UploadWindow {
     private long numbers = 1;
 
     private boolean sweeps;
+    private long refused;
+
+    /** For other threads than the loop. */
+    private volatile NodeBudget.Load load = new NodeBudget.Load(0, 0, 0);
 
     UploadWindow(int chunkBytes) {
         this.chunkBytes = chunkBytes;
         this.limitBytes = (long) FIRST_CHUNKS * chunkBytes;
+    }
+
+    @Override
+    public NodeBudget.Load load() {
+        return load;
     }
 
     /**
@@ -241,6 +250,7 @@ public final class UploadWindow {
             next.chunks++;
             next.room.complete(true);
         }
+        load = new NodeBudget.Load(Math.min(1, (double) usedBytes / limitBytes), waiting.size(), refused);
     }
 
     /** Urgent uploads get half of the window at most, so that a flood of small puts cannot starve the large ones. */
@@ -274,10 +284,12 @@ public final class UploadWindow {
             String why = place.whyHopeless(nowNanos, nowNanos - longestWaitNanos);
             if (why != null) {
                 waiting.remove(place);
+                refused++;
                 place.room.completeExceptionally(Demand.of(Demand.Kind.WRITE, place.options)
                         .refusal("this node gets uploads faster than it can pass them on: " + why));
             }
         }
+        admit();
         sweeps = false;
         sweepLater(loop);
     }

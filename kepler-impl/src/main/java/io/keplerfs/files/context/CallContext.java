@@ -1,0 +1,103 @@
+package io.keplerfs.files.context;
+
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.KeplerException;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.Waiting;
+import io.keplerfs.base.async.Deadline;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.async.Patience;
+import io.keplerfs.files.admission.Demand;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** What all stages of one call share: its time, whether its caller still waits, and whether its write has begun. Thread-safe. */
+public final class CallContext implements Patience {
+    final ApplicationCalls calls;
+    final Loop loop;
+    public final Demand demand;
+    public final Deadline deadline;
+    private final Patience client;
+
+    /** Completes when the commit begins, or fails when the caller gives up. Whichever is first decides about the write. */
+    private final CompletableFuture<VersionId> commit = new CompletableFuture<>();
+
+    private volatile boolean givenUp;
+
+    /** @param client of the client that a gateway makes the call for */
+    public CallContext(ApplicationCalls calls, Loop loop, Demand demand, Patience client) {
+        this.calls = calls;
+        this.loop = loop;
+        this.demand = demand;
+        this.deadline = Deadline.after(loop, demand.timeout());
+        this.client = client;
+    }
+
+    /** The timeout for the next step. */
+    public Duration left() {
+        return deadline.left();
+    }
+
+    /** Starts the work in turn with the other calls of the node. */
+    public <T> CompletableFuture<T> inTurn(Demand needs, Supplier<CompletableFuture<T>> work) {
+        return calls.budget().calls.inTurn(loop, needs, deadline, () -> false, work);
+    }
+
+    /** The point of no return. Fails if the caller has given up first. Otherwise the write may appear from now on. */
+    public CompletableFuture<VersionId> beginCommit(VersionId version) {
+        commit.complete(version);
+        return commit;
+    }
+
+    /** Returns a future for the result of a write. A thread that is interrupted while it waits for that gives up. */
+    <T> CompletableFuture<T> newWrite() {
+        return new Waiting.Write<>(
+                demand.retried().map(CompletableFuture::completedFuture).orElse(commit),
+                () -> giveUp(new UnavailableException("the calling thread was interrupted while it waited")));
+    }
+
+    /** Lets no further attempt begin. Returns the outcome for the caller: the reason itself, unless a write may have been sent. */
+    KeplerException giveUp(UnavailableException why) {
+        givenUp = true;
+        KeplerException ifUnsent = demand.retried().map(id -> inDoubt(why, id)).orElse(why);
+        commit.completeExceptionally(ifUnsent);
+        return isCancelled() ? ifUnsent : inDoubt(why, commit.join());
+    }
+
+    private static KeplerException inDoubt(UnavailableException why, VersionId id) {
+        String advice = ". The write may still appear. Repeating version " + id + " is safe";
+        return new IndeterminateException(why.getMessage() + advice, id, why.getCause());
+    }
+
+    /** Whether the caller has given up before the commit. */
+    boolean isCancelled() {
+        return commit.isCompletedExceptionally();
+    }
+
+    /** Runs the action if the caller gives up before the commit. */
+    public void onCancel(Consumer<Throwable> action) {
+        commit.whenComplete((version, cancelled) -> {
+            if (cancelled != null) {
+                action.accept(cancelled);
+            }
+        });
+    }
+
+    @Override
+    public boolean isOver() {
+        return givenUp || client.isOver();
+    }
+
+    @Override
+    public CompletableFuture<Boolean> confirm() {
+        return client.confirm().thenApply(waits -> waits && !givenUp);
+    }
+
+    @Override
+    public long nanosLeft() {
+        return client.nanosLeft();
+    }
+}

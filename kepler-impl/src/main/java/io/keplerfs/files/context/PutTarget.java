@@ -1,0 +1,17 @@
+package io.keplerfs.files.context;
+
+import io.keplerfs.Durability;
+import io.keplerfs.PutOptions;
+import io.keplerfs.spi.RegisterKey;
+
+/** Where a put, a copy or a part goes, with which options, and for which call. */
+public record PutTarget(RegisterKey register, PutOptions options, CallContext call) {
+    public boolean isFast() {
+        return options.durability() == Durability.FAST;
+    }
+
+    /** Bucket and key, for messages. */
+    public String name() {
+        return ManifestCommitter.name(register);
+    }
+}
