@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the calls of a {@link BucketFileChannel} on an executor, as the JDK does with those of a file on Unix. Thread-safe. */
@@ -20,6 +21,10 @@ final class BucketAsyncChannel extends AsynchronousFileChannel {
     private final BucketFileChannel channel;
     private final OpenFile file;
     private final Executor executor;
+
+    /** Completes when the last read or write so far has ended. */
+    private final AtomicReference<CompletableFuture<Boolean>> lastCall =
+            new AtomicReference<>(CompletableFuture.completedFuture(true));
 
     BucketAsyncChannel(BucketFileChannel channel, @Nullable Executor executor) {
         this.channel = channel;
@@ -31,13 +36,13 @@ final class BucketAsyncChannel extends AsynchronousFileChannel {
 
     @Override
     public Future<Integer> read(ByteBuffer target, long position) {
-        return submit(reading(target, position));
+        return inTurn(reading(target, position));
     }
 
     @Override
     public <A> void read(
             ByteBuffer target, long position, A attachment, CompletionHandler<Integer, ? super A> handler) {
-        submit(reading(target, position), attachment, handler);
+        inTurn(reading(target, position), attachment, handler);
     }
 
     private Retry.Call<Integer> reading(ByteBuffer target, long position) {
@@ -51,13 +56,13 @@ final class BucketAsyncChannel extends AsynchronousFileChannel {
 
     @Override
     public Future<Integer> write(ByteBuffer source, long position) {
-        return submit(writing(source, position));
+        return inTurn(writing(source, position));
     }
 
     @Override
     public <A> void write(
             ByteBuffer source, long position, A attachment, CompletionHandler<Integer, ? super A> handler) {
-        submit(writing(source, position), attachment, handler);
+        inTurn(writing(source, position), attachment, handler);
     }
 
     private Retry.Call<Integer> writing(ByteBuffer source, long position) {
@@ -96,7 +101,7 @@ final class BucketAsyncChannel extends AsynchronousFileChannel {
         Objects.requireNonNull(handler, "handler");
         BucketFileLock lock = new BucketFileLock(this, file, position, size, shared);
         try {
-            submit(() -> lock.take(true).orElseThrow(), attachment, handler);
+            submit(() -> lock.take(true).orElseThrow(), isOpen(), attachment, handler);
         } catch (RejectedExecutionException shutDown) {
             lock.giveUp();
             throw shutDown;
@@ -111,15 +116,36 @@ final class BucketAsyncChannel extends AsynchronousFileChannel {
                 .orElse(null);
     }
 
-    private <T> Future<T> submit(Retry.Call<T> call) {
+    private <T> Future<T> inTurn(Retry.Call<T> call) {
         CompletableFuture<T> result = new CompletableFuture<>();
-        submit(call, result, new Completion<>());
+        inTurn(call, result, new Completion<>());
         return result;
     }
 
-    private <T, A> void submit(Retry.Call<T> call, A attachment, CompletionHandler<T, ? super A> handler) {
+    /** Keeps the order of reads and writes. So a file that is written in order can be sent in parts, and waiting calls hold no thread. */
+    private <T, A> void inTurn(Retry.Call<T> call, A attachment, CompletionHandler<T, ? super A> handler) {
         Objects.requireNonNull(handler, "handler");
         boolean wasOpen = isOpen();
+        CompletableFuture<Boolean> ended = new CompletableFuture<>();
+        Retry.Call<T> passingOn = () -> {
+            try {
+                return call.run();
+            } finally {
+                ended.complete(true);
+            }
+        };
+        var unused = lastCall.getAndSet(ended).thenRun(() -> {
+            try {
+                submit(passingOn, wasOpen, attachment, handler);
+            } catch (RejectedExecutionException shutDown) {
+                ended.complete(true);
+                handler.failed(shutDown, attachment);
+            }
+        });
+    }
+
+    private <T, A> void submit(
+            Retry.Call<T> call, boolean wasOpen, A attachment, CompletionHandler<T, ? super A> handler) {
         executor.execute(() -> {
             T result;
             try {

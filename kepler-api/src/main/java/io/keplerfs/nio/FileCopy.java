@@ -17,13 +17,13 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.nio.protocol.AtomicMoves;
 import io.keplerfs.nio.protocol.FileNotes;
-import io.keplerfs.nio.protocol.MoveClaim;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.CopyOption;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -46,9 +46,11 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
     /** The writers that this file system has open for the source store their changes first, and then follow the file. */
     static void move(BucketPath from, BucketPath to, List<CopyOption> options) throws IOException {
         allowOnly(options, Set.of(REPLACE_EXISTING, NOFOLLOW_LINKS, ATOMIC_MOVE));
-        List<OpenFile> writers = from.getFileSystem().writersOf(from);
-        for (OpenFile writer : writers) {
-            writer.storeUnlessClosed();
+        List<OpenFile> writers = new ArrayList<>();
+        for (OpenFile writer : from.getFileSystem().writersOf(from)) {
+            if (writer.storeIfCurrent()) {
+                writers.add(writer);
+            }
         }
         Moved moved = options.contains(ATOMIC_MOVE)
                 ? from.getFileSystem().repeats().untilWon(from, () -> tryAtomicMove(from, to))
@@ -108,9 +110,6 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
             throw new FileSystemException(from.toString(), to.toString(), "the target is a directory");
         } else if (old.isEmpty() && !staysInDirectory) {
             FileTree.requireParent(to);
-        }
-        if (MoveClaim.on(file).isPresent()) {
-            return Optional.empty();
         }
         BucketFileSystem files = from.getFileSystem();
         Optional<VersionId> copy =

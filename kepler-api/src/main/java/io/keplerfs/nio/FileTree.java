@@ -70,7 +70,7 @@ final class FileTree {
     static Optional<FileInfo> findFileToChange(BucketPath path) throws IOException {
         Optional<FileInfo> file = findFile(path).flatMap(Entry::stored);
         if (file.isPresent()) {
-            path.getFileSystem().moves().finishArrival(file.get());
+            path.getFileSystem().moves().prepareChange(file.get());
         }
         return file;
     }

@@ -231,10 +231,11 @@ final class OpenFile implements Channel {
 
     void truncate(long newSize) throws IOException {
         notNegative("size", newSize);
-        if (isUnchangedWriter()) {
+        requireWritable();
+        if (!hasChanges()) {
             // An SFTP server sets the size of an upload through a second channel, and means the content of the first.
             for (OpenFile other : path.getFileSystem().writersOf(path)) {
-                if (other != this && other.storeUnlessClosed()) {
+                if (other != this && other.hasChanges() && other.storeIfCurrent()) {
                     reload();
                 }
             }
@@ -242,9 +243,8 @@ final class OpenFile implements Channel {
         truncateDraft(newSize);
     }
 
-    private synchronized boolean isUnchangedWriter() throws IOException {
-        requireWritable();
-        return !changed;
+    private synchronized boolean hasChanges() {
+        return changed;
     }
 
     private synchronized void truncateDraft(long newSize) throws IOException {
@@ -293,13 +293,20 @@ final class OpenFile implements Channel {
         discardOnFailure(this::store);
     }
 
-    /** As {@link #force}, for a call that is not of this channel. Returns whether there were changes. */
-    synchronized boolean storeUnlessClosed() throws IOException {
-        boolean hasChanges = open && changed;
-        if (hasChanges) {
+    /**
+     * As {@link #force}, for a call that is not of this channel. Returns false, and does nothing, if the channel is closed or somebody has
+     * written the file since. It may have been abandoned with half of its content, which must not replace a complete file.
+     */
+    synchronized boolean storeIfCurrent() throws IOException {
+        boolean isCurrent = open && (request.appends() || !changed || isSeen(FileTree.findFileToChange(path)));
+        if (isCurrent && changed) {
             force();
         }
-        return hasChanges;
+        return isCurrent;
+    }
+
+    private boolean isSeen(Optional<FileInfo> current) {
+        return current.map(FileInfo::version).equals(seen.map(FileInfo::version));
     }
 
     private void store() throws IOException {
@@ -327,7 +334,7 @@ final class OpenFile implements Channel {
     private FileInfo storeWhole(Draft content) throws IOException {
         // The lookup shows attributes that others have set meanwhile. A plain writer does without.
         Optional<FileInfo> current = isPlain ? seen : FileTree.findFileToChange(path);
-        if (!replaces && !current.map(FileInfo::version).equals(seen.map(FileInfo::version))) {
+        if (!replaces && !isSeen(current)) {
             throw conflict(new PreconditionFailedException(path + " no longer has the version that was opened"));
         }
         PutOptions options = optionsAfter(current);
@@ -343,7 +350,7 @@ final class OpenFile implements Channel {
         }
     }
 
-    private IOException conflict(PreconditionFailedException refused) {
+    private IOException conflict(KeplerException refused) {
         IOException conflict = seen.isEmpty()
                 ? new FileAlreadyExistsException(path.toString())
                 : new FileSystemException(
@@ -431,9 +438,7 @@ final class OpenFile implements Channel {
         Optional<FileInfo> current = FileTree.findFileToChange(path);
         if (replaces && changed) {
             seen = current;
-        } else if (!changed
-                && current.isPresent()
-                && !current.map(FileInfo::version).equals(seen.map(FileInfo::version))) {
+        } else if (!changed && current.isPresent() && !isSeen(current)) {
             seen = current;
             truncated = false;
             replaces = false;
@@ -444,9 +449,11 @@ final class OpenFile implements Channel {
     /** Stores the changes first, so that the next holder sees them. */
     synchronized void unlock(FileLocks.Region region) throws IOException {
         if (locks.contains(region)) {
-            force();
+            if (changed) {
+                force();
+            }
             locks.remove(region);
-            uninterrupted(region::release);
+            region.release();
         }
     }
 
@@ -582,7 +589,9 @@ final class OpenFile implements Channel {
                 step.run();
             }
         } catch (KeplerException failure) {
-            throw FileTree.translate(failure, path, false);
+            boolean lacksItsVersion =
+                    failure instanceof NotFoundException && seen.isPresent() && !truncated && !request.appends();
+            throw lacksItsVersion ? conflict(failure) : FileTree.translate(failure, path, false);
         }
     }
 

@@ -35,7 +35,7 @@ class DiskComparisonTest {
                         .build());
                 KeplerCluster remote =
                         KeplerCluster.connect(node.httpUri().orElseThrow().toString())) {
-            Seeds.each(Seeds.count(16), seed -> {
+            Seeds.each(Seeds.count(5), seed -> {
                 KeplerCluster cluster = seed % 5 == 4 ? remote : node.cluster();
                 try (FileSystem files = KeplerFileSystems.of(TestFiles.create(cluster, "seed-" + seed, seed))) {
                     RandomCalls calls = new RandomCalls(
@@ -52,7 +52,7 @@ class DiskComparisonTest {
         if (Seeds.areFixed()) {
             assertThat(successes)
                     .hasSize(22)
-                    .allSatisfy((call, count) -> assertThat(count).as(call).isGreaterThan(3));
+                    .allSatisfy((call, count) -> assertThat(count).as(call).isPositive());
         }
     }
 

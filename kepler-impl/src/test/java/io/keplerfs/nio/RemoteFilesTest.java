@@ -12,6 +12,8 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.work.PartBuffer;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -60,6 +62,16 @@ class RemoteFilesTest {
         try (InputStream in = Files.newInputStream(file)) {
             in.skipNBytes(content.length - 200);
             assertThat(in.readAllBytes()).isEqualTo(Arrays.copyOfRange(content, content.length - 200, content.length));
+        }
+    }
+
+    @Test
+    void aFileChannelGoesOnIfItsFileIsReplaced() throws IOException {
+        Path file = Files.writeString(rootOf("copied").resolve("a"), "old");
+        try (FileChannel channel = FileChannel.open(file)) {
+            Files.writeString(file, "newer");
+
+            assertThat(Channels.newInputStream(channel)).hasContent("old");
         }
     }
 

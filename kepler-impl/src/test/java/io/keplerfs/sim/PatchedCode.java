@@ -6,6 +6,7 @@ import io.keplerfs.cluster.register.Registers;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
 import java.io.ObjectStreamClass;
@@ -30,7 +31,8 @@ import javax.tools.ToolProvider;
 /**
  * A second copy of this module and its tests, with the classes of a {@link Patch} in place of the real ones.
  *
- * <p>The JDK, the libraries and kepler-api are shared with the caller, so they keep their compiled code. A story is serialized
+ * <p>The JDK, the libraries and kepler-api are shared with the caller, so they keep their compiled code. Only the file system
+ * of kepler-api is copied too. A story is serialized
  * into the copy. So it can capture numbers, strings and enums, and can return only values of shared types.
  */
 public final class PatchedCode {
@@ -135,8 +137,23 @@ public final class PatchedCode {
             if (code != null) {
                 return defineClass(name, code.toByteArray(), 0, code.size());
             }
+            if (name.startsWith("io.keplerfs.nio.")) {
+                return copyOfParent(name);
+            }
             boolean inModule = findResource(name.replace('.', '/') + ".class") != null;
             return inModule ? findClass(name) : getParent().loadClass(name);
+        }
+
+        private Class<?> copyOfParent(String name) throws ClassNotFoundException {
+            try (InputStream stored = getParent().getResourceAsStream(name.replace('.', '/') + ".class")) {
+                if (stored == null) {
+                    throw new ClassNotFoundException(name);
+                }
+                byte[] code = stored.readAllBytes();
+                return defineClass(name, code, 0, code.length);
+            } catch (IOException failure) {
+                throw new ClassNotFoundException(name, failure);
+            }
         }
     }
 }

@@ -14,7 +14,6 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.values.VersionId;
-import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -65,19 +64,20 @@ public record AtomicMoves(Bucket bucket, Repeats repeats) {
                 return bucket.versions().replaceNotes(source, claimed.notes(), false);
             });
         } catch (PreconditionFailedException refused) {
+            // After a lost answer, the first attempt may be the reason.
             if (sent.get() == 1) {
                 return Optional.empty();
             }
-            // An attempt whose answer was lost may be the reason.
-            return carryOut(claim, () -> isStillOn(claim) ? copyAndDelete(claim, claimed) : wasCopied(claim));
         }
-        return carryOut(claim, () -> copyAndDelete(claim, claimed));
-    }
-
-    /** Once a claim may be stored, a failure no longer means that nothing will change. */
-    private Optional<VersionId> carryOut(MoveClaim claim, Retry.Call<Boolean> steps) throws IOException {
         try {
-            return steps.run() ? Optional.of(claim.id()) : Optional.empty();
+            // In a bucket with versions, the claim succeeds even on a version that was replaced meanwhile.
+            boolean isCopied = isStillOn(claim) ? copy(claim, claimed) : wasCopied(claim);
+            if (!isCopied) {
+                release(claim, claimed);
+                return Optional.empty();
+            }
+            deleteSourceIfPossible(claim);
+            return Optional.of(claim.id());
         } catch (UnavailableException | IndeterminateException failure) {
             throw new IndeterminateException(
                     "the move of " + bucket.name() + "/" + claim.sourceKey() + " to " + claim.targetKey()
@@ -92,29 +92,25 @@ public record AtomicMoves(Bucket bucket, Repeats repeats) {
         return bucket.find(claim.sourceKey()).flatMap(MoveClaim::on).equals(Optional.of(claim));
     }
 
-    private boolean copyAndDelete(MoveClaim claim, FileInfo claimed) throws IOException {
-        boolean isCopied;
+    /** The step of the mover. Returns whether the copy has happened, through whomever. */
+    private boolean copy(MoveClaim claim, FileInfo claimed) throws IOException {
         try {
-            isCopied = repeats.untilKnown(claim.condition().withVersion(claim.id()), options -> copy(claim, options));
-        } catch (PreconditionFailedException | NotFoundException | IndeterminateException maybeByOthers) {
-            isCopied = wasCopied(claim);
-            if (!isCopied && maybeByOthers instanceof IndeterminateException inDoubt) {
-                throw inDoubt;
+            return repeats.untilKnown(claim.condition().withVersion(claim.id()), options -> join(claim, options));
+        } catch (PreconditionFailedException | NotFoundException maybeByOthers) {
+            return wasCopied(claim);
+        } catch (IndeterminateException inDoubt) {
+            if (wasCopied(claim)) {
+                return true;
             }
+            throw inDoubt;
         } catch (ForbiddenException | InvalidRequestException | CorruptFileException refused) {
             release(claim, claimed);
             throw refused;
         }
-        if (isCopied) {
-            deleteSourceIfPossible(claim);
-        } else {
-            release(claim, claimed);
-        }
-        return isCopied;
     }
 
     /** Returns false if the copy came too late, and is undone. */
-    private boolean copy(MoveClaim claim, PutOptions options) throws KeplerException {
+    private boolean join(MoveClaim claim, PutOptions options) throws KeplerException {
         Piece source = new Piece(bucket.name(), claim.sourceKey(), Optional.of(claim.source()), 0, Piece.TO_END);
         FileInfo copy = bucket.join(claim.targetKey(), List.of(source), options);
         // A target that came and went lets the copy of a released claim pass. The notes that it has inherited tell.
@@ -171,10 +167,10 @@ public record AtomicMoves(Bucket bucket, Repeats repeats) {
         return now.isEmpty() ? now : settle(now.get());
     }
 
-    /** Returns whether the copy has happened. */
-    private boolean help(MoveClaim claim, FileInfo claimed) throws KeplerException {
+    /** The step of whoever meets a claim. Returns whether the copy has happened. */
+    private boolean help(MoveClaim claim, FileInfo claimed) throws IOException {
         try {
-            return copy(claim, claim.condition().retryOf(claim.id()));
+            return repeats.untilKnown(claim.condition().retryOf(claim.id()), options -> join(claim, options));
         } catch (KeplerException failure) {
             VersionId target =
                     bucket.find(claim.targetKey()).map(FileInfo::version).orElse(VersionId.NONE);
@@ -200,8 +196,19 @@ public record AtomicMoves(Bucket bucket, Repeats repeats) {
         }
     }
 
-    /** Deletes the source of the move that has brought this version, if it is still there. Call it before the version changes or goes. */
-    public void finishArrival(FileInfo file) throws IOException {
+    /**
+     * Makes a settled version ready to be changed, replaced or deleted. If a move has brought it, that deletes the source of the move.
+     *
+     * @throws UnavailableException if it is still claimed
+     */
+    public void prepareChange(FileInfo file) throws IOException {
+        Optional<MoveClaim> leaving = MoveClaim.on(file);
+        if (leaving.isPresent()) {
+            throw new UnavailableException(
+                    bucket.name() + "/" + file.key() + " is being moved to "
+                            + leaving.get().targetKey()
+                            + ", and this caller cannot complete that now. Check its right to write and the quota, and try again");
+        }
         Optional<MoveClaim> claim = MoveClaim.behind(file);
         if (claim.isPresent() && isStillOn(claim.get())) {
             repeats.untilKnown(() -> delete(claim.get().sourceKey(), claim.get().source()));

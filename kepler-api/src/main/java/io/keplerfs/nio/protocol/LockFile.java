@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>It remembers since when the lock file has not changed. So attempts that do not wait take over from a dead holder too.
  */
 final class LockFile {
-    /** Longer than a pause of the garbage collector or the eviction of a connection, and short enough to wait for after a crash. */
+    /** Longer than a pause of the garbage collector and short enough to wait for after a crash. */
     static final Duration TTL = Duration.ofSeconds(15);
 
     /** A tenth more, as for any lease, because two machines do not count time equally fast. */
@@ -105,6 +105,8 @@ final class LockFile {
         }
         holding = holding == left ? null : holding;
         left.renewals.close();
+        // An interrupt is a common reason to release a lock, and must not keep the others waiting.
+        boolean interrupted = Thread.interrupted();
         try {
             left.lease.release();
             Optional<FileInfo> free = bucket.find(key).filter(file -> !isHeld(file));
@@ -114,6 +116,10 @@ final class LockFile {
             }
         } catch (KeplerException endsByItself) {
             // The next holder removes the file.
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 

@@ -1,0 +1,163 @@
+package io.keplerfs.nio;
+
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+import static java.nio.file.StandardOpenOption.APPEND;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.PutOptions;
+import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Atomic moves that stop at a chosen step. {@link MoveModel} has the random cases. */
+class AtomicMoveTest {
+    @RegisterExtension
+    static final TestFiles FILES = new TestFiles();
+
+    private Path other;
+
+    @BeforeEach
+    void putTheSource() throws IOException {
+        FILES.put("a");
+        other = KeplerFileSystems.of(FILES.bucket).getPath("/");
+    }
+
+    private static void move() throws IOException {
+        Files.move(FILES.path("a"), FILES.path("b"), ATOMIC_MOVE);
+    }
+
+    private static void crashBefore(String call) {
+        FILES.before(call, () -> {
+            throw new FaultyProcesses.Killed();
+        });
+        assertThatThrownBy(AtomicMoveTest::move).isInstanceOf(FaultyProcesses.Killed.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"join", "delete"})
+    void theNextListingCompletesTheMoveAndShowsItsTarget(String call) throws IOException {
+        crashBefore(call);
+
+        assertThat(MoveModel.names(other)).containsExactly("b");
+        assertThat(FILES.keys()).containsExactly("b");
+    }
+
+    @Test
+    void whoeverConsumesTheTargetDeletesTheSource() throws IOException {
+        crashBefore("delete");
+
+        Files.delete(other.resolve("b"));
+
+        assertThat(FILES.keys()).isEmpty();
+    }
+
+    @Test
+    void aCrashedMoveLeavesANewerTargetAndKeepsItsSource() throws IOException {
+        crashBefore("join");
+        Files.writeString(other.resolve("b"), "newer");
+
+        Files.writeString(other.resolve("a"), "!", APPEND);
+
+        assertThat(FILES.get("a") + FILES.get("b")).isEqualTo("a!newer");
+    }
+
+    @Test
+    void aMoverThatWasHelpedSucceedsEvenIfItsTargetIsConsumedByThen() throws IOException {
+        FILES.before("join", () -> {
+            assertThatThrownBy(() -> Files.move(other.resolve("a"), other.resolve("c"), ATOMIC_MOVE))
+                    .isInstanceOf(NoSuchFileException.class);
+            Files.delete(other.resolve("b"));
+        });
+
+        move();
+
+        assertThat(FILES.keys()).isEmpty();
+    }
+
+    @Test
+    void theLateCopyOfAReleasedClaimIsUndone() throws IOException {
+        Bucket versioned = TestFiles.create(FILES.node.cluster(), "versioned", 1);
+        Path root = KeplerFileSystems.of(versioned).getPath("/");
+        Files.writeString(root.resolve("a"), "a");
+        Intercepted stalled = (name, arguments, call) -> {
+            if (name.equals("join")) {
+                Files.createFile(root.resolve("b"));
+                Files.move(root.resolve("a"), root.resolve("c"), ATOMIC_MOVE);
+                Files.delete(root.resolve("b"));
+            }
+            return call.run();
+        };
+        FileSystem late = KeplerFileSystems.of(stalled.wrap(versioned));
+
+        assertThatThrownBy(() -> Files.move(late.getPath("a"), late.getPath("b"), ATOMIC_MOVE))
+                .isInstanceOf(NoSuchFileException.class);
+        assertThat(MoveModel.names(root)).containsExactly("c");
+    }
+
+    @Test
+    void aRefusedCopyLeavesTheSourceFree() throws IOException {
+        FILES.before("join", () -> {
+            throw ForbiddenException.quotaExceeded("the bucket is full", null);
+        });
+
+        assertThatThrownBy(AtomicMoveTest::move).isInstanceOf(ForbiddenException.class);
+        assertThat(MoveModel.names(other)).containsExactly("a");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"join, a", "delete, b"})
+    void aReaderThatMayNotWriteSeesOneOfTheNames(String call, String seen) throws IOException {
+        crashBefore(call);
+        Intercepted readOnly = (name, arguments, real) -> {
+            if (name.matches("put|join|delete|.*Notes")) {
+                throw new ForbiddenException("this key may only read");
+            }
+            return real.run();
+        };
+        Path root = KeplerFileSystems.of(readOnly.wrap(FILES.bucket)).getPath("/");
+
+        assertThat(MoveModel.names(root)).containsExactly(seen);
+        assertThat(Files.readString(root.resolve(seen))).isEqualTo("a");
+    }
+
+    @Test
+    void aClaimThatCannotBeCompletedIsReleasedInTheEnd() throws IOException {
+        crashBefore("join");
+        Intercepted full = (name, arguments, real) -> {
+            if (name.equals("join")) {
+                throw ForbiddenException.quotaExceeded("the bucket is full", null);
+            }
+            return real.run();
+        };
+        VirtualEnvironment time = new VirtualEnvironment(1, new AtomicLong());
+        Path source = new BucketFileSystem("", full.wrap(FILES.bucket), time).getPath("a");
+
+        assertThatThrownBy(() -> Files.delete(source)).hasMessageContaining("is being moved to b");
+        time.wallClockAhead = Duration.ofMinutes(6);
+        Files.delete(source);
+
+        assertThat(FILES.keys()).isEmpty();
+    }
+
+    @Test
+    void aCopyOfAClaimedFileIsNotClaimed() throws IOException {
+        crashBefore("join");
+        FILES.bucket.copy("a", "c", PutOptions.defaults());
+
+        assertThat(other.resolve("c")).hasContent("a");
+        assertThat(FILES.keys()).containsExactly("a", "c");
+    }
+}

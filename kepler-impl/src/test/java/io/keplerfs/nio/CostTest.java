@@ -1,0 +1,219 @@
+package io.keplerfs.nio;
+
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.FileSnapshot;
+import io.keplerfs.GetOptions;
+import io.keplerfs.InMemoryNetwork;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.Piece;
+import io.keplerfs.PutOptions;
+import io.keplerfs.spi.Store;
+import io.keplerfs.work.PartBuffer;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Counts the calls and the bytes of a file system, on a node with chunks of the usual size. */
+class CostTest {
+    private static final int CHUNK_BYTES = 4 << 20;
+    private static final int BLOCK_BYTES = 64 << 10;
+
+    private static KeplerNode node;
+    private static Store store;
+    private static int buckets;
+
+    private final List<String> calls = new ArrayList<>();
+    private long sentBytes;
+    private Bucket bucket;
+    private Path root;
+
+    @BeforeAll
+    static void start() throws IOException {
+        InMemoryNetwork network = InMemoryNetwork.create();
+        store = network.newStore();
+        node = KeplerNode.start(TestFiles.options("a", network)
+                .chunkSizeBytes(CHUNK_BYTES)
+                .store(() -> store)
+                .build());
+    }
+
+    @AfterAll
+    static void stop() {
+        node.close();
+    }
+
+    @BeforeEach
+    void countCalls() throws IOException {
+        bucket = node.cluster().createBucket("bucket-" + ++buckets);
+        Intercepted counter = (name, arguments, call) -> {
+            calls.add(name);
+            if (name.contains("put")) {
+                byte[] content = arguments[1] instanceof InputStream in ? in.readAllBytes() : (byte[]) arguments[1];
+                arguments[1] = arguments[1] instanceof InputStream ? new ByteArrayInputStream(content) : content;
+                sentBytes += content.length;
+            }
+            return call.run();
+        };
+        root = new BucketFileSystem("", counter.wrap(bucket), new VirtualEnvironment(1, new AtomicLong())).getPath("/");
+    }
+
+    private List<String> callsOf(TestFiles.Action action) throws IOException {
+        calls.clear();
+        sentBytes = 0;
+        action.run();
+        return List.copyOf(calls);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {-1, 0, 500_000_000, 5L * CHUNK_BYTES - 10})
+    @Tag("long")
+    @Tag("busy")
+    void anAppendOrAPatchOfAGigabyteMovesAtMostTwoChunks(long offset) throws IOException {
+        Piece chunk = Piece.of(bucket.put("chunk", TestFiles.random(CHUNK_BYTES)));
+        List<Piece> pieces = new ArrayList<>(Collections.nCopies(256, chunk));
+        pieces.add(chunk.withRange(0, CHUNK_BYTES - 100_000));
+        long size = bucket.join("large", pieces, PutOptions.defaults()).sizeBytes();
+        long storedBefore = store.usage().chunkBytes();
+        byte[] kilobyte = TestFiles.random(1024);
+
+        try (FileChannel channel = FileChannel.open(root.resolve("large"), offset < 0 ? APPEND : WRITE)) {
+            channel.write(ByteBuffer.wrap(kilobyte), Math.max(0, offset));
+        }
+
+        assertThat(sentBytes).isBetween(1024L, 2L * BLOCK_BYTES);
+        assertThat(store.usage().chunkBytes() - storedBefore).isLessThanOrEqualTo(2L * CHUNK_BYTES);
+        assertThat(calls).hasSizeLessThanOrEqualTo(8);
+        FileSnapshot changed = bucket.snapshot("large", GetOptions.defaults());
+        assertThat(changed.info().sizeBytes()).isEqualTo(offset < 0 ? size + 1024 : size);
+        assertThat(changed.stream(offset < 0 ? size : offset, 1024)).hasBinaryContent(kilobyte);
+    }
+
+    /** {@code -Dappends=10000} makes the same file out of lines of 1 KB. */
+    @Test
+    @Tag("long")
+    @Tag("busy")
+    void theLastAppendCostsAsMuchAsTheHundredth() throws IOException {
+        int appends = Integer.getInteger("appends", 400);
+        byte[] content = TestFiles.random(10_000_000);
+        int lineBytes = content.length / appends;
+        List<String> hundredth = List.of();
+        long allSentBytes = 0;
+        int mostChunks = 0;
+        for (int number = 1; number <= appends; number++) {
+            byte[] line = Arrays.copyOfRange(content, (number - 1) * lineBytes, number * lineBytes);
+            List<String> made = callsOf(() -> Files.write(root.resolve("log"), line, CREATE, APPEND));
+            hundredth = number == 100 ? made : hundredth;
+            allSentBytes += sentBytes;
+            mostChunks = Math.max(
+                    mostChunks,
+                    node.cluster().admin().chunks(bucket.name(), "log", 0, 1000).size());
+        }
+
+        assertThat(calls).isEqualTo(hundredth).hasSize(7);
+        assertThat(allSentBytes / appends).isLessThan(2L * BLOCK_BYTES);
+        assertThat(mostChunks).isBetween(3, 2 + CHUNK_BYTES / BLOCK_BYTES + 1);
+        assertThat(Arrays.mismatch(bucket.get("log"), content)).isEqualTo(-1);
+    }
+
+    @Test
+    void aSmallFileIsOnePutAndItsAtomicMoveThreeWrites() throws IOException {
+        assertThat(callsOf(() -> Files.writeString(root.resolve("a.tmp"), "a")))
+                .containsExactly("find", "listPage", "put");
+        assertThat(callsOf(() -> Files.move(root.resolve("a.tmp"), root.resolve("a"), ATOMIC_MOVE)))
+                .containsExactly("find", "find", "listPage", "Versions.replaceNotes", "find", "join", "delete");
+        assertThat(callsOf(() -> Files.move(root.resolve("a"), root.resolve("b"))))
+                .containsExactly("find", "find", "find", "listPage", "join", "delete");
+        assertThat(callsOf(() -> Files.readString(root.resolve("b")))).containsExactly("snapshot");
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("busy")
+    void aLargeStreamIsOneUploadOfItsBytes() throws IOException {
+        int size = 2 * PartBuffer.MEMORY_BYTES + 1;
+
+        assertThat(callsOf(() -> Files.write(root.resolve("large"), new byte[size])))
+                .containsExactly(
+                        "find",
+                        "listPage",
+                        "beginParts",
+                        "PartUpload.put",
+                        "PartUpload.put",
+                        "PartUpload.put",
+                        "PartUpload.complete");
+        assertThat(sentBytes).isEqualTo(size);
+    }
+
+    @Test
+    void aWalkAsksAboutNoFile() throws IOException {
+        for (int number = 0; number < 300; number++) {
+            bucket.put("top/" + number % 3 + "/" + number, new byte[2]);
+        }
+
+        try (Stream<Path> files = Files.walk(root.resolve("top")).filter(Files::isRegularFile)) {
+            assertThat(files.mapToLong(CostTest::sizeOf).sum()).isEqualTo(600);
+        }
+
+        assertThat(calls).hasSizeLessThanOrEqualTo(4 * 4);
+        assertThat(callsOf(() -> Files.walkFileTree(root.resolve("top"), new SimpleFileVisitor<>() {})))
+                .hasSize(4 + 3 * 2);
+    }
+
+    @Test
+    void onlyTheCurrentEntryOfAWalkHasTheAttributesOfItsPage() throws IOException {
+        bucket.put("a", new byte[1]);
+        List<Path> kept;
+        try (Stream<Path> files = Files.walk(root).skip(1)) {
+            kept = files.toList();
+        }
+        bucket.put("a", new byte[2]);
+        assertThat(kept).map(CostTest::sizeOf).containsExactly(2L);
+
+        try (Stream<Path> files = Files.list(root)) {
+            bucket.put("a", new byte[3]);
+            assertThat(files.map(CostTest::sizeOf)).containsExactly(3L);
+        }
+        Files.walkFileTree(root, new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
+                assertThat(Files.size(Files.write(file, new byte[4]))).isEqualTo(4);
+                return FileVisitResult.CONTINUE;
+            }
+        });
+    }
+
+    private static long sizeOf(Path file) {
+        try {
+            return Files.size(file);
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+}

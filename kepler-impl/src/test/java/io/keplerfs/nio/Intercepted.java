@@ -1,0 +1,45 @@
+package io.keplerfs.nio;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.PartUpload;
+import io.keplerfs.Versions;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.util.List;
+
+/** Hands every call of a bucket, of its versions and of its uploads to a test. */
+interface Intercepted {
+    /** The real call. It sees changes of the arguments. */
+    interface Call {
+        Object run() throws Throwable;
+    }
+
+    /** @param name such as {@code put}, or {@code PartUpload.put} */
+    Object around(String name, Object[] arguments, Call call) throws Throwable;
+
+    default Bucket wrap(Bucket real) {
+        return proxy(Bucket.class, "", real);
+    }
+
+    private <T> T proxy(Class<T> type, String prefix, T real) {
+        return type.cast(Proxy.newProxyInstance(
+                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, given) -> {
+                    Object[] arguments = given == null ? new Object[0] : given;
+                    Call call = () -> {
+                        try {
+                            return method.invoke(real, arguments);
+                        } catch (InvocationTargetException failure) {
+                            throw failure.getCause();
+                        }
+                    };
+                    boolean isLocal = List.of("name", "versions", "toString").contains(method.getName());
+                    Object result = isLocal ? call.run() : around(prefix + method.getName(), arguments, call);
+                    if (result instanceof Versions versions) {
+                        return proxy(Versions.class, "Versions.", versions);
+                    }
+                    return result instanceof PartUpload upload
+                            ? proxy(PartUpload.class, "PartUpload.", upload)
+                            : result;
+                }));
+    }
+}
