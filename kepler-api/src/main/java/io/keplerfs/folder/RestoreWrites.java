@@ -66,9 +66,9 @@ final class RestoreWrites {
                     name,
                     action,
                     file.sizeBytes(),
-                    !hasFewerGrants
-                            ? ""
-                            : "its ACL of that time has grants that the present file lacks, which are left out",
+                    hasFewerGrants
+                            ? "its ACL of that time has grants that the present file lacks, which are left out"
+                            : "",
                     Optional.empty());
         }
 
