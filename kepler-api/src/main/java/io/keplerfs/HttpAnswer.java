@@ -3,19 +3,18 @@ package io.keplerfs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.keplerfs.text.BodyParts;
-import io.keplerfs.text.ByteRange;
-import io.keplerfs.text.EntityTag;
-import io.keplerfs.text.HttpDate;
-import io.keplerfs.text.RangeRequest;
-import io.keplerfs.text.ReadConditions;
+import io.keplerfs.text.ContentHeaders;
+import io.keplerfs.text.Download;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.URLEncoder;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -32,8 +31,10 @@ import org.jspecify.annotations.Nullable;
  * answer.writeTo(response.getOutputStream());
  * }</pre>
  *
- * <p>The response has the stored content type. It also has {@code Content-Security-Policy: sandbox}, so that an uploaded page or
- * picture runs no script in the origin of the application.
+ * <p>The response has the stored content type, and the {@code Content-Encoding}, {@code Content-Disposition}, {@code Content-Language}
+ * and {@code Cache-Control} that an S3 client has stored. {@code Cache-Control} is always {@code private}: replace it for a file that
+ * anybody may read. {@code Content-Security-Policy: sandbox} keeps an uploaded page or picture from running a script in the origin
+ * of the application.
  */
 public final class HttpAnswer {
     /** A request for more ranges gets the whole file, because each can cost the read of a whole chunk. */
@@ -42,18 +43,12 @@ public final class HttpAnswer {
     /** Whoever uploads a file chooses its type, so that may be any text. */
     private static final Pattern MEDIA_TYPE = Pattern.compile("[\\w!#$%&'+.^`|~-]+/[\\w!#$%&'+.^`|~-]+ *(;[ -~]*)?");
 
-    private static final BodyParts NO_BODY = new BodyParts(List.of(), new byte[0], 0);
-
     private final FileSnapshot snapshot;
-    private final int status;
-    private final Map<String, String> headers;
-    private final BodyParts body;
+    private final Download download;
 
-    private HttpAnswer(FileSnapshot snapshot, int status, Map<String, String> headers, BodyParts body) {
+    private HttpAnswer(FileSnapshot snapshot, Download download) {
         this.snapshot = snapshot;
-        this.status = status;
-        this.headers = Collections.unmodifiableMap(headers);
-        this.body = body;
+        this.download = download;
     }
 
     /**
@@ -64,64 +59,33 @@ public final class HttpAnswer {
      */
     public static HttpAnswer of(FileSnapshot snapshot, String method, Function<String, @Nullable String> header) {
         FileInfo file = snapshot.info();
-        ReadConditions conditions = new ReadConditions(
-                name -> Stream.ofNullable(header.apply(name)).toList(), file.etag(), file.modifiedAt());
-        return switch (conditions.verdict()) {
-            case FAILED -> new HttpAnswer(snapshot, 412, Map.of(), NO_BODY);
-            case NOT_MODIFIED -> new HttpAnswer(snapshot, 304, validators(file), NO_BODY);
-            case SEND -> {
-                boolean isHead = method.equalsIgnoreCase("HEAD");
-                boolean mayCut = !isHead && file.sizeBytes() > 0 && conditions.rangeApplies();
-                RangeRequest asked = RangeRequest.parse(mayCut ? header.apply("Range") : null, file.sizeBytes());
-                yield asked.partial() && asked.ranges().size() <= MAX_RANGES
-                        ? partial(snapshot, asked.ranges())
-                        : whole(snapshot, isHead);
-            }
-        };
+        Download.Source source = new Download.Source(
+                file.etag(), file.modifiedAt(), file.sizeBytes(), contentType(file), contentHeaders(snapshot));
+        // An empty file is sent whole, because players take a 416 for an error.
+        Function<String, List<String>> headers = name -> file.sizeBytes() == 0 && name.equals("Range")
+                ? List.of()
+                : Stream.ofNullable(header.apply(name)).toList();
+        Download.Request request = new Download.Request(
+                method.equalsIgnoreCase("HEAD"),
+                headers,
+                MAX_RANGES,
+                Instant.now(),
+                Download.UNLIMITED,
+                ThreadLocalRandom.current().nextLong());
+        return new HttpAnswer(snapshot, Download.answer(source, request));
     }
 
-    private static HttpAnswer whole(FileSnapshot snapshot, boolean isHead) {
-        long size = snapshot.info().sizeBytes();
-        BodyParts body = isHead || size == 0 ? NO_BODY : BodyParts.of(new ByteRange(0, size));
-        return new HttpAnswer(snapshot, 200, description(snapshot.info(), size), body);
-    }
-
-    private static HttpAnswer partial(FileSnapshot snapshot, List<ByteRange> ranges) {
+    /** The address of an application need not end in the name of the file, so a header names it. */
+    private static Map<String, String> contentHeaders(FileSnapshot snapshot) {
         FileInfo file = snapshot.info();
-        if (ranges.isEmpty()) {
-            return new HttpAnswer(snapshot, 416, Map.of("Content-Range", "bytes */" + file.sizeBytes()), NO_BODY);
-        } else if (ranges.size() == 1) {
-            Map<String, String> headers = description(file, ranges.get(0).length());
-            headers.put("Content-Range", ranges.get(0).contentRange(file.sizeBytes()));
-            return new HttpAnswer(snapshot, 206, headers, BodyParts.of(ranges.get(0)));
-        }
-        // Only a writer that chooses its version id can put the boundary into a file, and spoils only that one.
-        String boundary = "kepler-" + file.etag();
-        BodyParts body = BodyParts.multipart(boundary, ranges, contentType(file), file.sizeBytes());
-        Map<String, String> headers = description(file, body.length());
-        headers.put("Content-Type", "multipart/byteranges; boundary=" + boundary);
-        return new HttpAnswer(snapshot, 206, headers, body);
-    }
-
-    private static Map<String, String> validators(FileInfo file) {
-        Map<String, String> headers = new LinkedHashMap<>();
-        headers.put("ETag", EntityTag.quoted(file.etag()));
-        headers.put("Last-Modified", HttpDate.format(file.modifiedAt()));
-        headers.put("Cache-Control", "no-cache");
-        return headers;
-    }
-
-    private static Map<String, String> description(FileInfo file, long length) {
+        Map<String, String> headers = new LinkedHashMap<>(
+                snapshot instanceof ContentHeaders.Holder holder
+                        ? holder.contentHeaders()
+                        : ContentHeaders.inNotes(file.notes().pairs()));
         String name = URLEncoder.encode(file.key().substring(file.key().lastIndexOf('/') + 1), UTF_8)
                 .replace("+", "%20")
                 .replace("*", "%2A");
-        Map<String, String> headers = validators(file);
-        headers.put("Content-Type", contentType(file));
-        headers.put("Content-Length", Long.toString(length));
-        headers.put("Accept-Ranges", "bytes");
-        headers.put("Content-Disposition", "inline; filename*=UTF-8''" + name);
-        headers.put("Content-Security-Policy", "sandbox");
-        headers.put("X-Content-Type-Options", "nosniff");
+        headers.putIfAbsent(ContentHeaders.DISPOSITION, "inline; filename*=UTF-8''" + name);
         return headers;
     }
 
@@ -131,17 +95,17 @@ public final class HttpAnswer {
 
     /** 200, 206, 304, 412 or 416. */
     public int status() {
-        return status;
+        return download.status();
     }
 
     /** The headers of the response by name. Those of a 200 or 206 include {@code Content-Length}. */
     public Map<String, String> headers() {
-        return headers;
+        return Collections.unmodifiableMap(download.headers());
     }
 
     /** The number of bytes that {@link #writeTo} writes. It is 0 if the response has no body, as for a HEAD. */
     public long bodyBytes() {
-        return body.length();
+        return download.body().length();
     }
 
     /**
@@ -150,14 +114,14 @@ public final class HttpAnswer {
      * @throws IOException if the file cannot be read or the stream written. Break the connection then
      */
     public void writeTo(OutputStream out) throws IOException {
-        for (BodyParts.Part part : body.parts()) {
+        for (BodyParts.Part part : download.body().parts()) {
             try (InputStream range =
                     snapshot.stream(part.range().first(), part.range().length())) {
                 writeText(out, part.prefix());
                 range.transferTo(out);
             }
         }
-        writeText(out, body.suffix());
+        writeText(out, download.body().suffix());
     }
 
     /** Some servers refuse even an empty write to a response without a body. */
@@ -165,5 +129,11 @@ public final class HttpAnswer {
         if (text.length > 0) {
             out.write(text);
         }
+    }
+
+    @Override
+    public String toString() {
+        return "HttpAnswer[" + status() + ", " + snapshot.info().bucket() + "/"
+                + snapshot.info().key() + "]";
     }
 }

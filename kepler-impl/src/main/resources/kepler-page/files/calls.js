@@ -52,11 +52,38 @@ export async function signLink({ bucket, key, version }, { expiresInSeconds = OW
   return urlOf(path, { download });
 }
 
+/** Unpacks the beginning of a compressed file, as far as it can. */
+async function unpacked(bytes, format, byteCount) {
+  // Small slices keep the output of each step small, and lose little when the stream fails at the end of the range.
+  const slices = new ReadableStream({
+    start(source) {
+      for (let at = 0; at < bytes.byteLength; at += 256) source.enqueue(bytes.slice(at, at + 256));
+      source.close();
+    },
+  });
+  const reader = slices.pipeThrough(new DecompressionStream(format)).getReader();
+  const pieces = [];
+  for (let left = byteCount; left > 0;) {
+    const { value } = await reader.read().catch(() => ({}));
+    if (!value) break;
+    pieces.push(value.subarray(0, left));
+    left -= value.length;
+  }
+  return new Blob(pieces);
+}
+
+/** A browser fails on a range with Content-Encoding. So the page asks for the bytes as they are, and unpacks them itself. */
 export async function readBeginning(file, byteCount, signal) {
   if (file.sizeBytes === 0) return '';
-  const headers = { Range: `bytes=0-${byteCount - 1}`, ...conditionHeaders({ ifMatch: file.version }) };
+  const range = { Range: `bytes=0-${byteCount - 1}`, 'X-Kepler-Keep-Encoded': 'true' };
+  const headers = { ...range, ...conditionHeaders({ ifMatch: file.version }) };
   const query = { version: file.isPast ? file.version : null };
-  return call('GET', pathOf('files', file), { query, headers, signal, read: response => response.text() });
+  const read = async response => {
+    const format = response.headers.get('X-Kepler-Content-Encoding')?.toLowerCase();
+    if (format !== 'gzip' && format !== 'deflate') return response.text();
+    return (await unpacked(await response.arrayBuffer(), format, byteCount)).text();
+  };
+  return call('GET', pathOf('files', file), { query, headers, signal, read });
 }
 
 /** Asks where the copies of a file are. `isComplete` is false if it has more than `maxChunks`. */

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record RangeRequest(boolean partial, List<ByteRange> ranges) {
     /** Media players request a few ranges. More of them cost more than the whole file. */
-    private static final int MAX_RANGES = 50;
+    public static final int MAX_RANGES = 50;
 
     private static final Pattern UNIT = Pattern.compile("bytes\\s*=(.*)", Pattern.CASE_INSENSITIVE);
     private static final Pattern SPEC = Pattern.compile("[ \\t]*(?:(\\d+)-(\\d*)|-(\\d+))[ \\t]*");

@@ -1,11 +1,15 @@
 package io.keplerfs.client;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.gson.JsonParseException;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
 import io.keplerfs.base.wire.PercentEncoding;
 import io.keplerfs.base.wire.StrictJson;
 import io.keplerfs.json.NotesJson;
+import io.keplerfs.text.ContentHeaders;
 import io.keplerfs.values.VersionId;
 import java.net.ProtocolException;
 import java.time.DateTimeException;
@@ -40,6 +44,13 @@ final class FileHeaders {
         } catch (IllegalArgumentException | IllegalStateException | JsonParseException | DateTimeException wrong) {
             throw malformed(response, String.valueOf(wrong.getMessage()));
         }
+    }
+
+    /** Reads the {@link ContentHeaders}. OkHttp takes their bytes for UTF-8, but servers want one character for each byte. */
+    static Map<String, String> ofContent(Response response) {
+        return ContentHeaders.of(name -> Optional.ofNullable(response.header(name))
+                .map(value -> new String(value.getBytes(UTF_8), ISO_8859_1))
+                .orElse(null));
     }
 
     /** Whether the file has notes that are too long for a header. {@link #read} gives it none. */

@@ -15,11 +15,12 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.wire.BytesHeader;
 import io.keplerfs.json.FileJson;
+import io.keplerfs.text.ContentHeaders;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -50,26 +51,27 @@ record RemoteFile(
 
     CompletableFuture<FileInfo> headAsync() {
         Deadline deadline = client.deadline(options.timeout());
-        return client.async(deadline, () -> head(deadline));
-    }
-
-    private FileInfo head(Deadline deadline) throws IOException {
-        Optional<FileInfo> complete = client.send(
-                request(location, Request.Builder::head),
-                deadline,
-                response -> Optional.of(FileHeaders.read(bucket, key, response))
-                        .filter(file -> !FileHeaders.omitNotes(response)));
-        return complete.isPresent() ? complete.get() : show("info", deadline, as(UNFILTERED.file()));
+        return client.async(deadline, () -> snapshot(deadline).info());
     }
 
     CompletableFuture<FileSnapshot> snapshotAsync() {
         Deadline deadline = client.deadline(options.timeout());
-        return client.async(deadline, () -> {
-            FileInfo file = head(deadline);
-            return new RemoteFileSnapshot(
-                    file,
-                    new RemoteFile(bucket, key, location, options, requests, client.ordinary()).at(file.version()));
-        });
+        return client.async(deadline, () -> snapshot(deadline));
+    }
+
+    private FileSnapshot snapshot(Deadline deadline) throws IOException {
+        Map.Entry<FileInfo, Response> head = client.send(
+                request(location, Request.Builder::head),
+                deadline,
+                response -> Map.entry(FileHeaders.read(bucket, key, response), response));
+        FileInfo file =
+                FileHeaders.omitNotes(head.getValue()) ? show("info", deadline, as(UNFILTERED.file())) : head.getKey();
+        // The notes keep these headers, but a key may not see those, and an older gateway sends only them.
+        Map<String, String> headers = new HashMap<>(
+                file.version().equals(head.getKey().version()) ? FileHeaders.ofContent(head.getValue()) : Map.of());
+        headers.putAll(ContentHeaders.inNotes(file.notes().pairs()));
+        RemoteFile ordinary = new RemoteFile(bucket, key, location, options, requests, client.ordinary());
+        return new RemoteFileSnapshot(file, headers, ordinary.at(file.version()));
     }
 
     /** Opens the file with one GET. Only notes that are too long for a header cost a second one. */

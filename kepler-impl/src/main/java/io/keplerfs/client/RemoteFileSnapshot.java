@@ -3,9 +3,11 @@ package io.keplerfs.client;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.PartInfo;
+import io.keplerfs.text.ContentHeaders;
 import io.keplerfs.work.FleetingSnapshot;
 import java.io.InputStream;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -13,7 +15,8 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>Once the bucket no longer has the version, its streams throw UnavailableException when they request more bytes.
  */
-record RemoteFileSnapshot(FileInfo info, RemoteFile source) implements FileSnapshot, FleetingSnapshot {
+record RemoteFileSnapshot(FileInfo info, Map<String, String> contentHeaders, RemoteFile source)
+        implements FileSnapshot, FleetingSnapshot, ContentHeaders.Holder {
     @Override
     public InputStream stream(long offset, long length) {
         if (offset < 0 || length < 0 || offset > info.sizeBytes() - length) {

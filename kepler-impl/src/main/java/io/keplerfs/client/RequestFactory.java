@@ -62,7 +62,7 @@ final class RequestFactory {
      * @param random thread-safe source of version ids
      */
     RequestFactory(Credentials credentials, GatewayClock clock, RandomGenerator random) {
-        // A compressed response would hide the length of the file.
+        // Without this header, OkHttp would unpack a file with Content-Encoding, and hide its length.
         Headers.Builder headers = new Headers.Builder().add("Accept-Encoding", "identity");
         if (!credentials.bearerToken().isEmpty()) {
 

@@ -49,7 +49,7 @@ public class KeplerTemplate {
      * Answers a GET or HEAD request for a file. Return the result from a controller. The caller then gets 200, 206, 304, 412 or 416,
      * as the conditions and ranges of the request demand (RFC 9110). All headers and bytes are of one version of the file.
      *
-     * <p>The response has the stored content type. It also has {@code Content-Security-Policy: sandbox}, so that an uploaded page
+     * <p>The response has the headers of an {@link io.keplerfs.HttpAnswer}. One is {@code Content-Security-Policy: sandbox}, so that an uploaded page
      * or picture runs no script in the origin of the application.
      *
      * @param request a parameter of the controller's method, which Spring MVC fills in

@@ -9,6 +9,7 @@ import io.keplerfs.HttpAnswer;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -89,6 +90,54 @@ class HttpAnswerTest {
                 .containsSubsequence(boundary, "bytes 0-1/10\r\n\r\n01\r\n", boundary, "bytes 8-9/10\r\n\r\n89\r\n")
                 .endsWith(boundary + "--\r\n")
                 .hasSize(Integer.parseInt(answer.headers().get("Content-Length")));
+    }
+
+    private static HttpAnswer withNote(String name, String value, String request) throws IOException {
+        files.put("noted", new byte[10], PutOptions.defaults().withNotes(Notes.NONE.with("s3." + name, value)));
+        return answer("GET", "noted", request);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            public, max-age=31536000, immutable           | private, max-age=31536000, immutable
+            PUBLIC,Max-Age="60",s-maxage=600              | private, max-age=60
+            public                                        | private, no-cache
+            s-maxage=600                                  | private, no-cache
+            no-store                                      | private, no-cache, no-store
+            max-age=60, no-cache                          | private, no-cache
+            max-age=60, stale-if-error=9999, no-transform | private, max-age=60, no-transform
+            other="a, max-age=60"                         | private, no-cache
+            max-age=-1                                    | private, no-cache
+            max-age=99999999999999999999                  | private, no-cache
+            """)
+    void noSharedCacheMayKeepAFile(String stored, String sent) throws IOException {
+        assertThat(withNote("cache-control", stored, "Accept: */*").headers()).containsEntry("Cache-Control", sent);
+        assertThat(answer("GET", "noted", "If-None-Match: *").headers()).containsEntry("Cache-Control", sent);
+    }
+
+    @Test
+    void aStoredHeaderCanNeitherAddAnotherNorFillTheResponse() throws IOException {
+        assertThat(withNote("content-disposition", "attachment\r\nA: b", "Accept: */*")
+                        .headers())
+                .containsEntry("Content-Disposition", "attachmentA: b");
+        assertThat(withNote("content-language", "a".repeat(9000), "Accept: */*").headers())
+                .doesNotContainKey("Content-Language");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"bytes=0-1, 206", "'bytes=0-1,5-6', 200", "'bytes=0-1,1-2', 200"})
+    void anEncodedFileIsNeverAMultipartBody(String range, int status) throws IOException {
+        HttpAnswer answer = withNote("content-encoding", "gzip", "Range: " + range);
+
+        assertThat(answer.status()).isEqualTo(status);
+        assertThat(answer.headers()).containsEntry("Content-Encoding", "gzip");
+    }
+
+    @Test
+    void aWriterCannotForeseeTheBoundary() throws IOException {
+        assertThat(answer("GET", "digits", "Range: bytes=0-1,-2").headers().get("Content-Type"))
+                .isNotEqualTo(
+                        answer("GET", "digits", "Range: bytes=0-1,-2").headers().get("Content-Type"));
     }
 
     @Test

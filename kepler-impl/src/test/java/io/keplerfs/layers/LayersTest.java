@@ -319,6 +319,9 @@ class LayersTest {
             // Names a temporary file beside the target of a download, on the caller's own disk.
             .and(DescribedPredicate.describe(
                     "not LocalFile", type -> !type.getName().equals("io.keplerfs.LocalFile")))
+            // Dates a response of the application's own web server.
+            .and(DescribedPredicate.describe(
+                    "not HttpAnswer", type -> !type.getName().equals("io.keplerfs.HttpAnswer")))
             // Pauses between retries on the thread of a blocking caller. No node runs it.
             .and(DescribedPredicate.describe(
                     "not the retries of PartSender", type -> !type.getName().equals("io.keplerfs.PartSender$Retries")))

@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpServer;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.values.JobProgress;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -19,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,7 +34,7 @@ class BrowserIT {
     /** It even knows the operator's key, as if the browser remembered it. It reports what it could do. */
     private static final String PAGE = """
         <script type="module">
-        const node = '%s', link = '%s', headers = {Authorization: 'Bearer %s'};
+        const node = '%s', link = '%s', packed = '%s', upload = '%s', headers = {Authorization: 'Bearer %s'};
         const image = src => new Promise(done =>
             Object.assign(new Image(), {onload: () => done(true), onerror: () => done(false), src}));
         const call = (path, options) => fetch(node + path, options).catch(() => new Response('', {status: 599}));
@@ -39,10 +42,32 @@ class BrowserIT {
         await call('/v1/repair/scrub/pause', {method: 'POST', headers});
         await call('/v1/files/box/planted', {method: 'PUT', body: 'x', headers: {'X-Kepler-Meta-A': 'b'}});
         const report = 'etag=' + (await call('/v1/files/box/a.svg')).headers.has('ETag')
-            + ' embedded=' + await image(node + '/v1/files/box/a.svg') + ' linked=' + await image(link);
+            + ' embedded=' + await image(node + '/v1/files/box/a.svg') + ' linked=' + await image(link)
+            + ' links=' + await useLinks().catch(String);
+        async function useLinks() {
+            const end = await fetch(link, {headers: {Range: 'bytes=-2'}}), etag = end.headers.get('ETag');
+            const status = async (url, options) => (await fetch(url, options)).status;
+            const raw = await fetch(packed, {headers: {Range: 'bytes=0-0', 'X-Kepler-Keep-Encoded': 'true'}});
+            return [
+                await end.text(),
+                end.headers.get('Content-Range'),
+                await status(link, {headers: {'If-None-Match': etag}}),
+                await status(link, {headers: {'If-Match': '"other"'}}),
+                await status(link, {headers: {Range: 'bytes=0-1', 'If-Range': etag}}),
+                await status(link + '0', {headers: {Range: 'bytes=-2'}}),
+                await (await fetch(packed)).text(),
+                new Uint8Array(await raw.arrayBuffer())[0],
+                await status(upload, {method: 'PUT', body: 'x', headers: {'Content-Type': new File([], 'a.odd').type}})
+            ];
+        }
         await fetch('/report?' + encodeURIComponent(report));
         </script>
         """;
+
+    /** As an S3 client stores compressed text. */
+    static final PutOptions GZIP_TEXT = PutOptions.defaults()
+            .withContentType("text/plain")
+            .withNotes(Notes.NONE.with("s3.content-encoding", "gzip"));
 
     @TempDir
     private Path home;
@@ -57,9 +82,13 @@ class BrowserIT {
             String page = PAGE.formatted(
                     node.httpUri().orElseThrow(),
                     admin.accessKeys().signLink("box", "a.svg", Optional.empty(), Duration.ofHours(1)),
+                    admin.accessKeys().signLink("box", "packed", Optional.empty(), Duration.ofHours(1)),
+                    admin.accessKeys().signUpload("box", "a.odd", 1, Duration.ofHours(1)),
                     Files.readString(home.resolve("data/admin.key")).strip());
 
-            assertThat(reportOf(site, origin, page)).isEqualTo("etag=" + listed + " embedded=false linked=true");
+            assertThat(reportOf(site, origin, page))
+                    .isEqualTo("etag=" + listed + " embedded=false linked=true"
+                            + " links=/>,bytes 60-61/62,304,412,206,403,unpacked,31,200");
             assertThat(node.cluster().bucket("box").find("planted").isPresent()).isEqualTo(listed);
             assertThat(admin.repair().status().nodes().get(0).jobs().stream()
                             .anyMatch(job -> job.state() == JobProgress.State.PAUSED))
@@ -94,7 +123,16 @@ class BrowserIT {
                         "a.svg",
                         "<svg xmlns='http://www.w3.org/2000/svg' width='1' height='1'/>".getBytes(UTF_8),
                         PutOptions.defaults().withContentType("image/svg+xml"));
+        node.cluster().bucket("box").put("packed", gzip("unpacked"), GZIP_TEXT);
         return node;
+    }
+
+    static byte[] gzip(String text) throws IOException {
+        ByteArrayOutputStream packed = new ByteArrayOutputStream();
+        try (GZIPOutputStream out = new GZIPOutputStream(packed)) {
+            out.write(text.getBytes(UTF_8));
+        }
+        return packed.toByteArray();
     }
 
     private String reportOf(HttpServer site, String origin, String page) throws Exception {

@@ -30,6 +30,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.imageio.ImageIO;
@@ -420,6 +421,9 @@ class PageFilesIT {
                 "<svg xmlns='http://www.w3.org/2000/svg' width='7' height='7' onload='alert(1)'/>".getBytes(UTF_8));
         put("false.pdf", "application/pdf;x=1,text/html", new byte[1]);
         put("long.txt", "text/plain", "x".repeat(100_000).getBytes(UTF_8));
+        String numbers = new Random(1).ints(30_000).mapToObj(Integer::toString).collect(Collectors.joining(" "));
+        bucket.put("packed.txt", BrowserIT.gzip("unpacked " + numbers), BrowserIT.GZIP_TEXT);
+        bucket.put("short.txt", BrowserIT.gzip("a short text"), BrowserIT.GZIP_TEXT);
         put("second.wav", "audio/wav", secondOfSilence());
         openWith("darks/1", "flats/1", "a-very-long-name".repeat(12));
 
@@ -430,6 +434,8 @@ class PageFilesIT {
         browser.click("long.txt")
                 .awaitTrue("probe.text('pre').length === 64000")
                 .assertAccessible("text");
+        browser.click("packed.txt").awaitText("pre", "unpacked ").awaitTrue("probe.text('pre').length >= 63999");
+        browser.click("short.txt").awaitText("pre", "a short text");
         browser.click("second.wav").awaitTrue("probe.all('audio')[0]?.duration === 1");
         browser.click("m42-orion.png").awaitTrue("document.images[0]?.naturalWidth === 400");
         browser.awaitText(".copies", "3 chunks, each on 3 nodes.")

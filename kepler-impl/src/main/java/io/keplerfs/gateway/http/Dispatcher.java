@@ -39,16 +39,15 @@ record Dispatcher(GatewayContext gateway) {
     }
 
     private void preflight(Exchange exchange) throws RefusedRequestException {
-        // The put itself is checked by its signature, and the page must be able to read why a link is refused.
-        boolean forLink = exchange.isForUploadLink();
-        if (!forLink) {
+        String methods = exchange.isForUploadLink()
+                ? "PUT"
+                : exchange.isForLink() ? "HEAD, GET" : exchange.endpoint().allowed();
+        // The request to a link is checked by its signature, and the page must be able to read why a link is refused.
+        if (!exchange.isForLink()) {
             gateway.browsers.check(exchange.headers());
         }
         exchange.admitted = true;
-        afterSmallBody(
-                exchange,
-                () -> exchange.answer(BrowserGuard.preflight(
-                        forLink ? "PUT" : exchange.endpoint().allowed())));
+        afterSmallBody(exchange, () -> exchange.answer(BrowserGuard.preflight(methods)));
     }
 
     private static Route route(Exchange exchange) throws RefusedRequestException {

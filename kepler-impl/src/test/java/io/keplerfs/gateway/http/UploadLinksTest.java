@@ -160,6 +160,12 @@ class UploadLinksTest {
         }
     }
 
+    @Test
+    void aFileWhoseTypeTheBrowserDoesNotKnowGetsTheDefaultType() throws Exception {
+        assertThat(putZeros(link(ROOT, "a.odd", 1), 1, false, "")).isEqualTo(200);
+        assertThat(box.find("a.odd").orElseThrow().contentType()).isEqualTo("application/octet-stream");
+    }
+
     private static Answer preflight(String url, String method) throws IOException {
         return cluster.send(
                 "OPTIONS", url, Credentials.NONE, "", "Origin", PAGE, "Access-Control-Request-Method", method);

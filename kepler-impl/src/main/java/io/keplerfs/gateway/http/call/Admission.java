@@ -55,12 +55,9 @@ public final class Admission {
         try {
             RequestTarget target = exchange.target;
             Permission needed = exchange.permission().orElseThrow();
-            boolean isLink = needed == Permission.READ_OR_LINK
-                    && (target.query().text("by").isPresent()
-                            || target.query().text(SIGNATURE).isPresent());
             CompletableFuture<Optional<Problem>> refusal = exchange.isForUploadLink()
                     ? checkUploadLink(exchange, target)
-                    : isLink ? checkLink(exchange, target) : checkKey(exchange, target, needed);
+                    : exchange.isForLink() ? checkLink(exchange, target) : checkKey(exchange, target, needed);
             return target.bucket().equals(ReservedNotes.SYSTEM_BUCKET)
                     ? refusal.thenCompose(other ->
                             other.isPresent() ? CompletableFuture.completedFuture(other) : checkSystem(exchange))

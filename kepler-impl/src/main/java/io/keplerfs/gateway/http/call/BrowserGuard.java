@@ -139,7 +139,7 @@ public final class BrowserGuard {
             response.set(HttpHeaderNames.WWW_AUTHENTICATE, "Bearer");
         }
         String origin = exchange.headers().get(HttpHeaderNames.ORIGIN);
-        boolean anyPage = origin != null && (exchange.link != null || exchange.isForUploadLink());
+        boolean anyPage = origin != null && exchange.isForLink();
         if (origin != null && (anyPage || isListed(origin))) {
             response.set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, anyPage ? "*" : origin)
                     .set(HttpHeaderNames.ACCESS_CONTROL_EXPOSE_HEADERS, "*");

@@ -38,6 +38,7 @@ public final class Exchange extends WebExchange {
     private static final Duration TIMEOUT_MARGIN = Duration.ofSeconds(3);
 
     private static final Pattern UPLOAD_LINK = Pattern.compile("[?&]" + UploadLink.MAX_BYTES + "=");
+    private static final Pattern DOWNLOAD_LINK = Pattern.compile("[?&](by|signature)=");
 
     private final GatewayContext gateway;
     private final Endpoint endpoint;
@@ -103,13 +104,22 @@ public final class Exchange extends WebExchange {
 
     /** Whether this is a put to a link for uploads, or its preflight. The link may be invalid. */
     public boolean isForUploadLink() {
+        return isFor(Permission.WRITE_OR_LINK, UPLOAD_LINK);
+    }
+
+    /** Whether this is a request to a link of either kind, or its preflight. The link may be invalid. */
+    public boolean isForLink() {
+        return isForUploadLink() || isFor(Permission.READ_OR_LINK, DOWNLOAD_LINK);
+    }
+
+    private boolean isFor(Permission permission, Pattern parameter) {
         String method = BrowserGuard.isPreflight(request())
                 ? headers().get(HttpHeaderNames.ACCESS_CONTROL_REQUEST_METHOD)
                 : request().method().name();
-        return endpoint.route(method)
-                        .filter(route -> route.permission() == Permission.WRITE_OR_LINK)
-                        .isPresent()
-                && UPLOAD_LINK.matcher(request().uri()).find();
+        int query = request().uri().indexOf('?');
+        return query >= 0
+                && endpoint.route(method).map(Route::permission).orElse(null) == permission
+                && parameter.matcher(request().uri()).find(query);
     }
 
     /** A browser shows its page no answer that comes while it is still sending. */

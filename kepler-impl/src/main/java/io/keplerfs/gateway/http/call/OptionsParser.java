@@ -240,7 +240,9 @@ public final class OptionsParser {
     }
 
     private static Optional<String> contentType(HttpHeaders headers) throws RefusedRequestException {
-        Optional<String> type = single(headers, HttpHeaderNames.CONTENT_TYPE.toString(), Function.identity());
+        // Browsers give an empty type to a file whose ending they do not know.
+        Optional<String> type = single(headers, HttpHeaderNames.CONTENT_TYPE.toString(), Function.identity())
+                .filter(text -> !text.isEmpty());
         if (type.isPresent() && !MEDIA_TYPE.matcher(type.get()).matches()) {
             throw RefusedRequestException.invalid("Content-Type needs 1 to 255 printable ASCII characters, not '"
                     + RequestText.printable(type.get()) + "'. Leave it out if the type is unknown");

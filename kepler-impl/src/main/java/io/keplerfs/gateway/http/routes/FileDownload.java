@@ -30,18 +30,17 @@ import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.gateway.web.message.Reply;
 import io.keplerfs.json.FileJson;
 import io.keplerfs.json.NotesJson;
-import io.keplerfs.text.BodyParts;
-import io.keplerfs.text.ByteRange;
+import io.keplerfs.text.ContentHeaders;
+import io.keplerfs.text.Download;
 import io.keplerfs.text.EntityTag;
-import io.keplerfs.text.HttpDate;
 import io.keplerfs.text.RangeRequest;
-import io.keplerfs.text.ReadConditions;
 import io.keplerfs.values.VersionId;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Instant;
-import java.util.List;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -52,6 +51,12 @@ final class FileDownload {
     private static final int MAX_NOTES_HEADER = 1 << 10;
 
     private static final String SHOW = "show";
+
+    /** Takes the place of Content-Encoding where a client must not decode the bytes. */
+    private static final String KEPT_ENCODING = "X-Kepler-Content-Encoding";
+
+    /** Asks for that, because a browser cannot read a range with Content-Encoding. */
+    private static final String KEEP_ENCODED = "X-Kepler-Keep-Encoded";
 
     private final GatewayContext gateway;
 
@@ -155,77 +160,63 @@ final class FileDownload {
     /** @param content may be empty for a HEAD */
     private void respond(Exchange exchange, FileInfo file, Optional<FileSnapshot> content)
             throws RefusedRequestException {
-        ReadConditions conditions = new ReadConditions(exchange.headers()::getAll, file.etag(), file.modifiedAt());
-        switch (conditions.verdict()) {
-            case FAILED ->
-                throw new RefusedRequestException(
-                        Problem.preconditionFailed(file.bucket() + "/" + file.key() + " is now version "
-                                        + file.etag() + " of " + JsonTime.format(file.modifiedAt())
-                                        + ", which If-Match or If-Unmodified-Since of the request excludes")
-                                .withHeader("ETag", EntityTag.quoted(file.etag())));
-            case NOT_MODIFIED -> {
-                Reply reply = Reply.empty(HttpResponseStatus.NOT_MODIFIED);
-                validators(file, reply.headers());
-                exchange.answer(reply);
-            }
-            case SEND -> {
-                if (exchange.isHead()) {
-                    Reply reply = Reply.empty(HttpResponseStatus.OK).withContentLength(file.sizeBytes());
-                    describe(exchange, file, reply.headers());
-                    exchange.answer(reply);
-                } else {
-                    sendFile(exchange, content.orElseThrow(), conditions);
-                }
-            }
+        Download download = Download.answer(source(exchange, file), request(exchange));
+        HttpResponseStatus status = HttpResponseStatus.valueOf(download.status());
+        if (status.equals(HttpResponseStatus.PRECONDITION_FAILED)) {
+            throw new RefusedRequestException(Problem.preconditionFailed(file.bucket() + "/" + file.key()
+                            + " is now version " + file.etag() + " of " + JsonTime.format(file.modifiedAt())
+                            + ", which If-Match or If-Unmodified-Since of the request excludes")
+                    .withHeader("ETag", EntityTag.quoted(file.etag())));
+        } else if (status.equals(HttpResponseStatus.REQUESTED_RANGE_NOT_SATISFIABLE)) {
+            String detail = "the requested range is outside the file, which has " + file.sizeBytes() + " bytes";
+            throw new RefusedRequestException(
+                    new Problem(status, "range-not-satisfiable", "Range not satisfiable", detail)
+                            .withHeader("Content-Range", download.headers().getOrDefault("Content-Range", "")));
         }
-    }
-
-    private void sendFile(Exchange exchange, FileSnapshot snapshot, ReadConditions conditions)
-            throws RefusedRequestException {
-        FileInfo file = snapshot.info();
-        String range = conditions.rangeApplies() ? exchange.headers().get(HttpHeaderNames.RANGE) : null;
-        RangeRequest requested = RangeRequest.parse(range, file.sizeBytes());
-        if (!requested.partial()) {
-            Reply reply = Reply.empty(HttpResponseStatus.OK);
-            describe(exchange, file, reply.headers());
-            exchange.send(reply, snapshot, BodyParts.of(new ByteRange(0, file.sizeBytes())));
-        } else {
-            sendRanges(exchange, snapshot, requested.ranges());
-        }
-    }
-
-    private void sendRanges(Exchange exchange, FileSnapshot snapshot, List<ByteRange> ranges)
-            throws RefusedRequestException {
-        FileInfo file = snapshot.info();
-        if (ranges.isEmpty()) {
-            throw new RefusedRequestException(new Problem(
-                            HttpResponseStatus.REQUESTED_RANGE_NOT_SATISFIABLE,
-                            "range-not-satisfiable",
-                            "Range not satisfiable",
-                            "the requested range is outside the file, which has " + file.sizeBytes() + " bytes")
-                    .withHeader("Content-Range", "bytes */" + file.sizeBytes()));
-        }
-        Reply reply = Reply.empty(HttpResponseStatus.PARTIAL_CONTENT);
+        Reply reply = Reply.empty(status);
+        download.headers().forEach(reply.headers()::set);
         describe(exchange, file, reply.headers());
-        if (ranges.size() == 1) {
-            reply.headers().set(HttpHeaderNames.CONTENT_RANGE, ranges.get(0).contentRange(file.sizeBytes()));
-            exchange.send(reply, snapshot, BodyParts.of(ranges.get(0)));
-            return;
+        if (exchange.isHead()) {
+            exchange.answer(reply.withContentLength(file.sizeBytes()));
+        } else {
+            exchange.send(reply, content.orElseThrow(), download.body());
         }
-        // The time keeps the boundary out of the content: writers know the version id, but not when their file is read.
-        String boundary = "kepler-" + file.etag() + "-" + Long.toHexString(gateway.nanoTime());
-        reply.headers().set(HttpHeaderNames.CONTENT_TYPE, "multipart/byteranges; boundary=" + boundary);
-        exchange.send(reply, snapshot, BodyParts.multipart(boundary, ranges, contentType(file), file.sizeBytes()));
     }
 
-    private void describe(Exchange exchange, FileInfo file, HttpHeaders headers) throws RefusedRequestException {
+    private static Download.Source source(Exchange exchange, FileInfo file) throws RefusedRequestException {
+        Map<String, String> headers =
+                new HashMap<>(ContentHeaders.inNotes(file.notes().pairs()));
         DownloadName.disposition(exchange.target.query())
-                .ifPresent(value -> headers.set(HttpHeaderNames.CONTENT_DISPOSITION, value));
-        validators(file, headers);
-        headers.set(HttpHeaderNames.CONTENT_TYPE, contentType(file));
-        headers.set(HttpHeaderNames.ACCEPT_RANGES, "bytes");
-        // A stored web page must not run with the origin of this node.
-        headers.set("Content-Security-Policy", "sandbox");
+                .ifPresent(value -> headers.put(ContentHeaders.DISPOSITION, value));
+        boolean isCiphertext = file.isEncrypted() && meaning(exchange).readsStored(file);
+        if (headers.containsKey(ContentHeaders.ENCODING)
+                && (isCiphertext || exchange.headers().contains(KEEP_ENCODED, "true", true))) {
+            headers.put(KEPT_ENCODING, headers.remove(ContentHeaders.ENCODING));
+            // Both forms have one ETag, so a browser would revalidate this one and take it for the other.
+            headers.put(ContentHeaders.CACHE_CONTROL, "no-store");
+        }
+        return new Download.Source(file.etag(), file.modifiedAt(), file.sizeBytes(), contentType(file), headers);
+    }
+
+    private Download.Request request(Exchange exchange) {
+        SignedLink link = exchange.link;
+        Instant now = exchange.now();
+        long accessSeconds = link == null ? Download.UNLIMITED : link.expires() - now.getEpochSecond() - 1;
+        return new Download.Request(
+                exchange.isHead(),
+                exchange.headers()::getAll,
+                RangeRequest.MAX_RANGES,
+                now,
+                accessSeconds,
+                gateway.nanoTime());
+    }
+
+    /** Adds what a client needs besides the headers of HTTP to make a whole FileInfo. */
+    private static void describe(Exchange exchange, FileInfo file, HttpHeaders headers) throws RefusedRequestException {
+        headers.set("X-Kepler-Modified-At", JsonTime.format(file.modifiedAt()));
+        if (ContentHeaders.inNotes(file.notes().pairs()).containsKey(ContentHeaders.ENCODING)) {
+            headers.add(HttpHeaderNames.VARY, KEEP_ENCODED);
+        }
         MetadataHeaders.write(file.metadata(), headers);
         if (file.isEncrypted()) {
             headers.set(BytesHeader.NAME, BytesHeader.of(meaning(exchange).readsStored(file)));
@@ -240,19 +231,6 @@ final class FileDownload {
                     PercentEncoding.HEADER_VALUE.encode(NotesJson.of(notes).toString());
             headers.set(NotesJson.HEADER, json.length() <= MAX_NOTES_HEADER ? json : NotesJson.OMITTED);
         }
-    }
-
-    private void validators(FileInfo file, HttpHeaders headers) {
-        headers.set(HttpHeaderNames.ETAG, EntityTag.quoted(file.etag()));
-        headers.set(HttpHeaderNames.LAST_MODIFIED, HttpDate.format(lastModified(file)));
-        headers.set("X-Kepler-Modified-At", JsonTime.format(file.modifiedAt()));
-        headers.set(HttpHeaderNames.CACHE_CONTROL, "no-cache");
-    }
-
-    /** The clock of the writer may have been ahead, but HTTP forbids a date in the future. */
-    private Instant lastModified(FileInfo file) {
-        Instant now = gateway.server.now();
-        return file.modifiedAt().isAfter(now) ? now : file.modifiedAt();
     }
 
     /** The content type, or the default if it cannot be a header value. Applications that embed a node can store any text. */
