@@ -231,7 +231,8 @@ public interface Bucket {
      * {@link #put(String, byte[], PutOptions)}.
      *
      * <p>The copy of one whole file keeps its content type and its metadata, unless the options have others. It keeps its notes too,
-     * but not their hold, and of S3's grants only {@linkplain CopyAccess those that count for the original}. If the options have notes, the copy keeps nothing of all this.
+     * but not their hold, and of S3's grants only those that count for the original (docs/reference/s3.md#grants-of-copies).
+     * If the options have notes, the copy keeps nothing of all this.
      *
      * <p>The copy of a whole encrypted file stays encrypted. In other cases the bytes are stored anew if a source or this bucket is encrypted.
      *
@@ -457,7 +458,7 @@ public interface Bucket {
      * #list(ListOptions)}.
      */
     default Iterable<ExpiryPage.Item> dryRunExpiry(ExpiryRule rule, Instant time) {
-        return () -> new PageIterator<>(ListOptions.prefix(rule.prefix()), next -> {
+        return Listing.of(ListOptions.prefix(rule.prefix()), next -> {
             ExpiryPage page = Waiting.forResult(
                     Waiting.withoutCallbackExecutor(this).dryRunExpiryAsync(rule, time, next.after()));
             return new PageIterator.Page<>(page.items(), page.next());
@@ -497,7 +498,7 @@ public interface Bucket {
      * page that cannot be read fails the iteration with an {@link UncheckedIOException}.
      */
     default Iterable<FileInfo> list(ListOptions options) {
-        return () -> new PageIterator<>(options, next -> {
+        return Listing.of(options, next -> {
             ListPage page = listPage(next);
             return new PageIterator.Page<>(page.files(), page.next());
         });
@@ -544,7 +545,7 @@ public interface Bucket {
      */
     default Flow.Publisher<Change> changes(Optional<String> cursor) {
         Objects.requireNonNull(cursor, "cursor");
-        return subscriber -> ChangeSubscription.start(this, cursor, subscriber);
+        return new ChangePublisher(this, cursor);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.text.Description;
 import java.util.List;
 import java.util.Optional;
 
@@ -12,5 +13,13 @@ import java.util.Optional;
 public record BucketPage(List<BucketInfo> buckets, Optional<String> next) {
     public BucketPage {
         buckets = List.copyOf(buckets);
+    }
+
+    @Override
+    public String toString() {
+        return new Description("BucketPage")
+                .with("buckets", buckets)
+                .with("next", next)
+                .toString();
     }
 }

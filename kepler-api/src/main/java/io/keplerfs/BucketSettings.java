@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.text.Description;
 import io.keplerfs.text.EncryptionRule;
 import io.keplerfs.text.S3Notes;
 import java.time.Duration;
@@ -125,5 +126,15 @@ public record BucketSettings(Versioning versioning, boolean holds, Map<String, S
         return EncryptionRule.note(notes, keyName)
                 .map(note -> withNote(S3Notes.ENCRYPTION, note))
                 .orElseGet(() -> withoutNote(S3Notes.ENCRYPTION));
+    }
+
+    /** Counts the notes without showing them, because they may hold policies and wrapped keys. */
+    @Override
+    public String toString() {
+        return new Description("BucketSettings")
+                .with("versioning", versioning)
+                .with("holds", holds)
+                .with("notes", notes)
+                .toString();
     }
 }

@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.text.Description;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -36,5 +37,13 @@ public record ChangePage(List<Change> changes, String cursor, boolean more, Opti
      */
     public Optional<Instant> toldUntil() {
         return caughtUpAt.map(time -> time.minus(LONGEST_COMMIT));
+    }
+
+    @Override
+    public String toString() {
+        return new Description("ChangePage")
+                .with("changes", changes)
+                .with("more", more)
+                .toString();
     }
 }

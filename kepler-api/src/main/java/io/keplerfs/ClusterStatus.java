@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.text.Description;
 import io.keplerfs.values.NodeId;
 import java.net.URI;
 import java.util.List;
@@ -64,5 +65,18 @@ public record ClusterStatus(
                 localHealth,
                 members,
                 Optional.empty());
+    }
+
+    @Override
+    public String toString() {
+        return new Description("ClusterStatus")
+                .with("self", self)
+                .with("ready", health.ready())
+                .with("epoch", epoch)
+                .with("settled", settled)
+                .with("replicationFactor", replicationFactor)
+                .with("members", members)
+                .with("queued", queued)
+                .toString();
     }
 }

@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.text.Description;
 import java.util.List;
 import java.util.Optional;
 
@@ -12,5 +13,13 @@ import java.util.Optional;
 public record ConflictPage(List<Conflict> conflicts, Optional<String> next) {
     public ConflictPage {
         conflicts = List.copyOf(conflicts);
+    }
+
+    @Override
+    public String toString() {
+        return new Description("ConflictPage")
+                .with("conflicts", conflicts)
+                .with("next", next)
+                .toString();
     }
 }

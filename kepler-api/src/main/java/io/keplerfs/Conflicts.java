@@ -22,7 +22,7 @@ public interface Conflicts {
      * {@link Bucket#list(ListOptions)}.
      */
     default Iterable<Conflict> list(String prefix) {
-        return () -> new PageIterator<>(ListOptions.prefix(prefix), next -> {
+        return Listing.of(ListOptions.prefix(prefix), next -> {
             ConflictPage page = listPage(next);
             return new PageIterator.Page<>(page.conflicts(), page.next());
         });

@@ -24,7 +24,12 @@ import java.util.stream.Stream;
  *
  * <p>{@link Bucket#join} applies this rule. Whoever copies notes in another way calls {@link #notesOf}. The policy and the owner of the
  * target bucket count for a copy as they do for any other file.
+ *
+ * <p>Internal: it is public only for the other parts of KeplerFS, and is not for applications.
+ *
+ * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class CopyAccess {
     /** For a source whose settings are unknown. No grant can be trusted then. */
     public static final CopyAccess UNKNOWN_SOURCE =

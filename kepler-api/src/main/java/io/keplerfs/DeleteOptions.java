@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.text.Description;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.List;
@@ -150,7 +151,17 @@ public final class DeleteOptions {
 
     @Override
     public String toString() {
-        return "DeleteOptions" + values.all();
+        return new Description("DeleteOptions")
+                .with("durability", values.durability)
+                .with("ifMatch", values.ifMatch)
+                .with("onlyIfPresent", values.onlyIfPresent)
+                .with("ifTag", values.ifTag)
+                .with("overridesHold", values.overridesHold)
+                .with("fencingToken", values.fencingToken)
+                .with("version", values.version)
+                .with("retry", values.retry)
+                .with("timeout", values.timeout)
+                .toString();
     }
 
     private DeleteOptions with(Consumer<Values> change) {

@@ -21,10 +21,14 @@ import java.util.stream.Collectors;
  * 1 | 1 if whole keys may be gone, else 0 | 1 if rules have filtered, else 0 | for each prefix: milliseconds ":" the prefix, URL-encoded
  * </pre>
  *
+ * <p>Internal: it is public only for the other parts of KeplerFS, and is not for applications.
+ *
  * @param horizons for each prefix of keys, the time up to which a replaced version may be gone
  * @param removesKeys whether a rule has removed delete markers, so that a file may be gone without any trace
  * @param leavesGaps whether a rule has chosen by tags or size, so that an older version may have outlasted a newer one
+ * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public record ExpiredHistory(Map<String, Instant> horizons, boolean removesKeys, boolean leavesGaps) {
     /** The name of the note. */
     public static final String NOTE = "kepler.expired";

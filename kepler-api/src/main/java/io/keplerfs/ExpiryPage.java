@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.text.Description;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -25,4 +26,12 @@ public record ExpiryPage(List<Item> items, Optional<String> next) {
      * @param marker whether it is a delete marker
      */
     public record Item(String key, String id, long sizeBytes, Instant writtenAt, boolean marker) {}
+
+    @Override
+    public String toString() {
+        return new Description("ExpiryPage")
+                .with("items", items)
+                .with("next", next)
+                .toString();
+    }
 }

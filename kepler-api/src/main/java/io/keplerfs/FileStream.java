@@ -58,4 +58,9 @@ public final class FileStream extends FilterInputStream {
         closed.close(); // its reads fail from now on
         in = closed;
     }
+
+    @Override
+    public String toString() {
+        return "FileStream[" + info.bucket() + "/" + info.key() + ", version " + info.version() + "]";
+    }
 }

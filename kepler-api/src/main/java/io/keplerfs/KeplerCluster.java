@@ -128,7 +128,7 @@ public interface KeplerCluster extends AutoCloseable {
 
     /** Lists the buckets that {@link #bucketPage} finds, so a delimiter does not count. Pages are read as in {@link Bucket#list(ListOptions)}. */
     default Iterable<BucketInfo> listBuckets(ListOptions options) {
-        return () -> new PageIterator<>(options, next -> {
+        return Listing.of(options, next -> {
             BucketPage page = bucketPage(next);
             return new PageIterator.Page<>(page.buckets(), page.next());
         });

@@ -861,5 +861,10 @@ public final class KeplerOptions {
             copy.callbackExecutor = callbackExecutor;
             return copy;
         }
+
+        @Override
+        public String toString() {
+            return "KeplerOptions.Builder";
+        }
     }
 }

@@ -13,7 +13,12 @@ import java.util.function.UnaryOperator;
 /**
  * Connects this API with its implementation. {@link ServiceLoader} finds it, so that an application compiles against
  * the API only.
+ *
+ * <p>Internal: it is public only for the other parts of KeplerFS, and is not for applications.
+ *
+ * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public interface KeplerProvider {
     /**
      * Returns the implementation on the class path or module path.

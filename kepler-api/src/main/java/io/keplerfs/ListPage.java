@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.text.Description;
 import java.util.List;
 import java.util.Optional;
 
@@ -14,5 +15,14 @@ public record ListPage(List<FileInfo> files, List<String> commonPrefixes, Option
     public ListPage {
         files = List.copyOf(files);
         commonPrefixes = List.copyOf(commonPrefixes);
+    }
+
+    @Override
+    public String toString() {
+        return new Description("ListPage")
+                .with("files", files)
+                .with("commonPrefixes", commonPrefixes)
+                .with("next", next)
+                .toString();
     }
 }

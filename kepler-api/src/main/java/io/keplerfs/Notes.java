@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.text.Description;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -50,5 +51,15 @@ public record Notes(String tag, Map<String, String> pairs, Hold hold) {
     /** Replaces {@link #hold()}. */
     public Notes withHold(Hold value) {
         return new Notes(tag, pairs, value);
+    }
+
+    /** Counts the pairs without showing them, because they may hold policies and wrapped keys. */
+    @Override
+    public String toString() {
+        return new Description("Notes")
+                .with("tag", tag)
+                .with("pairs", pairs)
+                .with("hold", hold.equals(Hold.NONE) ? "" : hold)
+                .toString();
     }
 }

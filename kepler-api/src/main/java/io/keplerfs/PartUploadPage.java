@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.text.Description;
 import java.util.List;
 import java.util.Optional;
 
@@ -12,5 +13,13 @@ import java.util.Optional;
 public record PartUploadPage(List<PartUploadInfo> uploads, Optional<String> next) {
     public PartUploadPage {
         uploads = List.copyOf(uploads);
+    }
+
+    @Override
+    public String toString() {
+        return new Description("PartUploadPage")
+                .with("uploads", uploads)
+                .with("next", next)
+                .toString();
     }
 }

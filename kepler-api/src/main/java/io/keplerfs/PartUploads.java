@@ -26,7 +26,7 @@ public interface PartUploads {
 
     /** Lists the unfinished uploads of keys with this prefix. Pages are read as in {@link Bucket#list(ListOptions)}. */
     default Iterable<PartUploadInfo> list(String prefix) {
-        return () -> new PageIterator<>(ListOptions.prefix(prefix), next -> {
+        return Listing.of(ListOptions.prefix(prefix), next -> {
             PartUploadPage page = listPage(next);
             return new PageIterator.Page<>(page.uploads(), page.next());
         });

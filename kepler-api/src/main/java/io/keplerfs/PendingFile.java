@@ -10,7 +10,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the bytes of a file in order, and stores them at {@link #commit}. Applications rarely need it: {@link Bucket#write} commits
+ * Takes the bytes of a file in order, and stores them at {@link #commit}. {@link Bucket#write} commits
  * or discards it for them. Thread-safe.
  *
  * <p>A small file is one put. A larger one is a {@link PartUpload}, and the caller's thread sends each part when it is full. So a
@@ -18,7 +18,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A write that fails discards the file, so a caller that swallows the exception cannot commit half of the content. {@code flush()}
  * and {@code close()} do nothing.
+ *
+ * <p>Internal: it is public only for the other parts of KeplerFS, and is not for applications.
+ *
+ * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class PendingFile extends OutputStream {
     private final Bucket bucket;
     private final String key;

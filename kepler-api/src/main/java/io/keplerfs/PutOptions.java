@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.text.Description;
 import io.keplerfs.text.Words;
 import io.keplerfs.values.ContentTypes;
 import io.keplerfs.values.VersionId;
@@ -364,7 +365,20 @@ public final class PutOptions {
 
     @Override
     public String toString() {
-        return "PutOptions" + values.all();
+        return new Description("PutOptions")
+                .with("durability", values.durability)
+                .with("contentType", values.contentType)
+                .with("ifMatch", values.ifMatch)
+                .with("onlyIfAbsent", values.onlyIfAbsent)
+                .with("onlyIfPresent", values.onlyIfPresent)
+                .with("ifTag", values.ifTag)
+                .with("ifNotTag", values.ifNotTag)
+                .with("fencingToken", values.fencingToken)
+                .with("version", values.version)
+                .with("retry", values.retry)
+                .with("storedBytes", values.storedBytes)
+                .with("timeout", values.timeout)
+                .toString();
     }
 
     /** HTTP and S3 show an etag in quotes. */
@@ -458,6 +472,11 @@ public final class PutOptions {
         private Builder become(PutOptions changed) {
             options = changed;
             return this;
+        }
+
+        @Override
+        public String toString() {
+            return "Builder of " + options;
         }
     }
 

@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.text.Description;
 import io.keplerfs.values.VersionId;
 import java.util.List;
 import java.util.Optional;
@@ -20,5 +21,14 @@ public record VersionPage(
     public VersionPage {
         versions = List.copyOf(versions);
         commonPrefixes = List.copyOf(commonPrefixes);
+    }
+
+    @Override
+    public String toString() {
+        return new Description("VersionPage")
+                .with("versions", versions)
+                .with("commonPrefixes", commonPrefixes)
+                .with("next", next)
+                .toString();
     }
 }

@@ -17,14 +17,14 @@ import java.util.concurrent.atomic.AtomicReference;
 public interface Versions {
     /** Lists all versions of the files with this prefix. Pages are read as in {@link Bucket#list(ListOptions)}. */
     default Iterable<FileVersion> list(String prefix) {
-        return () -> {
+        return new Listing<>(prefix, () -> {
             AtomicReference<Optional<VersionId>> afterVersion = new AtomicReference<>(Optional.empty());
             return new PageIterator<>(ListOptions.prefix(prefix), next -> {
                 VersionPage page = listPage(next, Objects.requireNonNull(afterVersion.get()));
                 afterVersion.set(page.nextVersion());
                 return new PageIterator.Page<>(page.versions(), page.next());
             });
-        };
+        });
     }
 
     /**

@@ -7,8 +7,13 @@ import java.util.concurrent.ExecutionException;
 
 /**
  * Waits for an async call as the blocking calls do: on the caller's thread, and with exceptions of the documented
- * types. Applications rarely need it.
+ * types.
+ *
+ * <p>Internal: it is public only for the other parts of KeplerFS, and is not for applications.
+ *
+ * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class Waiting {
     private Waiting() {}
 

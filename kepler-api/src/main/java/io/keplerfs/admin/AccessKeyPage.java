@@ -1,5 +1,6 @@
 package io.keplerfs.admin;
 
+import io.keplerfs.text.Description;
 import java.util.List;
 import java.util.Optional;
 
@@ -12,5 +13,13 @@ import java.util.Optional;
 public record AccessKeyPage(List<AccessKey> keys, Optional<String> next) {
     public AccessKeyPage {
         keys = List.copyOf(keys);
+    }
+
+    @Override
+    public String toString() {
+        return new Description("AccessKeyPage")
+                .with("keys", keys)
+                .with("next", next)
+                .toString();
     }
 }

@@ -2,6 +2,7 @@ package io.keplerfs.admin;
 
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ProgressListener;
+import io.keplerfs.text.Description;
 import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.util.Map;
@@ -262,5 +263,16 @@ public final class BucketImport {
         copy.progress = progress;
         change.accept(copy);
         return copy;
+    }
+
+    @Override
+    public String toString() {
+        return new Description("BucketImport")
+                .with("source", source)
+                .with("prefix", prefix())
+                .with("overwrites", overwrites())
+                .with("deletes", deletes())
+                .with("dryRun", isDryRun())
+                .toString();
     }
 }

@@ -1,5 +1,6 @@
 package io.keplerfs.admin;
 
+import io.keplerfs.text.Description;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
@@ -69,5 +70,15 @@ public record ChunkReport(ChunkId id, long epoch, boolean settled, List<Copy> co
              */
             DROPPED
         }
+    }
+
+    @Override
+    public String toString() {
+        return new Description("ChunkReport")
+                .with("id", id)
+                .with("epoch", epoch)
+                .with("settled", settled)
+                .with("copies", copies)
+                .toString();
     }
 }

@@ -1,6 +1,7 @@
 package io.keplerfs.admin;
 
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.text.Description;
 import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -63,7 +64,7 @@ public interface MirrorCopy extends AutoCloseable {
      * bucket with another name gets no policy. A restore {@linkplain RestoreOptions#withTime to a time} sets no expiry or lifecycle
      * rules, because they could delete the files again.
      *
-     * <p>Files keep their grants as {@link io.keplerfs.CopyAccess} says, but for those that the owner may have revoked. A file gets no
+     * <p>Files keep the grants that counted for their originals, but for those that the owner may have revoked. A file gets no
      * grant that the replaced one lacks. One that replaces none gets public grants only if the current copies go into a new bucket, and
      * the cluster does not have the original.
      *
@@ -246,6 +247,16 @@ public interface MirrorCopy extends AutoCloseable {
         /** Whether a newer file of the bucket is replaced too, and the copy of another bucket may join its files. */
         public boolean overwrites() {
             return overwrites;
+        }
+
+        @Override
+        public String toString() {
+            return new Description("RestoreOptions")
+                    .with("time", time)
+                    .with("overwrites", overwrites)
+                    .with("maxAge", maxAge)
+                    .with("appliesSettings", appliesSettings)
+                    .toString();
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.keplerfs.admin;
 
+import io.keplerfs.text.Description;
 import io.keplerfs.values.NodeId;
 import java.util.List;
 
@@ -13,5 +14,13 @@ public record RepairReport(List<RepairStatus> nodes, List<NodeId> silent) {
     public RepairReport {
         nodes = List.copyOf(nodes);
         silent = List.copyOf(silent);
+    }
+
+    @Override
+    public String toString() {
+        return new Description("RepairReport")
+                .with("nodes", nodes)
+                .with("silent", silent)
+                .toString();
     }
 }

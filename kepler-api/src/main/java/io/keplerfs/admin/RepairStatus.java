@@ -1,5 +1,6 @@
 package io.keplerfs.admin;
 
+import io.keplerfs.text.Description;
 import io.keplerfs.values.Backlog;
 import io.keplerfs.values.JobProgress;
 import io.keplerfs.values.NodeId;
@@ -138,5 +139,14 @@ public record RepairStatus(
                 unreferencedBytes,
                 recurringJobs,
                 compression);
+    }
+
+    @Override
+    public String toString() {
+        return new Description("RepairStatus")
+                .with("label", label)
+                .with("underReplicatedChunks", underReplicatedChunks)
+                .with("jobs", jobs)
+                .toString();
     }
 }

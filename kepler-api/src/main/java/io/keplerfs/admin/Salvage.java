@@ -2,6 +2,7 @@ package io.keplerfs.admin;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.text.Description;
 import io.keplerfs.values.NodeId;
 import java.io.IOException;
 import java.io.InputStream;
@@ -92,7 +93,18 @@ public interface Salvage extends AutoCloseable {
             long conflicts,
             long overtaken,
             List<String> unreadable,
-            List<Source> sources) {}
+            List<Source> sources) {
+        @Override
+        public String toString() {
+            return new Description("Summary")
+                    .with("buckets", buckets)
+                    .with("files", files)
+                    .with("bytes", bytes)
+                    .with("unreadable", unreadable)
+                    .with("sources", sources)
+                    .toString();
+        }
+    }
 
     /** The result of restoring one version of a file. */
     enum Outcome {

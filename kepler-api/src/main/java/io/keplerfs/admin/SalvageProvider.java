@@ -11,7 +11,12 @@ import java.util.function.IntConsumer;
 /**
  * Implements the static methods of {@link Salvage} and {@link MirrorCopy}. Found through {@link ServiceLoader}, as {@link io.keplerfs.KeplerProvider}
  * is.
+ *
+ * <p>Internal: it is public only for the other parts of KeplerFS, and is not for applications.
+ *
+ * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public interface SalvageProvider {
     /**
      * The implementation on the class or module path.

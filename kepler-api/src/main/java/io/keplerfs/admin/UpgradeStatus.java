@@ -1,5 +1,6 @@
 package io.keplerfs.admin;
 
+import io.keplerfs.text.Description;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.List;
@@ -33,4 +34,15 @@ public record UpgradeStatus(
      * @param answers whether it has just answered. A silent member holds the level up, because it may come back with any release
      */
     public record Member(NodeId id, String label, String release, int oldestLevel, int newestLevel, boolean answers) {}
+
+    @Override
+    public String toString() {
+        return new Description("UpgradeStatus")
+                .with("level", level)
+                .with("targetLevel", targetLevel)
+                .with("held", held)
+                .with("members", members)
+                .with("obstacle", obstacle)
+                .toString();
+    }
 }

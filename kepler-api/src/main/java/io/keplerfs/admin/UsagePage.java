@@ -1,5 +1,6 @@
 package io.keplerfs.admin;
 
+import io.keplerfs.text.Description;
 import java.util.List;
 import java.util.Optional;
 
@@ -12,5 +13,13 @@ import java.util.Optional;
 public record UsagePage(List<BucketUsage> buckets, Optional<String> next) {
     public UsagePage {
         buckets = List.copyOf(buckets);
+    }
+
+    @Override
+    public String toString() {
+        return new Description("UsagePage")
+                .with("buckets", buckets)
+                .with("next", next)
+                .toString();
     }
 }

@@ -1,6 +1,7 @@
 package io.keplerfs.admin;
 
 import io.keplerfs.NotFoundException;
+import io.keplerfs.text.Description;
 import io.keplerfs.values.NodeId;
 import java.util.List;
 import java.util.Map;
@@ -88,5 +89,16 @@ public record ViewStatus(
         return nodes.stream()
                 .map(node -> labels.getOrDefault(node, node.toString()))
                 .collect(Collectors.joining(", "));
+    }
+
+    @Override
+    public String toString() {
+        return new Description("ViewStatus")
+                .with("epoch", epoch)
+                .with("settled", settled)
+                .with("replicationFactor", replicationFactor)
+                .with("members", members)
+                .with("obstacle", obstacle)
+                .toString();
     }
 }

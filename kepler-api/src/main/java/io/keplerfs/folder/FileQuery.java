@@ -99,4 +99,9 @@ public final class FileQuery {
     boolean matches(String name, FileInfo file) {
         return conditions.test(name, file);
     }
+
+    @Override
+    public String toString() {
+        return this == ALL ? "FileQuery[all]" : "FileQuery[with conditions]";
+    }
 }

@@ -3,6 +3,7 @@ package io.keplerfs.folder;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.GetOptions;
 import io.keplerfs.PutOptions;
+import io.keplerfs.text.Description;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -310,5 +311,17 @@ public final class FolderOptions {
             gets = from.gets;
             deleteOptions = from.deleteOptions;
         }
+    }
+
+    @Override
+    public String toString() {
+        return new Description("FolderOptions")
+                .with("filter", values.filter)
+                .with("deletes", values.deletes)
+                .with("dryRun", values.dryRun)
+                .with("noClobber", values.noClobber)
+                .with("maxDelete", values.maxDelete)
+                .with("parallelism", values.parallelism)
+                .toString();
     }
 }

@@ -1,5 +1,6 @@
 package io.keplerfs.folder;
 
+import io.keplerfs.text.Description;
 import java.util.List;
 
 /**
@@ -26,5 +27,17 @@ public record FolderReport(
 
     public FolderReport {
         failures = List.copyOf(failures);
+    }
+
+    @Override
+    public String toString() {
+        return new Description("FolderReport")
+                .with("transferred", transferred)
+                .with("transferredBytes", transferredBytes)
+                .with("unchanged", unchanged)
+                .with("deleted", deleted)
+                .with("skipped", skipped)
+                .with("failed", failed)
+                .toString();
     }
 }

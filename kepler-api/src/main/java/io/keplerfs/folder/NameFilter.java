@@ -1,5 +1,6 @@
 package io.keplerfs.folder;
 
+import io.keplerfs.text.Description;
 import io.keplerfs.text.Excerpt;
 import java.util.Arrays;
 import java.util.List;
@@ -161,5 +162,13 @@ public final class NameFilter implements Predicate<String> {
 
     private static String quoted(IgnorePattern pattern) {
         return "'" + Excerpt.of(pattern.text()) + "'";
+    }
+
+    @Override
+    public String toString() {
+        return new Description("NameFilter")
+                .with("includes", included)
+                .with("excludes", excluded)
+                .toString();
     }
 }

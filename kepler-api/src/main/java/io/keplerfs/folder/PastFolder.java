@@ -69,8 +69,8 @@ public final class PastFolder {
      * <p>A file fails if somebody writes it between the listing and its restore. A repetition leaves the restored files {@linkplain
      * FileResult.Action#UNCHANGED unchanged}.
      *
-     * <p>A file also fails, and stays as it is, if the version that it had at that time {@linkplain io.keplerfs.ExpiredHistory may be
-     * gone}. If whole files may be gone without a trace, one more failure with the name {@code *} says so.
+     * <p>A file also fails, and stays as it is, if the version that it had at that time may be gone because of
+     * lifecycle rules. If whole files may be gone without a trace, one more failure with the name {@code *} says so.
      *
      * @param options with {@link FolderOptions#withDelete()}, a file that was created after that time is deleted. Otherwise it is
      *     {@linkplain FileResult.Action#SKIPPED skipped}
@@ -84,7 +84,7 @@ public final class PastFolder {
     /**
      * As {@link #restore}, but writes the same keys in another bucket of the cluster. A missing bucket is created, with versioning on. In
      * one that keeps no versions, a file fails that would be replaced or deleted. Keys that the source never had are left alone. A
-     * restored file has only {@linkplain CopyAccess the grants that count for its original}.
+     * restored file has only the grants that count for its original.
      */
     public FolderReport restoreInto(String bucket, FolderOptions options) throws IOException {
         Folder target = Folder.of(cluster.bucket(bucket), path);

@@ -199,4 +199,9 @@ public final class KeplerOutbox implements AutoCloseable {
     public void close() {
         relay.stop();
     }
+
+    @Override
+    public String toString() {
+        return "KeplerOutbox[" + cluster + "]";
+    }
 }

@@ -14,6 +14,7 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.folder.Folder;
 import io.keplerfs.folder.FolderException;
 import io.keplerfs.folder.FolderOptions;
+import io.keplerfs.text.Description;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -326,5 +327,10 @@ public final class KeplerTestCluster implements AutoCloseable {
         closed = true;
         nodes.forEach(TestNode::stop);
         s3Ports.close();
+    }
+
+    @Override
+    public String toString() {
+        return new Description("KeplerTestCluster").with("nodes", nodes).toString();
     }
 }

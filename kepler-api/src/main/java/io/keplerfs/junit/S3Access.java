@@ -1,5 +1,6 @@
 package io.keplerfs.junit;
 
+import io.keplerfs.text.Description;
 import java.net.URI;
 
 /**
@@ -10,4 +11,14 @@ import java.net.URI;
  * @param keyId of an access key that may read, write and create all buckets
  * @param secret of that key
  */
-public record S3Access(URI endpoint, String region, String keyId, String secret) {}
+public record S3Access(URI endpoint, String region, String keyId, String secret) {
+    /** Omits the secret. */
+    @Override
+    public String toString() {
+        return new Description("S3Access")
+                .with("endpoint", endpoint)
+                .with("region", region)
+                .with("keyId", keyId)
+                .toString();
+    }
+}

@@ -185,7 +185,17 @@ public final class Lease implements AutoCloseable {
     public Subscription keepRenewing(ScheduledExecutorService executor, Consumer<KeplerException> lost) {
         LeaseRenewals next = new LeaseRenewals(this, record.ttl(), executor, lost);
         end(renewals.getAndSet(next));
-        return next::end;
+        return new Subscription() {
+            @Override
+            public void close() {
+                next.end();
+            }
+
+            @Override
+            public String toString() {
+                return "Subscription[renewals of " + file + "]";
+            }
+        };
     }
 
     private static void end(@Nullable LeaseRenewals running) {

@@ -94,6 +94,11 @@ final class BucketWatchKey implements WatchKey {
     }
 
     @Override
+    public String toString() {
+        return "WatchKey[" + directory + "]";
+    }
+
+    @Override
     public synchronized List<WatchEvent<?>> pollEvents() {
         List<WatchEvent<?>> polled = events;
         events = new ArrayList<>();

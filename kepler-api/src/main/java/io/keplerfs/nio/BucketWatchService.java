@@ -104,6 +104,11 @@ final class BucketWatchService implements WatchService {
     }
 
     @Override
+    public String toString() {
+        return "WatchService[directories=" + keys.size() + "]";
+    }
+
+    @Override
     public @Nullable WatchKey poll() {
         requireOpen();
         return unlessClosed(signalled.poll());

@@ -162,6 +162,11 @@ final class DirectoryListing implements DirectoryStream<Path> {
     }
 
     @Override
+    public String toString() {
+        return "DirectoryStream[" + directory + "]";
+    }
+
+    @Override
     public synchronized Iterator<Path> iterator() {
         if (!open || iterated) {
             throw new IllegalStateException(

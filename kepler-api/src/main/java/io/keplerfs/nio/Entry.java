@@ -40,6 +40,11 @@ record Entry(BucketPath path, boolean isDirectory, Optional<FileInfo> stored, bo
     }
 
     @Override
+    public String toString() {
+        return "FileAttributes[" + path + (isDirectory ? ", directory]" : ", " + size() + " bytes]");
+    }
+
+    @Override
     public FileTime lastModifiedTime() {
         return FileTime.from(stored.map(FileNotes::modifiedAt).orElse(Instant.EPOCH));
     }

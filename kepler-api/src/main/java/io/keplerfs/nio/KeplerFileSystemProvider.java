@@ -40,7 +40,12 @@ import org.jspecify.annotations.Nullable;
  * Serves the scheme {@code kepler}. The JDK finds this class as a service. Applications call {@link KeplerFileSystems}.
  *
  * <p>It has no state, so all instances serve the same file systems.
+ *
+ * <p>Internal: it is public only for the JDK, and is not for applications.
+ *
+ * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
 public final class KeplerFileSystemProvider extends FileSystemProvider {
     static final String SCHEME = "kepler";
 
@@ -49,6 +54,11 @@ public final class KeplerFileSystemProvider extends FileSystemProvider {
 
     /** For the service loader. */
     public KeplerFileSystemProvider() {}
+
+    @Override
+    public String toString() {
+        return "FileSystemProvider[" + SCHEME + "]";
+    }
 
     @Override
     public String getScheme() {

@@ -17,6 +17,11 @@ public final class KeplerUrlHandlerProvider extends URLStreamHandlerProvider {
     public KeplerUrlHandlerProvider() {}
 
     @Override
+    public String toString() {
+        return "URLStreamHandlerProvider[" + KeplerFileSystemProvider.SCHEME + "]";
+    }
+
+    @Override
     public @Nullable URLStreamHandler createURLStreamHandler(String protocol) {
         return KeplerFileSystemProvider.SCHEME.equalsIgnoreCase(protocol) ? new Handler() : null;
     }

@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.SYNC;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.keplerfs.text.Description;
 import io.keplerfs.text.PathText;
 import io.keplerfs.text.SystemText;
 import io.keplerfs.text.TextFile;
@@ -230,5 +231,10 @@ public final class Profiles {
                 }
             }
         }
+    }
+
+    @Override
+    public String toString() {
+        return new Description("Profiles").with("file", file).toString();
     }
 }

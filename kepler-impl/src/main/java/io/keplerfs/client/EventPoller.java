@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.ClusterStatus;
 import io.keplerfs.KeplerListener;
 import io.keplerfs.Subscription;
+import io.keplerfs.base.async.EventSubscription;
 import io.keplerfs.base.async.Listeners;
 import java.io.IOException;
 import java.time.Duration;
@@ -73,10 +74,10 @@ final class EventPoller implements AutoCloseable {
         } finally {
             lock.unlock();
         }
-        return () -> {
+        return new EventSubscription(() -> {
             listening.close();
             stopWithoutListeners();
-        };
+        });
     }
 
     @Override

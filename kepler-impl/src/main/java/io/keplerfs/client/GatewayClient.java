@@ -361,4 +361,9 @@ final class GatewayClient implements AutoCloseable {
             completion.execute(() -> future.completeExceptionally(failure));
         }
     }
+
+    @Override
+    public String toString() {
+        return selector.toString();
+    }
 }

@@ -85,4 +85,9 @@ final class GatewaySelector {
         Penalty penalty = penalties.get(gateway);
         return penalty != null && penalty.untilNanos() - nanoClock.getAsLong() > 0;
     }
+
+    @Override
+    public String toString() {
+        return configured.get(0) + (configured.size() > 1 ? " and " + (configured.size() - 1) + " more" : "");
+    }
 }

@@ -105,4 +105,9 @@ record RemoteAccessKeys(RequestFactory requests, GatewayClient client)
                         json -> URI.create(
                                 Attempt.of(response.request()).gateway() + AccessJson.required(json, "path"))));
     }
+
+    @Override
+    public String toString() {
+        return "AccessKeys[" + client + "]";
+    }
 }

@@ -268,6 +268,6 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
 
     @Override
     public String toString() {
-        return "RemoteBucket[" + name + "]";
+        return "Bucket[" + name + " at " + client + "]";
     }
 }

@@ -262,4 +262,9 @@ public final class RemoteCluster
         client.close();
         events.close();
     }
+
+    @Override
+    public String toString() {
+        return "KeplerCluster[" + client + "]";
+    }
 }

@@ -39,4 +39,9 @@ record RemoteClusterKeys(RequestFactory requests, GatewayClient client) implemen
                 requests.write("remove a cluster secret", requests.call("DELETE", ApiUrls.secret(fingerprint))),
                 KEYS::read);
     }
+
+    @Override
+    public String toString() {
+        return "ClusterKeys[" + client + "]";
+    }
 }

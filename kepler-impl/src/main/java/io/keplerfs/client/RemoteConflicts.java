@@ -51,4 +51,9 @@ record RemoteConflicts(Bucket bucket, RequestFactory requests, GatewayClient cli
                 () -> requests.dropConflict(bucket.name(), key, loser),
                 response -> "true".equals(response.header("X-Kepler-Deleted")));
     }
+
+    @Override
+    public String toString() {
+        return "Conflicts[" + bucket.name() + "]";
+    }
 }

@@ -31,4 +31,9 @@ record RemoteDataKeys(RequestFactory requests, GatewayClient client) implements 
         return client.fetch(
                 () -> GatewayRequest.read("wrap the data keys anew", request, TIMEOUT), as(DataKeysJson.STEP));
     }
+
+    @Override
+    public String toString() {
+        return "DataKeys[" + client + "]";
+    }
 }

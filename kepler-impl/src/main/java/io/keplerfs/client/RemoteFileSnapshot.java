@@ -40,4 +40,9 @@ record RemoteFileSnapshot(FileInfo info, Map<String, String> contentHeaders, Rem
             }
         });
     }
+
+    @Override
+    public String toString() {
+        return "FileSnapshot[" + info.bucket() + "/" + info.key() + ", version " + info.version() + "]";
+    }
 }

@@ -72,4 +72,9 @@ record RemoteMirrors(RequestFactory requests, GatewayClient client) implements M
                         "remove the mirror of " + bucket, requests.call("DELETE", ApiUrls.mirror(bucket, target, ""))),
                 as(MirrorJson.REMOVED));
     }
+
+    @Override
+    public String toString() {
+        return "Mirrors[" + client + "]";
+    }
 }

@@ -54,4 +54,9 @@ record RemotePartUploads(RemoteBucket bucket, RequestFactory requests, GatewayCl
     public CompletableFuture<PartUploadPage> listPageAsync(ListOptions options) {
         return client.fetch(() -> requests.uploads(bucket.name(), options), as(UNFILTERED.uploads()));
     }
+
+    @Override
+    public String toString() {
+        return "PartUploads[" + bucket.name() + "]";
+    }
 }

@@ -41,4 +41,9 @@ record RemoteQuotas(RequestFactory requests, GatewayClient client) implements Qu
         Objects.requireNonNull(quota, "quota");
         return client.write(() -> requests.setQuota(bucket, quota), as(UsageJson.USAGE));
     }
+
+    @Override
+    public String toString() {
+        return "Quotas[" + client + "]";
+    }
 }

@@ -47,4 +47,9 @@ record RemoteRepair(RequestFactory requests, GatewayClient client)
     public CompletableFuture<RepairReport> throttleAsync(long bytesPerSecond, List<NodeId> nodes) {
         return client.fetch(() -> requests.throttle(bytesPerSecond, nodes), as(ClusterJson.REPAIR));
     }
+
+    @Override
+    public String toString() {
+        return "ClusterRepair[" + client + "]";
+    }
 }

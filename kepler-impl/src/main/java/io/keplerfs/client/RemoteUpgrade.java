@@ -44,4 +44,9 @@ record RemoteUpgrade(RequestFactory requests, GatewayClient client)
                 () -> requests.changeView("raise the format level", requests.call("POST", ApiUrls.upgrade("finish"))),
                 as(ClusterJson.UPGRADE));
     }
+
+    @Override
+    public String toString() {
+        return "ClusterUpgrade[" + client + "]";
+    }
 }

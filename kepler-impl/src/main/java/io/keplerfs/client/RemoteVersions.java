@@ -94,4 +94,9 @@ record RemoteVersions(String bucket, RequestFactory requests, GatewayClient clie
                 ? Optional.empty()
                 : Optional.of(as(UNFILTERED.version()).read(response));
     }
+
+    @Override
+    public String toString() {
+        return "Versions[" + bucket + "]";
+    }
 }

@@ -58,4 +58,9 @@ record RemoteViews(RequestFactory requests, GatewayClient client)
             return null;
         });
     }
+
+    @Override
+    public String toString() {
+        return "ClusterViews[" + client + "]";
+    }
 }

@@ -246,4 +246,9 @@ record EmbeddedAccessKeys(Views views, FileServices services, SignedLink.Signer 
     private static NotFoundException missing(String id) {
         return new NotFoundException("there is no access key with the id '" + id + "'");
     }
+
+    @Override
+    public String toString() {
+        return "AccessKeys[embedded]";
+    }
 }

@@ -170,4 +170,9 @@ record EmbeddedBucket(String name, FileServices services, AsyncCalls async) impl
             return services.lister.list(name, options);
         });
     }
+
+    @Override
+    public String toString() {
+        return "Bucket[" + name + "]";
+    }
 }

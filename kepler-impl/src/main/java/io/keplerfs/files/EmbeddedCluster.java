@@ -423,4 +423,9 @@ public final class EmbeddedCluster
     /** Does nothing: the node is closed, not its cluster. */
     @Override
     public void close() {}
+
+    @Override
+    public String toString() {
+        return "KeplerCluster[embedded]";
+    }
 }

@@ -45,4 +45,9 @@ record EmbeddedClusterViews(ClusterViews views, AsyncCalls calls)
     public CompletableFuture<Void> forceAsync(List<NodeId> survivors) {
         return calls.writeAsOperator((version, patience) -> views.forceAsync(survivors));
     }
+
+    @Override
+    public String toString() {
+        return "ClusterViews[embedded]";
+    }
 }

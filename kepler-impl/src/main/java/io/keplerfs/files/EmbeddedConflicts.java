@@ -84,4 +84,9 @@ record EmbeddedConflicts(Bucket bucket, FileServices services, AsyncCalls calls)
         NameRules.checkBucket(bucket.name());
         return services.buckets.spaceOf(bucket.name(), timeout);
     }
+
+    @Override
+    public String toString() {
+        return "Conflicts[" + bucket.name() + "]";
+    }
 }

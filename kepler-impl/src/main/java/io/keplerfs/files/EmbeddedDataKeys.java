@@ -161,4 +161,9 @@ record EmbeddedDataKeys(NodeContext node, EmbeddedCluster cluster, AsyncCalls ca
                 : failedFuture(new UnavailableException(
                         node.rpc().nameOf(silent.get()) + " is unreachable, and may have pending fast writes"));
     }
+
+    @Override
+    public String toString() {
+        return "DataKeys[embedded]";
+    }
 }

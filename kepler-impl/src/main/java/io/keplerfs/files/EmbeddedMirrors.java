@@ -69,4 +69,9 @@ record EmbeddedMirrors(Function<Patience, Mirrors> mirrors, AsyncCalls calls)
         return calls.write(
                 Demand.EXEMPT, (version, patience) -> mirrors.apply(patience).removeAsync(bucket, target));
     }
+
+    @Override
+    public String toString() {
+        return "Mirrors[embedded]";
+    }
 }

@@ -89,4 +89,9 @@ record EmbeddedPartUploads(String bucket, FileServices services, AsyncCalls asyn
                 .thenCompose(Futures.ifPresent(after -> abortAll(space, from.withAfter(after))))
                 .exceptionally(leftToExpiry -> null);
     }
+
+    @Override
+    public String toString() {
+        return "PartUploads[" + bucket + "]";
+    }
 }

@@ -53,4 +53,9 @@ record EmbeddedQuotas(FileServices services, AsyncCalls calls) implements Quotas
                     .thenCompose(record -> services.usage.afterNewQuota(bucket, record));
         });
     }
+
+    @Override
+    public String toString() {
+        return "Quotas[embedded]";
+    }
 }

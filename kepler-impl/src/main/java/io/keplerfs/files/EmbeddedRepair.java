@@ -40,4 +40,9 @@ record EmbeddedRepair(ClusterRepair repair, AsyncCalls calls) implements Cluster
     public CompletableFuture<RepairReport> throttleAsync(long bytesPerSecond, List<NodeId> nodes) {
         return calls.read(() -> repair.throttleAsync(bytesPerSecond, nodes));
     }
+
+    @Override
+    public String toString() {
+        return "ClusterRepair[embedded]";
+    }
 }

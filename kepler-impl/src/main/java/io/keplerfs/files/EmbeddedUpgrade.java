@@ -33,4 +33,9 @@ record EmbeddedUpgrade(ClusterUpgrade upgrade, AsyncCalls calls)
     public CompletableFuture<UpgradeStatus> finishAsync() {
         return calls.writeAsOperator((version, patience) -> upgrade.finishAsync());
     }
+
+    @Override
+    public String toString() {
+        return "ClusterUpgrade[embedded]";
+    }
 }

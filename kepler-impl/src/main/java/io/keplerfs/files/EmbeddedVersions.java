@@ -252,4 +252,9 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
             return notes.equals(seen.notes()) ? history : history.replace(version, List.of(version.withNotes(notes)));
         }
     }
+
+    @Override
+    public String toString() {
+        return "Versions[" + bucket + "]";
+    }
 }

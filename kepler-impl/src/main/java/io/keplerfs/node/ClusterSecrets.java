@@ -204,4 +204,9 @@ final class ClusterSecrets implements ClusterKeys {
                     slow);
         }
     }
+
+    @Override
+    public String toString() {
+        return "ClusterKeys[embedded]";
+    }
 }

@@ -59,4 +59,9 @@ public class KeplerTemplate {
             throws KeplerException {
         return new FileResponse(bucket.snapshot(key, GetOptions.defaults()), request).build();
     }
+
+    @Override
+    public String toString() {
+        return "KeplerTemplate[" + cluster + "]";
+    }
 }

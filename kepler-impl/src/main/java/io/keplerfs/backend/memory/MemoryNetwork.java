@@ -207,4 +207,9 @@ public final class MemoryNetwork implements InMemoryNetwork {
     private List<CompletableFuture<Void>> refreshAll() {
         return memberships.values().stream().map(StartedMembership::refreshSoon).toList();
     }
+
+    @Override
+    public String toString() {
+        return "InMemoryNetwork[nodes=" + transports.size() + "]";
+    }
 }

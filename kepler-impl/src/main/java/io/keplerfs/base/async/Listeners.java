@@ -48,11 +48,11 @@ public final class Listeners implements AutoCloseable {
         if (closed) {
             close();
         }
-        return () -> {
+        return new EventSubscription(() -> {
             all.remove(queue);
             queue.end();
             queue.awaitRunningCall();
-        };
+        });
     }
 
     public boolean isEmpty() {

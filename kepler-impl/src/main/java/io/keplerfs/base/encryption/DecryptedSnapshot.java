@@ -46,4 +46,9 @@ public record DecryptedSnapshot(FileSnapshot stored, DataKey key, List<PartInfo>
     public CompletableFuture<List<PartInfo>> partsAsync() {
         return stored.partsAsync();
     }
+
+    @Override
+    public String toString() {
+        return stored.toString();
+    }
 }

@@ -13,4 +13,9 @@ public abstract class BlockStream extends InputStream {
         byte[] one = new byte[1];
         return read(one, 0, 1) < 0 ? -1 : one[0] & 0xFF;
     }
+
+    @Override
+    public String toString() {
+        return "InputStream[content of a file]";
+    }
 }

@@ -112,4 +112,9 @@ public record EmbeddedFileSnapshot(
     ChunkOffsets offsets() {
         return new ChunkOffsets(reader, manifest, pin(), options);
     }
+
+    @Override
+    public String toString() {
+        return "FileSnapshot[" + info.bucket() + "/" + info.key() + ", version " + info.version() + "]";
+    }
 }

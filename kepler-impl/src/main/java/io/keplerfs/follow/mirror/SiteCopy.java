@@ -171,4 +171,9 @@ public final class SiteCopy implements MirrorCopy {
         site.close();
         link.close();
     }
+
+    @Override
+    public String toString() {
+        return "MirrorCopy[" + bucket + "]";
+    }
 }

@@ -410,4 +410,9 @@ final class DirectorySalvage implements Salvage {
             throw failed;
         }
     }
+
+    @Override
+    public String toString() {
+        return "Salvage[sources=" + sources.size() + "]";
+    }
 }
