@@ -61,7 +61,7 @@ public final class HttpAnswer {
         FileInfo file = snapshot.info();
         Download.Source source = new Download.Source(
                 file.etag(), file.modifiedAt(), file.sizeBytes(), contentType(file), contentHeaders(snapshot));
-        // An empty file is sent whole, because players take a 416 for an error.
+        // No range of an empty file can be satisfied, so it is sent whole.
         Function<String, List<String>> headers = name -> file.sizeBytes() == 0 && name.equals("Range")
                 ? List.of()
                 : Stream.ofNullable(header.apply(name)).toList();

@@ -4,8 +4,8 @@ import io.keplerfs.values.VersionId;
 import java.util.Optional;
 
 /**
- * The outcome of a move that has written its copy, and has failed to delete its source. {@link
- * Bucket#move(String, String, PutOptions)} and the move of a folder report it as an exception.
+ * The outcome of a move that has written its copy, and has failed to delete its source. {@link Bucket#move(String, String,
+ * PutOptions)} and the move of a folder report it as an exception.
  *
  * <p>Internal: it is public only for the other parts of KeplerFS, and is not for applications.
  *

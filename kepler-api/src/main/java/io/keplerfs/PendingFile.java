@@ -10,8 +10,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the bytes of a file in order, and stores them at {@link #commit}. {@link Bucket#write} commits
- * or discards it for them. Thread-safe.
+ * Takes the bytes of a file in order, and stores them at {@link #commit}. {@link Bucket#write} commits or discards it for the
+ * application. Thread-safe.
  *
  * <p>A small file is one put. A larger one is a {@link PartUpload}, and the caller's thread sends each part when it is full. So a
  * pending file holds no thread and no connection, and its caller may pause.
