@@ -128,4 +128,9 @@ record AttributeView(BucketPath path, String name) implements PosixFileAttribute
                     .untilKnown(() -> path.bucket().versions().replaceNotes(file, notes, false));
         }
     }
+
+    @Override
+    public String toString() {
+        return "FileAttributeView[" + name + " of " + path + "]";
+    }
 }

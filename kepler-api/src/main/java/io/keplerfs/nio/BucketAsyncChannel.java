@@ -196,4 +196,9 @@ final class BucketAsyncChannel extends AsynchronousFileChannel {
     public void close() throws IOException {
         channel.close();
     }
+
+    @Override
+    public String toString() {
+        return "AsynchronousFileChannel[" + file.path() + "]";
+    }
 }

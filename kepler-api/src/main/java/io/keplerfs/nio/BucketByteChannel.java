@@ -54,4 +54,9 @@ final class BucketByteChannel implements SeekableByteChannel {
     public void close() throws IOException {
         file.close();
     }
+
+    @Override
+    public String toString() {
+        return "SeekableByteChannel[" + file.path() + "]";
+    }
 }

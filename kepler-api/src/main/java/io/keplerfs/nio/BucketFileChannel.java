@@ -249,4 +249,9 @@ final class BucketFileChannel extends FileChannel {
     protected void implCloseChannel() throws IOException {
         file.close();
     }
+
+    @Override
+    public String toString() {
+        return "FileChannel[" + file.path() + "]";
+    }
 }

@@ -44,4 +44,9 @@ final class Principals extends UserPrincipalLookupService {
             return name;
         }
     }
+
+    @Override
+    public String toString() {
+        return "UserPrincipalLookupService[kepler]";
+    }
 }

@@ -48,10 +48,13 @@ import io.keplerfs.values.Target;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.RecordComponent;
 import java.net.URI;
+import java.nio.channels.AsynchronousFileChannel;
+import java.nio.channels.FileChannel;
 import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardWatchEventKinds;
+import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.time.Instant;
@@ -195,6 +198,8 @@ class ToStringTest {
                 Files.getFileStore(path),
                 Files.readAttributes(path, BasicFileAttributes.class));
         add(open(Files.newInputStream(path)), open(Files.newDirectoryStream(files.getPath("/"))));
+        add(open(Files.newByteChannel(path)), open(FileChannel.open(path)), open(AsynchronousFileChannel.open(path)));
+        add(Files.getFileAttributeView(path, BasicFileAttributeView.class), files.getUserPrincipalLookupService());
         JdbcDataSource database = new JdbcDataSource();
         database.setURL("jdbc:h2:" + home.resolve("outbox"));
         KeplerOutbox.createTable(database);

@@ -22,6 +22,7 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.admin.Quotas;
+import io.keplerfs.docs.WaysTable;
 import io.keplerfs.files.format.SmallFiles;
 import io.keplerfs.folder.FolderOptions;
 import io.keplerfs.folder.PastFolder;
@@ -30,7 +31,6 @@ import io.keplerfs.gateway.s3.protocol.Operation;
 import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -98,21 +98,9 @@ class WaysInTest {
         return rules;
     }
 
-    /** The head and the rows. */
-    private static List<List<String>> table() throws IOException {
-        return Files.readAllLines(Path.of("../docs/reference/ways.md")).stream()
-                .dropWhile(line -> !line.startsWith("| way in |"))
-                .takeWhile(line -> line.startsWith("|"))
-                .filter(line -> !line.startsWith("|-"))
-                .map(line -> Stream.of(line.substring(1).split("\\|"))
-                        .map(cell -> cell.replace("**", "").strip())
-                        .toList())
-                .toList();
-    }
-
     @Test
     void theManualHasEveryWayAndEveryRule() throws IOException {
-        List<List<String>> table = table();
+        List<List<String>> table = WaysTable.read("way in");
         List<String> names = ways.all().stream().map(Way::name).toList();
 
         assertThat(table.get(0).stream().skip(1)).containsExactlyElementsOf(rules().keySet());
@@ -129,7 +117,7 @@ class WaysInTest {
 
     @TestFactory
     Stream<DynamicTest> eachCellIsAsTheManualSays() throws IOException {
-        List<List<String>> table = table();
+        List<List<String>> table = WaysTable.read("way in");
         return ways.all().stream()
                 .flatMap(way -> rules().entrySet().stream().map(rule -> {
                     String cell = way.name() + ", " + rule.getKey();

@@ -14,6 +14,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
+import io.keplerfs.docs.WaysTable;
 import io.keplerfs.gateway.http.GatewayFixture.Answer;
 import io.keplerfs.gateway.s3.S3Answer;
 import io.keplerfs.gateway.s3.S3Client;
@@ -192,16 +193,12 @@ class WaysOutTest {
 
     /** The rows of the table by their first cell. */
     private static Map<String, List<String>> manual() throws IOException {
-        List<List<String>> rows = Files.readAllLines(Path.of("../docs/reference/ways.md")).stream()
-                .dropWhile(line -> !line.startsWith("| way out |"))
-                .takeWhile(line -> line.startsWith("|"))
-                .map(line -> List.of(line.substring(1).strip().split(" *\\| *")))
-                .toList();
+        List<List<String>> rows = WaysTable.read("way out");
         assertThat(String.join(", ", rows.get(0)))
                 .isEqualTo("way out, content, size, ranges, conditions, type, `Content-Encoding`,"
                         + " `Content-Disposition`, `Cache-Control`, CORS, sandbox");
         Map<String, List<String>> table = new LinkedHashMap<>();
-        rows.stream().skip(2).forEach(row -> table.put(row.get(0), row.subList(1, row.size())));
+        rows.stream().skip(1).forEach(row -> table.put(row.get(0), row.subList(1, row.size())));
         return table;
     }
 
