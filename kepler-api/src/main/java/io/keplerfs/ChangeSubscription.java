@@ -1,6 +1,7 @@
 package io.keplerfs;
 
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.IsolatedThreads;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.time.Instant;
@@ -58,8 +59,8 @@ final class ChangeSubscription implements Flow.Subscription {
                     + " subscribers of changes, which is the limit. Cancel some"));
             return;
         }
-        Thread thread = new Thread(() -> subscription.run(cursor, permits), "kepler-changes-" + bucket.name());
-        thread.setDaemon(true);
+        Thread thread = new IsolatedThreads()
+                .newThread("kepler-changes-" + bucket.name(), () -> subscription.run(cursor, permits));
         try {
             thread.start();
         } catch (OutOfMemoryError noThread) {

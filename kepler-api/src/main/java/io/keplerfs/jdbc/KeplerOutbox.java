@@ -6,6 +6,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PutOptions;
+import io.keplerfs.work.IsolatedThreads;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -173,16 +174,13 @@ public final class KeplerOutbox implements AutoCloseable {
     /** Calls the table on a new thread, which has no transaction of the application. The relay may be waiting for the cluster. */
     private static <T> T outsideTransaction(Callable<T> call) throws SQLException {
         CompletableFuture<T> result = new CompletableFuture<>();
-        Thread thread = new Thread(
-                () -> {
-                    try {
-                        result.complete(call.call());
-                    } catch (Exception | Error failed) {
-                        result.completeExceptionally(failed);
-                    }
-                },
-                "kepler-outbox-query");
-        thread.setDaemon(true);
+        Thread thread = new IsolatedThreads().newThread("kepler-outbox-query", () -> {
+            try {
+                result.complete(call.call());
+            } catch (Exception | Error failed) {
+                result.completeExceptionally(failed);
+            }
+        });
         thread.start();
         try {
             return result.join();

@@ -3,6 +3,7 @@ package io.keplerfs.jdbc;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.jdbc.OutboxTable.Row;
+import io.keplerfs.work.IsolatedThreads;
 import java.lang.System.Logger.Level;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -34,7 +35,7 @@ final class OutboxRelay {
     private final OutboxTable table;
     private final KeplerCluster cluster;
     private final String writer;
-    private final Thread thread = new Thread(this::run, "kepler-outbox");
+    private final Thread thread = new IsolatedThreads().newThread("kepler-outbox", this::run);
     private final BlockingQueue<CompletableFuture<Boolean>> flushes = new LinkedBlockingQueue<>();
 
     /** Wakes the thread. */
@@ -55,7 +56,6 @@ final class OutboxRelay {
     }
 
     void start() {
-        thread.setDaemon(true);
         thread.start();
     }
 

@@ -2,6 +2,7 @@ package io.keplerfs.junit;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.keplerfs.work.IsolatedThreads;
 import java.io.BufferedInputStream;
 import java.io.Closeable;
 import java.io.EOFException;
@@ -46,11 +47,9 @@ final class S3Relay implements AutoCloseable {
     private final Supplier<Optional<URI>> node;
     private final BooleanSupplier losesAnswer;
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
-    private final ExecutorService threads = Executors.newCachedThreadPool(work -> {
-        Thread thread = new Thread(work, "kepler-test-s3");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final IsolatedThreads isolated = new IsolatedThreads();
+    private final ExecutorService threads =
+            Executors.newCachedThreadPool(work -> isolated.newThread("kepler-test-s3", work));
 
     private S3Relay(ServerSocket listener, Supplier<Optional<URI>> node, BooleanSupplier losesAnswer) {
         this.listener = listener;

@@ -10,6 +10,7 @@ import io.keplerfs.Waiting;
 import io.keplerfs.base.async.CallbackExecutor;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.async.Deadline;
+import io.keplerfs.base.async.ThreadState;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Duration;
@@ -349,6 +350,10 @@ final class GatewayClient implements AutoCloseable {
     private record Task<T>(Callable<T> call, CompletableFuture<T> future, Executor completion) implements Runnable {
         @Override
         public void run() {
+            ThreadState.runAndReset(this::callAndComplete);
+        }
+
+        private void callAndComplete() {
             try {
                 T result = call.call();
                 completion.execute(() -> future.complete(result));

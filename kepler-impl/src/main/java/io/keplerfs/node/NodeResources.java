@@ -1,6 +1,7 @@
 package io.keplerfs.node;
 
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.base.async.ThreadState;
 import io.keplerfs.cluster.register.ChangeCursor;
 import io.keplerfs.cluster.repair.TombstoneSweep;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
@@ -50,7 +51,8 @@ record NodeResources(KeplerOptions options, RetentionTimes retention, NodeThread
         closeStack.add(() -> end(hashing));
         closeStack.add(() -> end(spooling));
         closeStack.add(() -> end(blocking));
-        return new NodeContext.Workers(hashing, blocking, spooling);
+        // Streams and progress functions of the application run on the first two.
+        return new NodeContext.Workers(ThreadState.resetting(hashing), ThreadState.resetting(blocking), spooling);
     }
 
     /** Waits for the tasks of a pool. Only a stream or callback of the application can still block one. */

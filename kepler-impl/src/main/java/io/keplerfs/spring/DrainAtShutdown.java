@@ -3,6 +3,7 @@ package io.keplerfs.spring;
 import io.keplerfs.KeplerException;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.work.IsolatedThreads;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -33,9 +34,9 @@ final class DrainAtShutdown implements DisposableBean {
     @Override
     public void destroy() throws InterruptedException, ExecutionException {
         FutureTask<Boolean> drain = new FutureTask<>(this::drain);
-        Thread thread = new Thread(drain, "kepler-" + node.label() + "-drain");
-        thread.setDaemon(true);
-        thread.start();
+        new IsolatedThreads()
+                .newThread("kepler-" + node.label() + "-drain", drain)
+                .start();
         try {
             if (drain.get(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
                 log.info("node {} is drained", node.label());

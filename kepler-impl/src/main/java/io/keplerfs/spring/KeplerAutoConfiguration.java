@@ -4,6 +4,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.node.Provisioning;
+import io.keplerfs.work.IsolatedThreads;
 import java.time.Duration;
 import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
@@ -81,7 +82,7 @@ public final class KeplerAutoConfiguration {
                 .expiry()
                 .forEach((bucket, rules) ->
                         provisioning.addExpiry(node == null ? clusters.getObject() : node.cluster(), bucket, rules));
-        provisioning.start(work -> new Thread(work, "kepler-buckets"));
+        provisioning.start(work -> new IsolatedThreads().newThread("kepler-buckets", work));
         if (options.stream().anyMatch(KeplerAutoConfiguration::foundsAlone)) {
             provisioning.await(BRIEF_WAIT);
             if (node != null && !ofNode.isEmpty()) {

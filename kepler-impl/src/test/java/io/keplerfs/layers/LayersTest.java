@@ -86,14 +86,14 @@ class LayersTest {
                     "gateway.web.message",
                     "BodyPipe BodyReceiver CollectedBody DiscardedBody GatewayLimits"
                             + " Problem RefusedRequestException Reply RequestText RequestValidator Sender TrustedProxies"),
-            entry("node.host", "OptionalLibrary"));
+            entry("node.host", "LibraryFamily LibraryMismatchException OptionalLibrary"));
 
     private static final int MOST_TOP_PACKAGES = 12;
     private static final int MOST_CLASSES_IN_A_PACKAGE = 40;
 
     private static Map<String, List<String>> layers() {
         Map<String, List<String>> layers = new LinkedHashMap<>();
-        Stream.concat(API_LAYERS.keySet().stream().sorted(), Stream.of("junit", "micrometer"))
+        Stream.concat(API_LAYERS.keySet().stream().sorted(), Stream.of("junit"))
                 .forEach(name -> layers.put(name, List.of()));
         layers.put("junit", List.of("folder"));
         layers.put("base.async", List.of());
@@ -133,6 +133,7 @@ class LayersTest {
         layers.put("gateway.web", with(base, "cluster.monitor"));
         layers.put("gateway.http", with(base, "gateway.web", "access", "json", "cluster.monitor"));
         layers.put("gateway.s3", with(base, "gateway.web", "access", "base.encryption"));
+        layers.put("micrometer", List.of("node"));
         layers.put("spring", List.of("node", "micrometer", "base.wire", "json", "settings", "spi", "nio"));
         return layers;
     }
@@ -333,6 +334,9 @@ class LayersTest {
                     "not DirectoryLock", type -> !type.getName().endsWith(".DirectoryLock")))
             // Starts nodes for the tests of an application, and waits for them.
             .and(DescribedPredicate.not(resideInAPackage("io.keplerfs.junit..")))
+            // Makes the threads that node and those below ask for.
+            .and(DescribedPredicate.describe(
+                    "not IsolatedThreads", type -> !type.getName().equals("io.keplerfs.work.IsolatedThreads")))
             // Each runs blocking calls for the application on a thread of its own. No node runs them.
             .and(DescribedPredicate.describe(
                     "not the threads of change feeds, outboxes and folders",
@@ -358,6 +362,20 @@ class LayersTest {
                         used(java.util.concurrent.ForkJoinPool.class),
                         used(java.util.Timer.class))
                 .map(rule -> DynamicTest.dynamicTest(rule.getDescription(), () -> rule.check(MAIN)));
+    }
+
+    /** The workers of a folder serve one call and end with it, so they may inherit from their caller. */
+    @Test
+    void everyThreadIsIsolatedFromItsCreator() {
+        noClasses()
+                .that()
+                .haveNameNotMatching(".*\\.(IsolatedThreads|FolderRun)")
+                .should()
+                .callConstructorWhere(DescribedPredicate.describe(
+                        "new Thread",
+                        (com.tngtech.archunit.core.domain.JavaConstructorCall call) ->
+                                call.getTargetOwner().isAssignableTo(Thread.class)))
+                .check(MAIN);
     }
 
     private static ArchRule call(Class<?> owner, String method) {

@@ -1,6 +1,7 @@
 package io.keplerfs.nio.protocol;
 
 import io.keplerfs.Subscription;
+import io.keplerfs.work.IsolatedThreads;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.Executor;
@@ -31,12 +32,8 @@ final class ProcessEnvironment implements Environment {
 
     /** All file systems share them, so they hold nothing of the caller that has made them. */
     private static ThreadFactory daemons(String name) {
-        return task -> {
-            Thread thread = new Thread(null, task, name, 0, false);
-            thread.setDaemon(true);
-            thread.setContextClassLoader(ProcessEnvironment.class.getClassLoader());
-            return thread;
-        };
+        IsolatedThreads isolated = new IsolatedThreads(ProcessEnvironment.class.getClassLoader());
+        return task -> isolated.newThread(name, task);
     }
 
     @Override

@@ -146,7 +146,8 @@ public final class CallbackExecutor implements Executor, AutoCloseable {
 
     private void runFrom(@Nullable Callback first) {
         for (Callback next = first; next != null; next = next()) {
-            handOver(next);
+            Callback callback = next;
+            ThreadState.runAndReset(() -> handOver(callback));
             // An interrupt that one callback leaves behind is not meant for the next.
             Thread.interrupted();
         }

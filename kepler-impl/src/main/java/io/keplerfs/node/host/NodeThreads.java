@@ -3,6 +3,7 @@ package io.keplerfs.node.host;
 import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.keplerfs.base.async.NodeFailure;
+import io.keplerfs.work.IsolatedThreads;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -14,6 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** Creates the daemon threads of a node with names such as {@code kepler-<label>-<role>-<number>}. */
 public final class NodeThreads {
     private final String label;
+    private final IsolatedThreads isolated = new IsolatedThreads();
     private final NodeFailure failure = new NodeFailure();
 
     public NodeThreads(String label) {
@@ -54,10 +56,6 @@ public final class NodeThreads {
     /** Makes threads for callbacks and listeners, whose errors are those of the application. */
     public ThreadFactory forApplication(String role) {
         AtomicInteger number = new AtomicInteger();
-        return task -> {
-            Thread thread = new Thread(task, "kepler-" + label + "-" + role + "-" + number.incrementAndGet());
-            thread.setDaemon(true);
-            return thread;
-        };
+        return task -> isolated.newThread("kepler-" + label + "-" + role + "-" + number.incrementAndGet(), task);
     }
 }
