@@ -78,6 +78,7 @@
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <archunit.version>1.5.0</archunit.version>
+    <blockhound.version>1.0.15.RELEASE</blockhound.version>
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir.format.version>2.103.0</palantir.format.version>

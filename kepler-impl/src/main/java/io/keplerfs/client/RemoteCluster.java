@@ -99,7 +99,7 @@ public final class RemoteCluster
      * @param threads makes the threads of the client, which should be daemons
      * @param callbackThreads makes the threads that complete the application's futures
      * @param nanoClock monotonic clock in nanoseconds
-     * @param random thread-safe source of version ids, which must differ between clients, such as a SecureRandom
+     * @param random thread-safe source of version ids, which must differ between clients. Async calls use it on the caller's thread
      * @throws IllegalArgumentException if there is no gateway, or if an address or the token cannot be used
      */
     public static RemoteCluster connect(

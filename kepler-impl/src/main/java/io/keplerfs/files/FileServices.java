@@ -107,7 +107,8 @@ public final class FileServices {
         Supplier<Set<NodeId>> otherNodes = () -> otherNodes(node, peers.get());
         keyComparison = new KeyComparison(node, otherNodes, this::keysOfPendingWrites);
         keyComparison.serve();
-        encryption = new FileEncryption(node.wrappingKeys(), keyComparison, views::level);
+        encryption = new FileEncryption(
+                node.wrappingKeys(), keyComparison, views::level, node.workers().hashing());
         keyNames = new KeyNameCheck(node, keyComparison);
         droppedKeys = new DroppedKeys(loop, node.wrappingKeys());
 

@@ -17,6 +17,7 @@ import io.keplerfs.base.async.ClusterTime;
 import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.base.rules.CopyGrants;
 import io.keplerfs.client.RemoteCluster;
+import io.keplerfs.node.host.IdRandom;
 import io.keplerfs.node.host.NodeThreads;
 import io.keplerfs.node.host.OptionalLibrary;
 import io.keplerfs.node.host.RequiredLibraries;
@@ -53,7 +54,7 @@ public final class NodeProvider implements KeplerProvider {
                 threads.of("remote"),
                 threads.of("callback"),
                 System::nanoTime,
-                new SecureRandom());
+                new IdRandom(new SecureRandom()));
     }
 
     @Override

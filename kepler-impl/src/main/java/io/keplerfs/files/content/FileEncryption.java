@@ -25,6 +25,7 @@ import io.keplerfs.text.KeyNames;
 import io.keplerfs.text.S3Notes;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -47,6 +48,9 @@ public final class FileEncryption {
     private final WrappingKeys keys;
     private final MemberKeys members;
     private final Supplier<FormatLevel> level;
+    /** These draw keys and salts, because the random source may read a device, and an async call must not block its caller. */
+    private final Executor workers;
+
     private final AtomicBoolean warnedOfLevel = new AtomicBoolean();
 
     /**
@@ -66,10 +70,11 @@ public final class FileEncryption {
         }
     }
 
-    public FileEncryption(WrappingKeys keys, MemberKeys members, Supplier<FormatLevel> level) {
+    public FileEncryption(WrappingKeys keys, MemberKeys members, Supplier<FormatLevel> level, Executor workers) {
         this.keys = keys;
         this.members = members;
         this.level = level;
+        this.workers = workers;
     }
 
     /** Runs the write of a new file, with a data key if the bucket encrypts. Fails if this node lacks the key, or must not use it. */
@@ -82,14 +87,16 @@ public final class FileEncryption {
         if (rule.isEmpty()) {
             return write.apply(new Write(changeNotes(options, FileEncryption::withoutKey), Optional.empty()));
         }
-        return members.known(needsOthers(options))
-                .thenCompose(known -> choose(name, rule.get()))
-                .thenCompose(wrapping -> {
-                    FileKey key = new FileKey(wrapping, keys.newDataKey());
-                    PutOptions noted = changeNotes(options, notes -> key.addTo(ofContent(notes)));
-                    return keys.during(
-                            wrapping, () -> write.apply(new Write(noted.withStoredBytes(), Optional.of(key.key()))));
-                });
+        return CompletableFuture.supplyAsync(keys::newDataKey, workers)
+                .thenCompose(dataKey -> members.known(needsOthers(options))
+                        .thenCompose(known -> choose(name, rule.get()))
+                        .thenCompose(wrapping -> {
+                            FileKey key = new FileKey(wrapping, dataKey);
+                            PutOptions noted = changeNotes(options, notes -> key.addTo(ofContent(notes)));
+                            return keys.during(
+                                    wrapping,
+                                    () -> write.apply(new Write(noted.withStoredBytes(), Optional.of(dataKey))));
+                        }));
     }
 
     private static boolean needsOthers(PutOptions options) {
@@ -256,8 +263,8 @@ public final class FileEncryption {
                         stored.partsInTurn(), (key, parts) -> new DecryptedSnapshot(stored, key.orElseThrow(), parts));
     }
 
-    public String newSalt() {
-        return keys.newSalt();
+    public CompletableFuture<String> newSalt() {
+        return CompletableFuture.supplyAsync(keys::newSalt, workers);
     }
 
     public static boolean hasKey(Notes notes) {

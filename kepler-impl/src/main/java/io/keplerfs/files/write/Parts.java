@@ -95,11 +95,12 @@ public record Parts(
                         ? completedFuture(PartCipher.NONE)
                         : encryption
                                 .keyOf(name.toString(), record.notes())
-                                .thenApply(key -> key.map(present -> {
-                                            String salt = encryption.newSalt();
-                                            return new PartCipher(Optional.of(Keystream.of(present, salt)), salt);
-                                        })
-                                        .orElse(PartCipher.NONE)));
+                                .thenCompose(key -> key.isEmpty()
+                                        ? completedFuture(PartCipher.NONE)
+                                        : encryption
+                                                .newSalt()
+                                                .thenApply(salt -> new PartCipher(
+                                                        Optional.of(Keystream.of(key.get(), salt)), salt))));
     }
 
     public CompletableFuture<PartInfo> join(
