@@ -32,6 +32,22 @@
       </dependencies>
     </profile>
     <profile>
+      <!-- It brings Netty 4.1, and stands before the gateway, so its jars come first. -->
+      <id>sdk</id>
+      <dependencies>
+        <dependency><groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId><version>${kepler.awssdk}</version></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <!-- The advice of docs/reference/java.md. -->
+      <id>netty-bom</id>
+      <dependencyManagement>
+        <dependencies>
+          <dependency><groupId>io.netty</groupId><artifactId>netty-bom</artifactId><version>${kepler.netty}</version><type>pom</type><scope>import</scope></dependency>
+        </dependencies>
+      </dependencyManagement>
+    </profile>
+    <profile>
       <id>gateway</id>
       <dependencies>
         <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http</artifactId><version>${kepler.netty}</version></dependency>
@@ -73,6 +89,8 @@
                 <artifactItem><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>2.8.2</version></artifactItem>
                 <artifactItem><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>1.7.36</version></artifactItem>
                 <artifactItem><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>1.9.17</version></artifactItem>
+                <artifactItem><groupId>io.micrometer</groupId><artifactId>micrometer-commons</artifactId><version>1.10.13</version></artifactItem>
+                <artifactItem><groupId>io.micrometer</groupId><artifactId>micrometer-observation</artifactId><version>1.10.13</version></artifactItem>
                 <artifactItem><groupId>com.squareup.okhttp3</groupId><artifactId>okhttp-jvm</artifactId><version>5.1.0</version></artifactItem>
                 <artifactItem><groupId>com.squareup.okio</groupId><artifactId>okio-jvm</artifactId><version>3.15.0</version></artifactItem>
                 <artifactItem><groupId>io.netty</groupId><artifactId>netty-buffer</artifactId><version>4.1.133.Final</version></artifactItem>

@@ -8,11 +8,16 @@ import io.keplerfs.gateway.http.HttpGateway;
 import io.keplerfs.gateway.http.call.GatewayAccess;
 import io.keplerfs.gateway.http.call.GatewayOptions;
 import io.keplerfs.gateway.s3.S3Gateway;
+import io.keplerfs.gateway.web.NettyTrial;
 import io.keplerfs.gateway.web.WebOptions;
 import io.keplerfs.gateway.web.WebServer;
 import io.keplerfs.gateway.web.message.GatewayLimits;
 import io.keplerfs.gateway.web.message.TrustedProxies;
+import io.keplerfs.node.host.LibraryFamily;
+import io.keplerfs.node.host.LibraryMismatchException;
+import io.keplerfs.node.host.NodeThreads;
 import io.keplerfs.node.host.OptionalLibrary;
+import io.keplerfs.settings.Settings;
 import io.keplerfs.values.Measure;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -66,11 +71,11 @@ public final class Gateways {
     }
 
     /** Whether a port is on and can run. The HTTP gateway is on by default, so a node starts without it if Netty is missing. */
-    static boolean areWanted(KeplerOptions options) {
+    static boolean areWanted(KeplerOptions options, NodeThreads threads) {
         if (options.httpPort() == KeplerOptions.NO_HTTP && !options.s3().isOn()) {
             return false;
         } else if (OptionalLibrary.NETTY.isUsable()) {
-            return true;
+            return nettyFits(options, threads);
         } else if (options.s3().isOn()) {
             throw new IllegalStateException("the S3 endpoint cannot start, because Netty is missing or too old. "
                     + OptionalLibrary.NETTY.advice());
@@ -81,6 +86,31 @@ public final class Gateways {
                 options.label(),
                 OptionalLibrary.NETTY.advice());
         return false;
+    }
+
+    /** An application that has chosen no port may have Netty only through other libraries, and never use the gateway. */
+    private static boolean nettyFits(KeplerOptions options, NodeThreads threads) {
+        try {
+            threads.check(
+                    LibraryFamily.NETTY,
+                    nameOf(options),
+                    () -> NettyTrial.run(options.httpTls().isPresent()));
+            return true;
+        } catch (LibraryMismatchException mismatch) {
+            if (options.s3().isOn() || options.find(Settings.HTTP_PORT).orElse(0) > 0) {
+                throw mismatch;
+            }
+            log.warn(
+                    "node {} starts without a gateway: {}. If you want no gateway, set httpPort(KeplerOptions.NO_HTTP)",
+                    options.label(),
+                    mismatch.getMessage());
+            return false;
+        }
+    }
+
+    /** What needs Netty, for messages. */
+    static String nameOf(KeplerOptions options) {
+        return options.s3().isOn() ? "the S3 endpoint" : "the HTTP gateway";
     }
 
     WebServer server() {

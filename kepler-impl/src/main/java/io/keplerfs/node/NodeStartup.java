@@ -30,6 +30,7 @@ import io.keplerfs.follow.targets.TargetsFile;
 import io.keplerfs.gateway.http.call.GatewayOptions;
 import io.keplerfs.node.host.AdvertisedHost;
 import io.keplerfs.node.host.CloseStack;
+import io.keplerfs.node.host.LibraryFamily;
 import io.keplerfs.node.host.MachineClock;
 import io.keplerfs.node.host.NodeThreads;
 import io.keplerfs.node.host.OptionalLibrary;
@@ -373,18 +374,24 @@ final class NodeStartup {
 
     private Gateways.Ports startGateways(
             GatewayOptions gateway, NodeParts parts, ClusterMonitor monitor, Membership membership) throws IOException {
-        if (!Gateways.areWanted(options)) {
+        if (!Gateways.areWanted(options, threads)) {
             return Gateways.Ports.NONE;
         }
         var tls = watch(
                 parts.environment().loop(), "http", options.httpTls(), "HTTP_TLS_CERT and HTTP_TLS_KEY (httpTls)");
         // Netty leaves a thread-local map on each thread that calls it.
-        return threads.aside("http-start", () -> {
-            Gateways gateways = new Gateways(options, tls, threads.of("http"), parts, monitor);
-            closeStack.add(() -> threads.aside("http-stop", Executors.callable(gateways.server()::close, true)));
-            gatewayMeasures = gateways.server()::measures;
-            return gateways.listen(gateway, () -> measures(parts, membership), random);
-        });
+        try {
+            return threads.aside("http-start", () -> {
+                Gateways gateways = new Gateways(options, tls, threads.of("http"), parts, monitor);
+                closeStack.add(() -> threads.aside("http-stop", Executors.callable(gateways.server()::close, true)));
+                gatewayMeasures = gateways.server()::measures;
+                return gateways.listen(gateway, () -> measures(parts, membership), random);
+            });
+        } catch (IOException | RuntimeException | LinkageError failure) {
+            // The trial has no sockets and no event loops.
+            LibraryFamily.NETTY.throwIfMismatch(Gateways.nameOf(options), failure);
+            throw failure;
+        }
     }
 
     /** Reads the files now and once a second. That has a thread of its own, because their disk may hang. */

@@ -6,7 +6,7 @@
  * entry:     KeplerNode.start → NodeProvider → NodeStartup → EmbeddedNode (what the application gets)
  * building:  NodeStartup → store, ThreadLoop, transport, membership, ClusterSecrets → NodeParts (all other parts)
  *            → Gateways (HTTP and S3). CloseStack closes them all in the opposite order
- * libraries: OptionalLibrary says whether the gateway and the remote client can run
+ * libraries: OptionalLibrary says whether the gateway and the remote client can run, LibraryFamily whether their jars fit together
  * running:   Transport → NodeRpc → servers of all packages
  *            Membership → Members → store, listeners
  * operators: StatusService, HealthService → ClusterContact, NodeViews → CapacityCheck, Backups

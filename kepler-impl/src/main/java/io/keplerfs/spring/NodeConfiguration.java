@@ -5,6 +5,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.node.WeakSecretException;
+import io.keplerfs.node.host.LibraryMismatchException;
 import io.keplerfs.node.host.OptionalLibrary;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -65,6 +66,8 @@ final class NodeConfiguration {
         }
         try {
             return KeplerNode.start(isTrainingRun() ? forTraining(options) : options);
+        } catch (LibraryMismatchException mismatch) {
+            throw new SetupException(mismatch.problem(), mismatch.advice(), mismatch);
         } catch (IOException | IllegalArgumentException refused) {
             throw explain(refused, options);
         }

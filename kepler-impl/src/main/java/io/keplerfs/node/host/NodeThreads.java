@@ -5,9 +5,11 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.keplerfs.base.async.NodeFailure;
 import io.keplerfs.work.IsolatedThreads;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -36,6 +38,15 @@ public final class NodeThreads {
             Throwables.throwIfInstanceOf(cause, IOException.class);
             Throwables.throwIfUnchecked(cause);
             throw new IOException(cause);
+        }
+    }
+
+    /** Runs {@link LibraryFamily#check} {@linkplain #aside aside}. */
+    public void check(LibraryFamily family, String user, LibraryFamily.Trial trial) {
+        try {
+            aside("trial", Executors.callable(() -> family.check(user, trial), true));
+        } catch (IOException impossible) {
+            throw new UncheckedIOException(impossible);
         }
     }
 
