@@ -23,7 +23,9 @@ module io.keplerfs.impl {
     requires org.xerial.sqlitejdbc;
     requires static com.fasterxml.jackson.annotation;
     requires static jakarta.servlet;
+    requires static micrometer.commons;
     requires static micrometer.core;
+    requires static micrometer.observation;
     requires static spring.beans;
     requires static spring.boot;
     requires static spring.boot.actuator;

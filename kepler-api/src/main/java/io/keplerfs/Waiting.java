@@ -41,6 +41,11 @@ public final class Waiting {
             this.version = version;
             this.giveUp = giveUp;
         }
+
+        /** Returns an incomplete future of the same write, for a wrapper of this API that completes it later. */
+        public Write<T> forWrapper() {
+            return new Write<>(version, giveUp);
+        }
     }
 
     /**

@@ -2,11 +2,13 @@ package io.keplerfs.spring;
 
 import io.keplerfs.Credentials;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.node.host.LibraryMismatchException;
 import io.keplerfs.node.host.OptionalLibrary;
 import io.keplerfs.text.SecretText;
 import io.keplerfs.text.SystemText;
 import java.nio.file.Path;
 import java.util.List;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
@@ -20,7 +22,7 @@ final class ClientConfiguration {
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean
-    KeplerCluster keplerCluster(KeplerProperties properties) {
+    KeplerCluster keplerCluster(KeplerProperties properties, ObjectProvider<ClusterDecorator> decorator) {
         if (!OptionalLibrary.OKHTTP.isUsable()) {
             throw new SetupException(
                     "kepler.mode is client, but the remote client needs OkHttp, which is missing or too old",
@@ -33,7 +35,10 @@ final class ClientConfiguration {
                     "Set kepler.urls to the addresses of one or more gateways, such as http://127.0.0.1:3000");
         }
         try {
-            return KeplerCluster.connect(String.join(",", urls), credentials(properties));
+            return ClusterDecorator.apply(
+                    decorator, KeplerCluster.connect(String.join(",", urls), credentials(properties)));
+        } catch (LibraryMismatchException mismatch) {
+            throw new SetupException(mismatch.problem(), mismatch.advice(), mismatch);
         } catch (IllegalArgumentException refused) {
             throw new SetupException(
                     "The KeplerFS client cannot start: " + PropertyNames.translate(refused),

@@ -33,6 +33,7 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
     HealthConfiguration.class,
     EndpointConfiguration.class,
     MetricsConfiguration.class,
+    ObservationConfiguration.class,
     SecretMasking.class
 })
 public final class KeplerAutoConfiguration {

@@ -123,7 +123,7 @@ final class NodeConfiguration {
     @DependsOn({"keplerBuckets", "keplerShutdown"})
     @ConditionalOnBean(KeplerNode.class)
     @ConditionalOnMissingBean
-    KeplerCluster keplerCluster(KeplerNode node) {
-        return node.cluster();
+    KeplerCluster keplerCluster(KeplerNode node, ObjectProvider<ClusterDecorator> decorator) {
+        return ClusterDecorator.apply(decorator, node.cluster());
     }
 }

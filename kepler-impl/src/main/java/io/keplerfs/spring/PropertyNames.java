@@ -42,6 +42,16 @@ final class PropertyNames {
             new Own("expiry.files", List.class, "", "Expiry rules to set at the start, such as `exports/tmp/=2h`"),
             new Own("expiry.old-versions", List.class, "", "The same for old versions"),
             new Own("expiry.uploads", List.class, "", "The same for unfinished uploads"),
+            new Own(
+                    "observations.enabled",
+                    Boolean.class,
+                    "true",
+                    "Whether calls show in traces, if there is an observation registry"),
+            new Own(
+                    "observations.keys",
+                    Boolean.class,
+                    "false",
+                    "Whether spans show the keys of files, and the messages of failures"),
             new Own("web.problems", Boolean.class, "true", "Whether unhandled failures become problem details"));
 
     static final List<String> ALL = named(type -> true);
