@@ -13,6 +13,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -115,7 +116,10 @@ public final class AdmissionQueue implements NodeBudget.Limit {
     }
 
     private static final class Lane {
-        final Line outside = new Line();
+        /** Null until a call has to wait for the lane. Most lanes have a single call, and an overloaded node has thousands of them. */
+        @Nullable
+        Line outside;
+
         int inside;
     }
 
@@ -242,7 +246,9 @@ public final class AdmissionQueue implements NodeBudget.Limit {
             if (fitsLane) {
                 turn.lane.inside++;
             } else {
-                turn.lane.outside.add(turn, turn.sinceNanos);
+                Line outside = Objects.requireNonNullElseGet(turn.lane.outside, Line::new);
+                turn.lane.outside = outside;
+                outside.add(turn, turn.sinceNanos);
             }
         }
         if (runs) {
@@ -280,7 +286,9 @@ public final class AdmissionQueue implements NodeBudget.Limit {
 
     /** Refuses the calls that have waited too long. One pass is cheaper than a timer for each call. */
     private void refuseExpired(Loop loop, long nowNanos) {
-        List<Turn> queued = Stream.concat(lanes.values().stream().map(lane -> lane.outside), lines.values().stream())
+        List<Turn> queued = Stream.concat(
+                        lanes.values().stream().flatMap(lane -> Stream.ofNullable(lane.outside)),
+                        lines.values().stream())
                 .flatMap(line -> line.turns.stream())
                 .toList();
         nextExpiryNanos = nowNanos + LONGEST_TURN.toNanos();
@@ -311,7 +319,7 @@ public final class AdmissionQueue implements NodeBudget.Limit {
                 lines.remove(turn.demand.kind());
             }
             leaveLane(loop, turn);
-        } else if (turn.lane != null) {
+        } else if (turn.lane != null && turn.lane.outside != null) {
             turn.lane.outside.remove(turn);
         }
         waiting--;
@@ -332,7 +340,7 @@ public final class AdmissionQueue implements NodeBudget.Limit {
 
     private void leaveLane(Loop loop, Turn turn) {
         Lane lane = turn.lane;
-        if (lane != null && !lane.outside.isEmpty()) {
+        if (lane != null && lane.outside != null && !lane.outside.isEmpty()) {
             Turn next = lane.outside.takeNext(loop.nanoTime());
             lineOf(next).add(next, loop.nanoTime());
         } else if (lane != null && --lane.inside == 0) {

@@ -197,6 +197,16 @@ class AdmissionQueueTest {
     }
 
     @Test
+    void aFullQueueRefusesEarlyBeforeTheFloodIsKnown() {
+        List.of("a", "b", "c", "d").forEach(key -> call(key, put(key)));
+        assertThat(call("e", put("e"))).isCompletedExceptionally();
+
+        assertThat(refusesAtOnce(put("f"))).isTrue();
+        end("a");
+        assertThat(refusesAtOnce(put("f"))).isFalse();
+    }
+
+    @Test
     void aLastingFloodGivesUpItsBacklogAndABurstKeepsIt() {
         queue = new AdmissionQueue(1, 1, 10);
         Demand patient = Demand.of(Demand.Kind.GET, Duration.ofHours(1));
