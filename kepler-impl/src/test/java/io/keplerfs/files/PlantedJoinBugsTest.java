@@ -61,7 +61,7 @@ class PlantedJoinBugsTest {
                 "PartLifeCycleTest#theFileKeepsTheChosenPartsAndNothingElse"),
         A_LATE_PART_IS_ACKNOWLEDGED(
                 "Parts",
-                "file -> requireOpen(name, timeout)",
+                "file -> requireOpen(name, call.left())",
                 "file -> completedFuture(null)",
                 "PartLifeCycleTest#aPartThatArrivesAfterTheAbortIsRefusedAndSwept"),
         A_REPLACED_PART_IS_LEFT_OUT(
@@ -105,7 +105,7 @@ class PlantedJoinBugsTest {
                 "PartSweep", "key -> ended &&", "key ->", "PartLifeCycleTest#anUploadExpiresSevenDaysAfterItsLastPart"),
         A_PART_DOES_NOT_PUT_OFF_THE_EXPIRY(
                 "Parts",
-                "records.touch(name, record, timeout)",
+                "records.touch(name, record, call.left())",
                 "completedFuture(null)",
                 "PartLifeCycleTest#anUploadExpiresSevenDaysAfterItsLastPart"),
         NOTHING_EXPIRES(
