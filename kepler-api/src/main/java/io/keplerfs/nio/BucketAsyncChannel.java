@@ -32,6 +32,7 @@ final class BucketAsyncChannel extends AsynchronousFileChannel {
         this.executor = executor == null
                 ? file.path().getFileSystem().repeats().environment().threads()
                 : executor;
+        file.path().getFileSystem().asyncWriters().add(file);
     }
 
     @Override
@@ -194,7 +195,12 @@ final class BucketAsyncChannel extends AsynchronousFileChannel {
 
     @Override
     public void close() throws IOException {
-        channel.close();
+        AsyncWriters writers = file.request().path().getFileSystem().asyncWriters();
+        try {
+            channel.close();
+        } finally {
+            writers.remove(file);
+        }
     }
 
     @Override

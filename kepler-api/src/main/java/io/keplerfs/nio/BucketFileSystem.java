@@ -36,6 +36,7 @@ final class BucketFileSystem extends FileSystem {
 
     private final UriLabel label;
     private final WatchFeed watchFeed;
+    private final AsyncWriters asyncWriters = new AsyncWriters();
     private final Bucket bucket;
     private final FileStore store;
     private final Repeats repeats;
@@ -235,6 +236,10 @@ final class BucketFileSystem extends FileSystem {
     @Override
     public WatchService newWatchService() {
         return watchFeed.newService();
+    }
+
+    AsyncWriters asyncWriters() {
+        return asyncWriters;
     }
 
     WatchFeed watchFeed() {

@@ -83,7 +83,8 @@ public final class KeplerFileSystemProvider extends FileSystemProvider {
     @Override
     public SeekableByteChannel newByteChannel(
             Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes) throws IOException {
-        return new OpenRequest(BucketPath.of(path), options, OpenRequest.Kind.BYTE_CHANNEL).openByteChannel(attributes);
+        return new OpenRequest(AsyncWriters.stored(path), options, OpenRequest.Kind.BYTE_CHANNEL)
+                .openByteChannel(attributes);
     }
 
     @Override
@@ -95,13 +96,14 @@ public final class KeplerFileSystemProvider extends FileSystemProvider {
         }
         all.add(WRITE);
         return Channels.newOutputStream(
-                new OpenRequest(BucketPath.of(path), all, OpenRequest.Kind.OUTPUT_STREAM).openByteChannel());
+                new OpenRequest(AsyncWriters.stored(path), all, OpenRequest.Kind.OUTPUT_STREAM).openByteChannel());
     }
 
     @Override
     public FileChannel newFileChannel(Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
             throws IOException {
-        return new OpenRequest(BucketPath.of(path), options, OpenRequest.Kind.FILE_CHANNEL).openFileChannel(attributes);
+        return new OpenRequest(AsyncWriters.stored(path), options, OpenRequest.Kind.FILE_CHANNEL)
+                .openFileChannel(attributes);
     }
 
     @Override
@@ -114,7 +116,7 @@ public final class KeplerFileSystemProvider extends FileSystemProvider {
         if (options.contains(APPEND)) {
             throw new UnsupportedOperationException("an asynchronous channel cannot append. Use FileChannel.open");
         }
-        OpenRequest request = new OpenRequest(BucketPath.of(path), options, OpenRequest.Kind.FILE_CHANNEL);
+        OpenRequest request = new OpenRequest(AsyncWriters.stored(path), options, OpenRequest.Kind.FILE_CHANNEL);
         return new BucketAsyncChannel(request.openFileChannel(attributes), executor);
     }
 
@@ -151,17 +153,17 @@ public final class KeplerFileSystemProvider extends FileSystemProvider {
 
     @Override
     public void delete(Path path) throws IOException {
-        FileTree.delete(BucketPath.of(path));
+        FileTree.delete(AsyncWriters.stored(path));
     }
 
     @Override
     public void copy(Path source, Path target, CopyOption... options) throws IOException {
-        FileCopy.copy(BucketPath.of(source), BucketPath.of(target), List.of(options));
+        FileCopy.copy(AsyncWriters.stored(source), BucketPath.of(target), List.of(options));
     }
 
     @Override
     public void move(Path source, Path target, CopyOption... options) throws IOException {
-        FileCopy.move(BucketPath.of(source), BucketPath.of(target), List.of(options));
+        FileCopy.move(AsyncWriters.stored(source), BucketPath.of(target), List.of(options));
     }
 
     @Override
@@ -206,12 +208,12 @@ public final class KeplerFileSystemProvider extends FileSystemProvider {
             throw new UnsupportedOperationException(
                     "a bucket has no " + type.getSimpleName() + ". Ask for PosixFileAttributes");
         }
-        return type.cast(DirectoryListing.attributesOf(BucketPath.of(path)));
+        return type.cast(DirectoryListing.attributesOf(AsyncWriters.stored(path)));
     }
 
     @Override
     public Map<String, Object> readAttributes(Path path, String attributes, LinkOption... options) throws IOException {
-        return AttributeNames.parse(attributes).read(DirectoryListing.attributesOf(BucketPath.of(path)));
+        return AttributeNames.parse(attributes).read(DirectoryListing.attributesOf(AsyncWriters.stored(path)));
     }
 
     @Override
