@@ -113,9 +113,15 @@ public final class KeplerAutoConfiguration {
         return beans -> beans.addPropertyEditorRegistrar(new BucketPaths.Registrar(context));
     }
 
+    /** Code for a disk often creates its directories in a constructor. So the first path waits briefly for the cluster. */
     @Bean
     @Lazy
-    BucketPaths keplerPaths(KeplerCluster cluster) {
+    BucketPaths keplerPaths(KeplerCluster cluster, ObjectProvider<KeplerNode> nodes, Provisioning keplerBuckets)
+            throws InterruptedException {
+        KeplerNode node = nodes.getIfUnique();
+        if (node == null || node.awaitReady(BRIEF_WAIT)) {
+            keplerBuckets.await(BRIEF_WAIT);
+        }
         return new BucketPaths(cluster);
     }
 

@@ -3,6 +3,7 @@ package io.keplerfs.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.KeplerCluster;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicReference;
@@ -21,8 +22,9 @@ class BucketPathsTest {
         final Path root;
         final Path asInCommands;
 
-        Application(@Value("${storage.root}") Path root, @Value("kepler://files/my uploads") Path asInCommands) {
-            this.root = root;
+        Application(@Value("${storage.root}") Path root, @Value("kepler://files/my uploads") Path asInCommands)
+                throws IOException {
+            this.root = Files.createDirectories(root);
             this.asInCommands = asInCommands;
         }
     }
@@ -37,7 +39,7 @@ class BucketPathsTest {
                 .run(context -> {
                     Path root = context.getBean(Storage.class).root();
                     kept.set(root);
-                    Path file = Files.writeString(Files.createDirectories(root).resolve("a"), "hello");
+                    Path file = Files.writeString(root.resolve("a"), "hello");
 
                     assertThat(context.getBean(KeplerCluster.class)
                                     .bucket("files")
