@@ -70,6 +70,11 @@
     <jimfs.version>1.3.2</jimfs.version>
     <bouncycastle.version>1.81</bouncycastle.version>
     <h2.version>2.5.252</h2.version>
+    <sshd.version>2.16.0</sshd.version>
+    <lucene.version>9.12.3</lucene.version>
+    <reactor.version>3.7.19</reactor.version>
+    <commons-compress.version>1.28.0</commons-compress.version>
+    <xz.version>1.10</xz.version>
     <jspecify.version>1.0.1</jspecify.version>
     <errorprone.annotations.version>2.52.0</errorprone.annotations.version>
     <junit.version>5.14.1</junit.version>

@@ -18,6 +18,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
+import java.nio.channels.FileChannel;
 import java.nio.file.ClosedFileSystemException;
 import java.nio.file.ClosedWatchServiceException;
 import java.nio.file.FileSystem;
@@ -27,9 +28,12 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.ProviderMismatchException;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.WatchEvent;
 import java.nio.file.WatchKey;
 import java.nio.file.WatchService;
+import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -247,6 +251,23 @@ class WatchingTest {
         FILES.put("in//b", "in/../c", "in/.");
 
         assertThat(events(key)).isEmpty();
+    }
+
+    @Test
+    void locksAttributesAndClaimsAreNoEvents() throws IOException {
+        FILES.put("in/a", "in/b");
+        WatchKey root = watch("/", ALL);
+        WatchKey key = watch("/in", ALL);
+
+        try (FileChannel channel = FileChannel.open(FILES.path("/in/a"), StandardOpenOption.WRITE)) {
+            assertThat(channel.lock().isValid()).isTrue();
+            assertThat(events(root)).isEmpty();
+        }
+        Files.setLastModifiedTime(FILES.path("/in/a"), FileTime.fromMillis(0));
+        Files.move(FILES.path("/in/b"), FILES.path("/in/c"), StandardCopyOption.ATOMIC_MOVE);
+
+        assertThat(events(key)).containsExactlyInAnyOrder("CREATE c", "DELETE b");
+        assertThat(events(root)).isEmpty();
     }
 
     @Test
