@@ -19,8 +19,8 @@ import java.nio.file.attribute.FileAttribute;
  * }</pre>
  *
  * <p>A reader sees one version of a file, and can seek in it. A writer can write anywhere, and others see its changes after
- * {@code close()} or {@code force()}, as one atomic put. If a call of the writer fails, the old version stays. Appends, atomic moves and
- * locks work across the cluster.
+ * {@code close()} or {@code force()}, as one atomic put. If a call of the writer fails, the old version stays. Appends, atomic moves,
+ * locks and watch services work across the cluster.
  *
  * <p><b>A writer does not see the exceptions of its caller.</b> So try-with-resources stores what was written before such an
  * exception, as it does on a disk. To replace a file only by a complete one, write under another name and move, or call {@link

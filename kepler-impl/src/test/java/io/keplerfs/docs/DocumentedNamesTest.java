@@ -42,8 +42,15 @@ class DocumentedNamesTest {
             "ObjectCreated",
             "Repair");
 
-    private static final List<String> JDK_PREFIXES =
-            List.of("", "java.io.", "java.lang.", "java.nio.file.", "java.util.", "java.util.function.");
+    private static final List<String> JDK_PREFIXES = List.of(
+            "",
+            "java.io.",
+            "java.lang.",
+            "java.nio.channels.",
+            "java.nio.file.",
+            "java.nio.file.",
+            "java.util.",
+            "java.util.function.");
 
     /** The first cell of a row. The table of migration.md has the calls there that do not exist. */
     private static final Pattern OLD_CALL = Pattern.compile("^\\|[^|]*", Pattern.MULTILINE);

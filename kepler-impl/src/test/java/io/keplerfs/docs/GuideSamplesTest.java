@@ -42,7 +42,7 @@ class GuideSamplesTest {
             import io.keplerfs.*; import io.keplerfs.BucketSettings.Versioning; import io.keplerfs.admin.*;
             import io.keplerfs.folder.*; import io.keplerfs.jdbc.*; import io.keplerfs.junit.*; import io.keplerfs.lock.*;
             import io.keplerfs.nio.*; import io.keplerfs.profile.*; import io.keplerfs.spring.*; import io.keplerfs.values.*;
-            import java.io.*; import java.net.URI; import java.nio.file.*; import java.sql.Connection; import java.time.*;
+            import java.io.*; import java.net.URI; import java.nio.channels.*; import java.nio.file.*; import java.sql.Connection; import java.time.*;
             import java.util.*; import java.util.concurrent.*; import java.util.regex.*; import java.util.stream.*;
             import java.security.*; import java.nio.charset.StandardCharsets; import javax.crypto.*; import javax.crypto.spec.*;
             import javax.sql.DataSource; import org.junit.jupiter.api.Test; import org.springframework.context.annotation.Bean;
