@@ -120,6 +120,9 @@ public final class BenchCommand extends Subcommand implements Callable<Integer> 
     @Option(names = "--keep", description = "Keep the data and the logs of new nodes.")
     private boolean keep;
 
+    @Option(names = "--keep-files", description = "Leave the files and the bucket of the benchmark on running servers.")
+    private boolean keepsFiles;
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         checkOptions();
@@ -227,7 +230,7 @@ public final class BenchCommand extends Subcommand implements Callable<Integer> 
     /** Prints a failure instead of throwing it, because the other targets need their turn. */
     private boolean cleanUp(BenchTarget target) throws InterruptedException {
         try {
-            target.cleanUp();
+            target.cleanUp(keepsFiles);
             return true;
         } catch (IOException failure) {
             environment().err().println("kepler bench: " + Visible.name(String.valueOf(failure.getMessage())));

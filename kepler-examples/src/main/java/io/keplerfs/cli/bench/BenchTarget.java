@@ -143,9 +143,9 @@ final class BenchTarget {
     }
 
     /** Stops own servers. From others it deletes the names that it has written, and never what a listing shows. */
-    void cleanUp() throws IOException, InterruptedException {
+    void cleanUp(boolean keepsFiles) throws IOException, InterruptedException {
         try (servers) {
-            if (!servers.isOwn()) {
+            if (!servers.isOwn() && !keepsFiles) {
                 for (FileSet files : fileSets) {
                     for (FileSet each : files.withCopies()) {
                         delete(each);

@@ -96,6 +96,14 @@ class BenchTest {
     }
 
     @Test
+    void filesStayIfAskedFor() {
+        assertThat(bench("1kB ops=put files=3" + SHORT, "--keep-files").exitCode())
+                .isZero();
+
+        assertThat(s3.stored).as("the bucket and its files").hasSize(1 + 3);
+    }
+
+    @Test
     void aCopyThatFailsBehindItsStatusIsAnError() {
         s3.copyAnswer = "<Error><Code>InternalError</Code></Error>";
 
