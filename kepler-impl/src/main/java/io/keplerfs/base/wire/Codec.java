@@ -1,7 +1,6 @@
 package io.keplerfs.base.wire;
 
 import com.google.common.collect.Maps;
-import com.google.common.io.CharStreams;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.stream.JsonWriter;
@@ -105,9 +104,10 @@ public final class Codec<T> {
 
     /** Returns the JSON as one line, with its line feed. */
     public String write(T value) {
-        StringBuilder text = new StringBuilder(512);
-        write(new JsonWriter(CharStreams.asWriter(text)), null, value);
-        return text.append('\n').toString();
+        TextWriter text = new TextWriter();
+        write(new JsonWriter(text), null, value);
+        text.write('\n');
+        return text.toString();
     }
 
     /** As {@link #write(Object)}, without the line feed. */

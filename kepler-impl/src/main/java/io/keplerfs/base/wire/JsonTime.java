@@ -10,16 +10,25 @@ public final class JsonTime {
 
     public static String format(Instant instant) {
         LocalDateTime at = LocalDateTime.ofEpochSecond(instant.getEpochSecond(), instant.getNano(), ZoneOffset.UTC);
-        int millis = at.getNano() / 1_000_000;
-        StringBuilder text = new StringBuilder(24).append(at.toLocalDate());
-        appendTwoDigits(text.append('T'), at.getHour());
-        appendTwoDigits(text.append(':'), at.getMinute());
-        appendTwoDigits(text.append(':'), at.getSecond());
-        appendTwoDigits(text.append('.').append(millis / 100), millis % 100);
-        return text.append('Z').toString();
+        if (at.getYear() < 0 || at.getYear() > 9999) {
+            return at.toLocalDate()
+                    + format(at.withYear(2000).toInstant(ZoneOffset.UTC)).substring("2000-01-01".length());
+        }
+        char[] text = "0000-00-00T00:00:00.000Z".toCharArray();
+        putDigits(text, 4, at.getYear());
+        putDigits(text, 7, at.getMonthValue());
+        putDigits(text, 10, at.getDayOfMonth());
+        putDigits(text, 13, at.getHour());
+        putDigits(text, 16, at.getMinute());
+        putDigits(text, 19, at.getSecond());
+        putDigits(text, 23, at.getNano() / 1_000_000);
+        return new String(text);
     }
 
-    private static void appendTwoDigits(StringBuilder text, int number) {
-        text.append((char) ('0' + number / 10)).append((char) ('0' + number % 10));
+    private static void putDigits(char[] text, int end, int number) {
+        int at = end;
+        for (int rest = number; rest > 0; rest /= 10) {
+            text[--at] = (char) ('0' + rest % 10);
+        }
     }
 }

@@ -11,6 +11,7 @@ import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /** Lists keys from this node's store: merges several shards of one bucket into one sorted page. */
 final class LocalListing {
@@ -52,11 +53,12 @@ final class LocalListing {
         Fold fold = request.fold();
         int limit = Math.min(request.limit(), MAX_ROWS);
         List<Row> rows = new ArrayList<>();
+        Set<Integer> shards = Set.copyOf(request.shards());
         String after = request.after();
         int bytes = 0;
         while (rows.size() < limit) {
             int batch = Math.min(limit - rows.size(), request.withPayload() ? BATCH_WITH_PAYLOADS : BATCH);
-            RegisterRange range = RegisterRange.above(request.bucket(), request.shards(), fold, after, batch);
+            RegisterRange range = RegisterRange.above(request.bucket(), shards, fold, after, batch);
             List<RegisterRow> found =
                     request.onlyVisible() ? snapshot.visibleRegisters(range) : snapshot.registers(range);
             for (RegisterRow register : found) {

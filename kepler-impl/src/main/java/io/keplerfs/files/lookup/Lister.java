@@ -9,6 +9,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.async.Lazy;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.register.value.ListResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
@@ -71,14 +72,8 @@ public record Lister(
                             : completedFuture(Set.of());
                     return deleted.thenCompose(hidden -> {
                         for (ListResult.Entry entry : found.entries()) {
-                            if (fold.of(entry.key()).isPresent()
-                                    ? !hidden.contains(entry.key())
-                                    : !isMarker(entry.value())) {
-                                page.add(
-                                        entry.key(),
-                                        () -> HistoryFormat.listed(entry.value())
-                                                .newest()
-                                                .info(new RegisterKey(bucket, 0, entry.key())));
+                            if (!hidden.contains(entry.key())) {
+                                add(page, bucket, fold, entry);
                             }
                         }
                         return page.isFull() || !found.more()
@@ -93,6 +88,14 @@ public record Lister(
                                         Math.max(limit, Math.min(2 * limit, BATCH)));
                     });
                 });
+    }
+
+    private static void add(ListingPageBuilder page, String bucket, Fold fold, ListResult.Entry entry) {
+        Supplier<StoredVersion> newest =
+                Lazy.of(() -> HistoryFormat.listed(entry.value()).newest());
+        if (fold.of(entry.key()).isPresent() || !newest.get().isMarker()) {
+            page.add(entry.key(), () -> newest.get().info(new RegisterKey(bucket, 0, entry.key())));
+        }
     }
 
     private CompletableFuture<ListResult> entries(
