@@ -554,7 +554,8 @@ public final class KeplerOptions {
 
         /**
          * Sets the largest file that is stored inside its manifest, 0 to 64 KiB. It needs one fsync instead of three, and is not
-         * deduplicated. Default 64 KiB, at most a quarter of a chunk, and 16 KiB for fast writes and in buckets with versions.
+         * deduplicated. Default 64 KiB, at most a quarter of a chunk, and 16 KiB for fast writes. In buckets with versions it is
+         * 16 KiB too, except for the first put of a key.
          */
         public Builder inlineLimitBytes(int value) {
             return set(Settings.INLINE_LIMIT, value);

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * give {@code KeplerOptions} a getter and a method of the builder, and let {@code ConfigurationReferenceTest} rewrite the text files.
  */
 public final class Settings {
-    /** The default of {@link #INLINE_LIMIT} for fast writes and in buckets with versions. */
+    /** The default of {@link #INLINE_LIMIT} for fast writes and for later versions of a key. */
     public static final int SMALL_INLINE_BYTES = 16 * 1024;
 
     private static final int MOST_INLINE_BYTES = 64 * 1024;
@@ -105,7 +105,7 @@ public final class Settings {
                     "inline-limit-bytes", NONE, number(0, MOST_INLINE_BYTES), null)
             .means(
                     "Largest file that is stored inside its manifest, up to 64 KiB. By default 64 KiB, at most a quarter of a"
-                            + " chunk, and 16 KiB for fast writes and in buckets with versions");
+                            + " chunk, and 16 KiB for fast writes and for later versions of a key");
     public static final Setting<Boolean> COMPRESS = declare("compress", BOOLEAN, false)
             .means("Whether the node compresses new small files and its chunks, from format level 3 on");
     public static final Setting<Long> REBALANCE_BANDWIDTH = declare(

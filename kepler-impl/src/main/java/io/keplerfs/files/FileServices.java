@@ -162,6 +162,9 @@ public final class FileServices {
                 limits.smallBytes(),
                 limits.mediumBytes(),
                 bucket -> buckets.known(bucket).keepsVersions(),
+                (bucket, key) -> versions.seemsAbsent(
+                        buckets.known(bucket).registerOf(bucket, key),
+                        node.rpc().self()),
                 limits.budget());
         InlineCompression compression = new InlineCompression(limits.compressFromBytes(), views::level, hashing);
         put = new FilePut(node, inline, compression, room, chunked, files, quotas, encryption);

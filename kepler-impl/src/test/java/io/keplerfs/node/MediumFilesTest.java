@@ -102,11 +102,30 @@ class MediumFilesTest {
     }
 
     @Test
-    void fastWritesAndBucketsWithVersionsKeepTheirValuesSmall() throws IOException {
+    void fastWritesKeepTheirValuesSmall() throws IOException {
         start(options -> options);
 
         assertLimit(SMALL, plain, FAST);
-        assertLimit(SMALL, versioned, PLAIN);
+        assertLimit(SMALL, versioned, FAST);
+    }
+
+    @Test
+    void onlyTheFirstVersionOfAKeyIsInlineUpTo64Kib() throws IOException {
+        start(options -> options);
+        assertLimit(MEDIUM, versioned, PLAIN);
+        long before = store.usage().chunks();
+        byte[] content = new byte[SMALL + 1];
+        random.nextBytes(content);
+
+        FileInfo first = versioned.put("key", content);
+        assertThat(store.usage().chunks()).isEqualTo(before);
+        versioned.put("key", new ByteArrayInputStream(new byte[SMALL + 1]));
+        assertThat(store.usage().chunks()).isEqualTo(before + 1);
+
+        assertThat(versioned.versions().snapshot("key", first.version(), GetOptions.defaults()).stream(
+                                0, content.length)
+                        .readAllBytes())
+                .isEqualTo(content);
     }
 
     @ParameterizedTest

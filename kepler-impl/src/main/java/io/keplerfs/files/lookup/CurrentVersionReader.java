@@ -16,6 +16,7 @@ import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
+import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.Optional;
@@ -30,6 +31,8 @@ public record CurrentVersionReader(
         ManifestCatchUp manifestCatchUp,
         SeenVersions seen,
         HistoryReader history) {
+
+    private static final Duration GUESS_TIMEOUT = Duration.ofMillis(500);
 
     /** A node without data would find every file missing, so it asks the owners. */
     boolean isLocal(Consistency consistency) {
@@ -46,6 +49,12 @@ public record CurrentVersionReader(
         return isLocal(consistency)
                 ? disk.readSummary(key, tables -> localValue(tables, key))
                 : newest(key, timeout, registers::readSummary);
+    }
+
+    /** A quick guess whether the register has no value. An owner asks only itself. False if there is no answer. */
+    public CompletableFuture<Boolean> seemsAbsent(RegisterKey key, NodeId self) {
+        Consistency nearest = views.ownersOf(key).owners().contains(self) ? Consistency.LOCAL : Consistency.QUORUM;
+        return summary(key, nearest, GUESS_TIMEOUT).handle((value, unknown) -> value != null && value.absent());
     }
 
     /** The newest version that a quorum knows. Linearizable. Fails with {@link UnavailableException}. */

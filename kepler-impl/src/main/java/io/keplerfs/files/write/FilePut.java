@@ -66,6 +66,7 @@ public record FilePut(
         UploadSource source = new UploadSource(content, asked, call, node.workers());
         return source.inTurn(() -> inline.read(
                 bucket,
+                key,
                 source,
                 possibleHere(asked),
                 whole -> whole.map(bytes -> afterShortStream(bucket, key, bytes, asked, call))

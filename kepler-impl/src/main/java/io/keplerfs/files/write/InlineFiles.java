@@ -9,6 +9,7 @@ import io.keplerfs.files.context.UploadSource;
 import io.keplerfs.settings.Settings;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -16,47 +17,75 @@ import java.util.function.Supplier;
 /**
  * Decides which files are stored within their manifest, and bounds the memory of their puts. Thread-safe.
  *
- * <p>A <i>small</i> file always is. A <i>medium</i> one goes into a chunk where a large value would cost more than it saves: each
- * change of a history writes all of its recent versions, and a node reads all of its pending fast writes at once.
+ * <p>A <i>small</i> file always is. A <i>medium</i> one goes into a chunk where a large value would cost more than it saves. Each
+ * change of a history writes all of its recent versions, so only the first version of a key is inline. Pending fast writes of a key are
+ * read together.
  */
 public final class InlineFiles {
     private final int smallBytes;
     private final int mediumBytes;
     private final Predicate<String> keepsVersions;
+    private final BiFunction<String, String, CompletableFuture<Boolean>> isNewKey;
     private final NodeBudget budget;
 
-    /** @param keepsVersions whether a bucket does, as far as this node knows. A wrong answer costs only time */
-    public InlineFiles(int smallBytes, int mediumBytes, Predicate<String> keepsVersions, NodeBudget budget) {
+    /**
+     * A wrong answer of the two functions costs only time.
+     *
+     * @param keepsVersions whether a bucket does, as far as this node knows
+     * @param isNewKey whether a key of such a bucket has no version. Never fails
+     */
+    public InlineFiles(
+            int smallBytes,
+            int mediumBytes,
+            Predicate<String> keepsVersions,
+            BiFunction<String, String, CompletableFuture<Boolean>> isNewKey,
+            NodeBudget budget) {
+        this.isNewKey = isNewKey;
         this.smallBytes = smallBytes;
         this.mediumBytes = mediumBytes;
         this.keepsVersions = keepsVersions;
         this.budget = budget;
     }
 
-    /** Whether a file of this size is stored within its manifest. */
+    /** Whether a file of this size is stored within its manifest, whatever its key holds. */
     public boolean fits(String bucket, long sizeBytes, PutOptions options) {
-        return sizeBytes <= smallBytes
-                || (sizeBytes <= mediumBytes && options.durability() != Durability.FAST && !keepsVersions.test(bucket));
+        return sizeBytes <= smallBytes || (mayBeMedium(sizeBytes, options) && !keepsVersions.test(bucket));
+    }
+
+    private boolean mayBeMedium(long sizeBytes, PutOptions options) {
+        return sizeBytes <= mediumBytes && options.durability() != Durability.FAST;
     }
 
     /**
      * Reads the first bytes of a stream, and continues with the put.
      *
-     * @param put gets the whole content if it fits into the manifest. It runs on the thread that reads
+     * @param put gets the whole content if it fits into the manifest, and then runs on the thread that reads
      */
     <T> CompletableFuture<T> read(
             String bucket,
+            String key,
             UploadSource source,
             PutOptions options,
             Function<Optional<byte[]>, CompletableFuture<T>> put) {
         return upTo(smallBytes, source).thenCompose(small -> {
-            if (small.isPresent() || !fits(bucket, smallBytes + 1, options) || !budget.mediumStreams.tryAcquire()) {
+            if (small.isPresent() || !mayBeMedium(smallBytes + 1L, options)) {
                 return put.apply(small);
             }
-            return upTo(mediumBytes, source)
-                    .thenCompose(put)
-                    .whenComplete((done, failure) -> budget.mediumStreams.release());
+            return keepsVersions.test(bucket)
+                    ? isNewKey.apply(bucket, key)
+                            .thenCompose(isNew -> isNew ? readMedium(source, put) : put.apply(small))
+                    : readMedium(source, put);
         });
+    }
+
+    private <T> CompletableFuture<T> readMedium(
+            UploadSource source, Function<Optional<byte[]>, CompletableFuture<T>> put) {
+        if (!budget.mediumStreams.tryAcquire()) {
+            return put.apply(Optional.empty());
+        }
+        return upTo(mediumBytes, source)
+                .thenCompose(put)
+                .whenComplete((done, failure) -> budget.mediumStreams.release());
     }
 
     private static CompletableFuture<Optional<byte[]>> upTo(int mostBytes, UploadSource source) {

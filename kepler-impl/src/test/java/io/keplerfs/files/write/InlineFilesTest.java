@@ -23,7 +23,12 @@ class InlineFilesTest {
 
     private final SimLoop time = new SimLoop(1);
     private final SimProcess loop = new SimProcess(time, 0);
-    private final InlineFiles inline = new InlineFiles(SMALL, 4 * SMALL, bucket -> false, TestCalls.budget(100, 1));
+    private final InlineFiles inline = new InlineFiles(
+            SMALL,
+            4 * SMALL,
+            bucket -> false,
+            (bucket, key) -> CompletableFuture.completedFuture(true),
+            TestCalls.budget(100, 1));
     private final List<CompletableFuture<Boolean>> running = new ArrayList<>();
 
     private CompletableFuture<Boolean> begin() {
@@ -54,7 +59,7 @@ class InlineFilesTest {
     private int readAhead() {
         ByteArrayInputStream content = new ByteArrayInputStream(new byte[5 * SMALL]);
         UploadSource source = TestCalls.source(content, loop, Runnable::run);
-        inline.read("photos", source, PutOptions.defaults(), whole -> begin());
+        inline.read("photos", "cat", source, PutOptions.defaults(), whole -> begin());
         return 5 * SMALL - content.available();
     }
 
