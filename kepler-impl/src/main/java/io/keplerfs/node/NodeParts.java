@@ -201,6 +201,8 @@ public final class NodeParts {
         queue = new ReplicationQueue(
                 loop, rpc, store, this::allMembers, policy.ownsData() ? Long.MAX_VALUE : MOST_TASKS_IN_MEMORY);
 
+        queue.pace().yieldWhile(environment.calls().budget()::hasRunningCalls);
+
         registers = buildRegisters();
         tombstoneSweep = buildTombstoneSweep();
         proposer = new ViewProposer(

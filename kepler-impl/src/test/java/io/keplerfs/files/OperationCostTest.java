@@ -11,13 +11,17 @@ import static io.keplerfs.cluster.rpc.MessageKind.UPLOAD_STATE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Maps;
+import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.FileInfo;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.sim.SimNetwork;
 import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.Store;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -129,5 +133,64 @@ class OperationCostTest {
 
         assertThat(cost.changes()).containsEntry("release", 300);
         assertThat(cost.requests().get(UNPIN)).isLessThan(30);
+    }
+
+    @Test
+    void aPutWaitsForTheDisksOnlyOnceWhileAnOwnerIsDown() {
+        OperationCosts costs = new OperationCosts(3);
+        costs.cluster.isolate(3);
+        costs.cluster.put(1, "first", costs.content(0));
+        costs.cluster.pass(Duration.ofMinutes(1));
+        costs.writeTime = Duration.ofMillis(100);
+        long began = costs.cluster.loop.nowNanos();
+
+        costs.cluster.put(1, "a", costs.content(0));
+
+        assertThat((costs.cluster.loop.nowNanos() - began) / costs.writeTime.toNanos())
+                .isOne();
+        assertThat(costs.cluster.look(1, Store.Snapshot::queued)).isEqualTo(2);
+    }
+
+    @Test
+    void aHintThatWasDeliveredBeforeItsCommitIsWrittenAgain() {
+        VirtualCluster cluster = new OperationCosts(3).cluster;
+        cluster.isolate(3);
+        cluster.put(1, "first", new byte[1]);
+        cluster.pass(Duration.ofSeconds(1));
+        cluster.network.courier((from, to, kind) -> kind == ACCEPT ? 1500 : 0);
+        CompletableFuture<FileInfo> slow = cluster.putLater(1, "a", new byte[1]);
+        cluster.pass(Duration.ofMillis(50));
+        cluster.network.courier((from, to, kind) -> 0);
+        cluster.network.heal();
+        cluster.pass(Duration.ofSeconds(1));
+        assertThat(cluster.look(1, Store.Snapshot::queued)).isZero();
+        assertThat(slow).isNotDone();
+        cluster.isolate(3);
+
+        cluster.await(slow);
+
+        assertThat(cluster.look(1, Store.Snapshot::queued)).isOne();
+    }
+
+    /** With twelve nodes, the coordinator owns the registers of only some of the keys. */
+    @ParameterizedTest
+    @ValueSource(ints = {3, 12})
+    void aFirstVersionOfMediumSizeNeedsNoChunk(int nodes) {
+        OperationCosts costs = new OperationCosts(nodes);
+        VirtualCluster cluster = costs.cluster;
+        cluster.node(1).inlineBytes = 2 * VirtualNode.CHUNK;
+        cluster.node(1).crash();
+        cluster.node(1).restart();
+        cluster.pass(Duration.ofSeconds(5));
+        new VersionedBucket(cluster).set(Versioning.ON);
+
+        for (String key : List.of("a", "b", "c")) {
+            OperationCosts.Cost first = costs.of(() -> cluster.put(1, key, costs.content(1)));
+            OperationCosts.Cost second = costs.of(() -> cluster.put(1, key, costs.content(1)));
+
+            assertThat(first.requests()).containsEntry(ACCEPT, 3).doesNotContainKeys(PIN, CHUNK_PUT, CONFIRM);
+            assertThat(first.changes()).containsOnlyKeys("putRegister");
+            assertThat(second.requests()).containsEntry(CONFIRM, 3);
+        }
     }
 }

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -73,11 +74,13 @@ public final class ReplicationQueue {
     private final long mostTasks;
     private final QueueCounts counts;
     private final AbsentTargets absent;
+    private final CatchUpPace pace;
     private final Map<String, Handler> handlers = new HashMap<>();
 
     private final Set<String> optional = new HashSet<>();
     private final Set<NodeId> busyWithSmall = new HashSet<>();
     private final Set<NodeId> busyWithCopies = new HashSet<>();
+    private final Map<NodeId, Long> batchesBegun = new ConcurrentHashMap<>();
     private final CopyWindow window = new CopyWindow();
     /** Targets that found the window full, in that order. */
     private final Set<NodeId> waitingForWindow = new LinkedHashSet<>();
@@ -112,6 +115,7 @@ public final class ReplicationQueue {
         this.targets = targets;
         this.rows = new StoredTasks(loop);
         this.counts = new QueueCounts(loop, store, () -> Set.copyOf(Sets.filter(served(), rpc::reachable)));
+        this.pace = new CatchUpPace(loop);
         this.absent = new AbsentTargets(loop, rpc, store);
     }
 
@@ -186,6 +190,15 @@ public final class ReplicationQueue {
 
     public QueueCounts counts() {
         return counts;
+    }
+
+    public CatchUpPace pace() {
+        return pace;
+    }
+
+    /** Changes whenever small tasks for this node begin their delivery. While it stays, none that was added is done. Thread-safe. */
+    public long batchesBegun(NodeId target) {
+        return batchesBegun.getOrDefault(target, 0L);
     }
 
     /** Starts no copy until {@link #resumeCopies}. Small tasks go on, because clients wait for them. */
@@ -283,16 +296,29 @@ public final class ReplicationQueue {
                 busyWithSmall.remove(target);
                 return;
             }
-            afterAll(tasks.stream().map(this::deliver).toList(), target, busyWithSmall, this::serveSmall);
+            batchesBegun.merge(target, 1L, Long::sum);
+            CompletableFuture<Boolean> batch =
+                    anySucceeded(tasks.stream().map(this::deliver).toList());
+            // Clients may wait for this node's own tasks, such as their fast writes.
+            if (tasks.size() == SMALL_BATCH && !target.equals(rpc.self())) {
+                batch = batch.thenCompose(any ->
+                        pace.after(Duration.ofMillis(rows.nowMillis() - now)).thenApply(paused -> any));
+            }
+            afterBatch(batch, target, busyWithSmall, this::serveSmall);
         });
     }
 
-    /** Frees the lane when all deliveries have ended. It goes on at once unless all have failed. */
-    private void afterAll(
-            List<CompletableFuture<Boolean>> results, NodeId target, Set<NodeId> busy, Consumer<NodeId> lane) {
-        loop.when(CompletableFuture.allOf(results.toArray(CompletableFuture[]::new)), (all, never) -> {
+    /** Completes when all deliveries have ended. */
+    private static CompletableFuture<Boolean> anySucceeded(List<CompletableFuture<Boolean>> results) {
+        return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
+                .thenApply(all -> results.stream().anyMatch(CompletableFuture::join));
+    }
+
+    /** Frees the lane after the batch. It goes on at once unless all deliveries have failed. */
+    private void afterBatch(CompletableFuture<Boolean> batch, NodeId target, Set<NodeId> busy, Consumer<NodeId> lane) {
+        loop.when(batch, (anySucceeded, never) -> {
             busy.remove(target);
-            if (results.stream().anyMatch(CompletableFuture::join)) {
+            if (Boolean.TRUE.equals(anySucceeded)) {
                 lane.accept(target);
             }
         });
@@ -319,7 +345,11 @@ public final class ReplicationQueue {
                     waitingForWindow.add(target);
                 }
             } else {
-                afterAll(admitted.stream().map(this::copy).toList(), target, busyWithCopies, this::serveCopies);
+                afterBatch(
+                        anySucceeded(admitted.stream().map(this::copy).toList()),
+                        target,
+                        busyWithCopies,
+                        this::serveCopies);
             }
         });
     }

@@ -387,6 +387,10 @@ public final class AdmissionQueue implements NodeBudget.Limit {
         sweepLater(loop);
     }
 
+    synchronized boolean isInUse() {
+        return !running.isEmpty();
+    }
+
     @Override
     public synchronized NodeBudget.Load load() {
         return new NodeBudget.Load(Math.min(1, (double) running.size() / limit), waiting, refused);

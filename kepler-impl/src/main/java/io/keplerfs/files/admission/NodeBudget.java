@@ -162,4 +162,8 @@ public final class NodeBudget {
                         first.refused + second.refused));
         return all;
     }
+
+    public boolean hasRunningCalls() {
+        return calls.isInUse();
+    }
 }

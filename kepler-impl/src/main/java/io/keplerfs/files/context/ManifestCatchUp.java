@@ -6,6 +6,7 @@ import com.google.common.base.Preconditions;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.OwnerSets;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.Registers.OfferResult;
 import io.keplerfs.cluster.register.value.BallotWindow;
@@ -19,7 +20,10 @@ import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /**
  * Brings the newest value of a register to an owner that lacks it. The value is delivered as a late accept, which is always
@@ -31,6 +35,8 @@ import java.util.concurrent.CompletableFuture;
  */
 public record ManifestCatchUp(
         Views views, RegisterReader reader, ReplicationQueue queue, ChunkHandoff handoff, Loop loop) {
+    static final String DOWN = "down at commit";
+
     private static final String MANIFEST = "manifest";
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
@@ -50,6 +56,38 @@ public record ManifestCatchUp(
                 .map(owner -> queue.task(MANIFEST, id, owner, epoch, reason))
                 .toList();
         return queue.add(tasks);
+    }
+
+    /** Hints that were begun before the commit that they are for. */
+    record EarlyHints(ReplicationQueue queue, Map<NodeId, Long> batchesBegun, CompletableFuture<Void> durable) {
+        /** False if the hint may have been delivered before the commit, because the owner was back for a moment. */
+        boolean covers(NodeId owner) {
+            Long before = batchesBegun.get(owner);
+            return before != null && before == queue.batchesBegun(owner);
+        }
+    }
+
+    /**
+     * Hints the owners that are down while a change of the register is beginning. The hints then share their sync with the change, where
+     * they would otherwise wait for it. Thread-safe.
+     */
+    EarlyHints hintEarly(RegisterKey key) {
+        Map<NodeId, Long> down = new TreeMap<>();
+        // An empty queue spares a healthy cluster the search for the owners.
+        if (queue.counts().waiting() > 0) {
+            OwnerSets owners = views.ownersOf(key);
+            Predicate<NodeId> isUp = reader.registers()::canReach;
+            if (owners.isMajority(isUp)) {
+                owners.owners().stream()
+                        .filter(isUp.negate())
+                        .forEach(owner -> down.put(owner, queue.batchesBegun(owner)));
+            }
+        }
+        CompletableFuture<Void> durable = down.isEmpty()
+                ? completedFuture(null)
+                : completedFuture(key)
+                        .thenComposeAsync(behindTheChange -> hint(key, down.keySet(), DOWN), loop::execute);
+        return new EarlyHints(queue, down, durable);
     }
 
     private CompletableFuture<Void> deliver(QueueRow task) {

@@ -16,6 +16,7 @@ import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.view.Views;
+import io.keplerfs.files.context.ManifestCatchUp.EarlyHints;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.text.Escapes;
@@ -58,8 +59,7 @@ public record ManifestCommitter(
     public CompletableFuture<ChangeResult> change(
             RegisterKey key, VersionId version, ChangeFunction change, Terms terms) {
         return views.awaitOwnership(terms.timeout())
-                .thenCompose(ready -> registers.change(key, version, change, terms))
-                .thenCompose(result -> hinted(key, version, result));
+                .thenCompose(ready -> hinted(key, version, registers.change(key, version, change, terms)));
     }
 
     /** The change that removes a record if there is one, and tells whether there was. */
@@ -79,16 +79,18 @@ public record ManifestCommitter(
 
     public CompletableFuture<ChangeResult> repeat(
             RegisterKey key, VersionId version, ChangeFunction change, Terms terms) {
-        return registers.repeat(key, version, change, terms).thenCompose(result -> hinted(key, version, result));
+        return hinted(key, version, registers.repeat(key, version, change, terms));
     }
 
-    private CompletableFuture<ChangeResult> hinted(RegisterKey key, VersionId version, ChangeResult result) {
-        return result instanceof ChangeResult.Done done
-                ? hintMissing(key, done)
+    private CompletableFuture<ChangeResult> hinted(
+            RegisterKey key, VersionId version, CompletableFuture<ChangeResult> change) {
+        EarlyHints early = manifestCatchUp.hintEarly(key);
+        return change.thenCompose(result -> result instanceof ChangeResult.Done done
+                ? hintMissing(key, done, early)
                         .handle((hinted, failure) -> failure == null
                                 ? result
                                 : new ChangeResult.Indeterminate(notRecorded(version, failure)))
-                : CompletableFuture.completedFuture(result);
+                : CompletableFuture.completedFuture(result));
     }
 
     /** Fails with the public exception type of the result, unless that is Done. */
@@ -112,7 +114,7 @@ public record ManifestCommitter(
     }
 
     /** Owners that are down get a hint before the caller is told, slow ones only if they never answer. */
-    private CompletableFuture<Void> hintMissing(RegisterKey key, ChangeResult.Done done) {
+    private CompletableFuture<Void> hintMissing(RegisterKey key, ChangeResult.Done done, EarlyHints early) {
         List<NodeId> down = new ArrayList<>(done.unacked());
         down.removeIf(rpc::reachable);
         done.missing().thenAccept(missing -> {
@@ -120,7 +122,10 @@ public record ManifestCommitter(
             slow.removeAll(down);
             manifestCatchUp.hint(key, slow, "no ack at commit");
         });
-        return disk.durableUnlessDiskHangs(manifestCatchUp.hint(key, down, "down at commit"));
+        List<NodeId> late = down.stream().filter(owner -> !early.covers(owner)).toList();
+        CompletableFuture<Void> hinted = manifestCatchUp.hint(key, late, ManifestCatchUp.DOWN);
+        return disk.durableUnlessDiskHangs(
+                late.size() == down.size() ? hinted : CompletableFuture.allOf(early.durable(), hinted));
     }
 
     /** The write is committed, but on fewer owners than promised. The caller must take it neither for done nor for undone. */

@@ -83,7 +83,11 @@ class NewOwnerTest {
         Store disk = uninformed.contains(number) ? new MemoryStore(id(number), Runnable::run, () -> 1) : filled(number);
         ComparingNode peer = node(disk, members);
         DigestServer server = new DigestServer(
-                disk, peer.context.views(), peer.antiEntropy.references, () -> uninformed.contains(number) ? 3 : 4);
+                disk,
+                peer.context.views(),
+                peer.antiEntropy.references,
+                () -> uninformed.contains(number) ? 3 : 4,
+                peer.context.queue().pace());
         peer.context.rpc().answer(MessageKind.COMPARE, server);
     }
 

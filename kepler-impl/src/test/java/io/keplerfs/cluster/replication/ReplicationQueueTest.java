@@ -32,6 +32,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ReplicationQueueTest {
     private static final NodeId SELF = new NodeId(new UUID(0, 1));
@@ -540,5 +542,21 @@ class ReplicationQueueTest {
         pass(Duration.ofSeconds(2));
 
         assertThat(queue.counts().waiting()).isEqualTo(15 * ReplicationQueue.SMALL_BATCH);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false, 30", "true, false, 10", "true, true, 30"})
+    void catchingUpYieldsTwoThirdsOfTheTimeToCalls(boolean callsAreRunning, boolean ownTasks, int batches) {
+        SimProcess loop = new SimProcess(world, 0);
+        ReplicationQueue queue = new ReplicationQueue(loop, rpc(loop), store, () -> Set.of(OTHER), Long.MAX_VALUE);
+        queue.handle("copy", task -> loop.elapsed(Duration.ofMillis(100)).thenRun(() -> {}));
+        queue.pace().yieldWhile(() -> callsAreRunning);
+        NodeId target = ownTasks ? SELF : OTHER;
+        enqueue(40 * ReplicationQueue.SMALL_BATCH, target, Priority.SMALL);
+
+        queue.start();
+        pass(Duration.ofMillis(2950));
+
+        assertThat(queue.batchesBegun(target)).isEqualTo(batches);
     }
 }

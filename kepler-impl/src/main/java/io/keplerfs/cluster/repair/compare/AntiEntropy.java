@@ -100,7 +100,12 @@ public final class AntiEntropy implements PausableJob {
         this.loop = node.loop();
         this.registers = new RegisterRepair(loop, node.store(), registers, node.views());
         this.references = new ReferenceRepair(node, this::priorityOf, this::followsEviction, maxQueued);
-        DigestServer server = new DigestServer(node.store(), node.views(), references, this::lastInformed);
+        DigestServer server = new DigestServer(
+                node.store(),
+                node.views(),
+                references,
+                this::lastInformed,
+                node.queue().pace());
         node.rpc().answer(MessageKind.COMPARE, server);
     }
 

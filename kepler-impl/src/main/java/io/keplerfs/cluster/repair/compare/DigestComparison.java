@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class DigestComparison {
     /** At most 4,000 rows a second compete with requests. */
-    private static final Duration PAUSE_PER_ROW = Duration.ofNanos(250_000);
+    static final Duration PAUSE_PER_ROW = Duration.ofNanos(250_000);
 
     /** Cells whose rows are summed in one snapshot. */
     private static final int CHECKED_CELLS = 16;

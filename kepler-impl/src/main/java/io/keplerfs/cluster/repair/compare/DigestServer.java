@@ -9,6 +9,7 @@ import io.keplerfs.cluster.repair.compare.DigestMessages.Lacking;
 import io.keplerfs.cluster.repair.compare.DigestMessages.Question;
 import io.keplerfs.cluster.repair.compare.DigestMessages.ReferenceEntry;
 import io.keplerfs.cluster.repair.compare.DigestMessages.RegisterEntry;
+import io.keplerfs.cluster.replication.CatchUpPace;
 import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.spi.AcceptedBallot;
@@ -36,7 +37,8 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /** Answers the requests of a {@link DigestClient} from this node's store. Thread-safe. */
-public record DigestServer(Store store, OwnershipStageGate gate, ReferenceRepair references, LongSupplier informedEpoch)
+public record DigestServer(
+        Store store, OwnershipStageGate gate, ReferenceRepair references, LongSupplier informedEpoch, CatchUpPace pace)
         implements Rpc.AsyncServer {
     /** A question whose head is read, and its answer so far. */
     private record Request(Question question, long stage, DigestKind kind, WireReader in, WireWriter out) {
@@ -88,7 +90,9 @@ public record DigestServer(Store store, OwnershipStageGate gate, ReferenceRepair
     }
 
     private CompletableFuture<Void> answerRegisters(Request request, List<Item> wanted) {
-        return readList(request, tables -> registers(tables, wanted), RegisterEntry::write);
+        // The other node asks again when it has this response, and cannot know how busy this one is.
+        return pace.after(DigestComparison.PAUSE_PER_ROW.multipliedBy(wanted.size()))
+                .thenCompose(turn -> readList(request, tables -> registers(tables, wanted), RegisterEntry::write));
     }
 
     private CompletableFuture<Void> answerReferences(

@@ -36,7 +36,14 @@ final class TwoOwners implements AutoCloseable {
         owners = new OwnersInProcess(List.of(a.nodeId(), b.nodeId()), List.of(a, b), ownership.stage());
         for (Store store : List.of(a, b)) {
             owners.rpc(store.nodeId())
-                    .answer(MessageKind.COMPARE, new DigestServer(store, owners.gate(), references(store), () -> 1));
+                    .answer(
+                            MessageKind.COMPARE,
+                            new DigestServer(
+                                    store,
+                                    owners.gate(),
+                                    references(store),
+                                    () -> 1,
+                                    references(store).node().queue().pace()));
         }
     }
 
