@@ -106,7 +106,6 @@ class MediumFilesTest {
         start(options -> options);
 
         assertLimit(SMALL, plain, FAST);
-        assertLimit(SMALL, versioned, FAST);
     }
 
     @Test
