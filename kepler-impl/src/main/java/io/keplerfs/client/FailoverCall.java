@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * connection may have been an old one.
  *
  * <p>All attempts share one deadline, with two exceptions. Each attempt at a long upload has the whole timeout. And a gateway that stays
- * silent is known to have failed only after the timeout, so the next one gets it anew.
+ * silent, or accepts no connection, may use up the timeout before it is known to have failed, so the next one gets it anew.
  *
  * <p>After the response to a write was lost, the call can no longer fail with "nothing was changed".
  */
@@ -170,7 +170,7 @@ final class FailoverCall<T> {
             throw outcome(new UnavailableException(request.what() + ": " + why, cause));
         }
         selector.failed(attempt.gateway(), String.valueOf(cause.getMessage()));
-        if (attempt.connected() && cause instanceof SocketTimeoutException && !request.isLongUpload()) {
+        if (cause instanceof SocketTimeoutException && !request.isLongUpload()) {
             deadline.restart();
         }
         boolean maybeAnOldConnection = attempt.connected() && !(cause instanceof SocketTimeoutException);

@@ -8,6 +8,7 @@ import static io.keplerfs.client.GatewaysOnLoopback.stored;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.Credentials;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.GetOptions;
 import io.keplerfs.IndeterminateException;
@@ -23,10 +24,17 @@ import io.keplerfs.json.ClusterJson;
 import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import mockwebserver3.MockResponse;
 import mockwebserver3.MockWebServer;
@@ -34,6 +42,7 @@ import mockwebserver3.RecordedRequest;
 import mockwebserver3.SocketEffect;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -64,6 +73,36 @@ class FailOverTest {
         gateways.reports().find("q3");
 
         assertThat(gateways.b().getRequestCount()).isEqualTo(2);
+    }
+
+    @Test
+    @Tag("long")
+    void aGatewayThatAcceptsNoConnectionIsPassedOverEvenWithAShortTimeout() throws Exception {
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                Socket first = new Socket();
+                Socket second = new Socket()) {
+            // These fill its backlog, so it ignores further connections as a dead host does.
+            first.connect(silent.getLocalSocketAddress(), 10_000);
+            second.connect(silent.getLocalSocketAddress(), 10_000);
+            List<Gateway> both = List.of(
+                    Gateway.of(URI.create("http://127.0.0.1:" + silent.getLocalPort())),
+                    Gateway.of(GatewaysOnLoopback.address(gateways.b())));
+            GatewayClock clock = new GatewayClock(System::nanoTime);
+            GatewayClient client = new GatewayClient(
+                    new Connections(clock, Optional.empty()),
+                    new GatewaySelector(both, System::nanoTime),
+                    Thread::new,
+                    Thread::new);
+            RequestFactory requests = new RequestFactory(Credentials.NONE, clock, new Random(1));
+            gateways.b().enqueue(stored().build());
+
+            try (RemoteCluster cluster = new RemoteCluster(requests, client, Duration.ofSeconds(1), Thread::new)) {
+                cluster.bucket("reports")
+                        .put("q3", new byte[5], PutOptions.defaults().withTimeout(Duration.ofSeconds(1)));
+            }
+
+            assertThat(gateways.b().getRequestCount()).isOne();
+        }
     }
 
     @Test
