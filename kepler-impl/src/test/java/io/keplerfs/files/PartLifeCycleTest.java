@@ -199,6 +199,36 @@ class PartLifeCycleTest {
     }
 
     @Test
+    void aCompletionThatEndsNearItsDeadlineLeavesTheUploadUnlocked() {
+        int written = 0;
+        for (int millis = 100; millis <= 500; millis += 40) {
+            int delay = millis;
+            cluster.network.courier(
+                    (from, to, kind) -> from.equals(cluster.node(1).id())
+                                    && !to.equals(from)
+                                    && (kind == MessageKind.PREPARE || kind == MessageKind.ACCEPT)
+                            ? delay
+                            : 0);
+            CompletableFuture<FileInfo> slow = at(1).completeAsync(PLAIN.withTimeout(Duration.ofSeconds(1)));
+            boolean isWritten = outcome(slow).isPresent();
+            cluster.pass(Duration.ofSeconds(3));
+            cluster.network.courier((from, to, kind) -> 0);
+
+            CompletableFuture<FileInfo> next = at(2).completeAsync(PLAIN);
+            cluster.pass(Duration.ofSeconds(1));
+
+            if (isWritten) {
+                assertThat(next).as("with a delay of %d ms", delay).isCompleted();
+                written++;
+            }
+            cluster.await(next);
+            key = "delay-" + delay;
+            sendTwoParts();
+        }
+        assertThat(written).isPositive();
+    }
+
+    @Test
     void aPartThatArrivesAfterTheAbortIsRefusedAndSwept() {
         cluster.node(3).readDelay = Duration.ofMillis(500);
         CompletableFuture<PartInfo> late = put(3, content(3));

@@ -163,8 +163,13 @@ public record ChunkedPut(
 
     private CompletableFuture<FileInfo> commitAtOwners(
             PutTarget put, VersionId version, Manifest manifest, UploadCommit commit, BallotWindow allowed) {
-        Function<BallotWindow, CompletableFuture<CommitOutcome.Committed>> write =
-                inTime -> committer.commit(put, version, manifest, allowed.and(inTime));
+        // If the owners have changed, the chunks follow them after the commit, which may take any time.
+        Function<BallotWindow, CompletableFuture<CommitOutcome.Committed>> write = inTime -> committer
+                .commit(put, version, manifest, allowed.and(inTime))
+                .thenApply(written -> {
+                    put.call().deadline.suspend();
+                    return written;
+                });
         return commit.run(version, manifest, write, CommitOutcome.Committed::done)
                 .thenApply(written -> manifest.info(put.register(), version, written.versioned())
                         .withReceipt(FileCommitter.receipt(put, written.done(), commit.upload())));

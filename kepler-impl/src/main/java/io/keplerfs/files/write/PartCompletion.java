@@ -235,17 +235,21 @@ public final class PartCompletion {
         PartUploadRecord completing = claimed;
         return completing == null || CompletionFailures.unwrap(failure) instanceof IndeterminateException
                 ? completedFuture(null)
-                : records.become(name, completing, State.OPEN, open.attempt(), call.left())
-                        .exceptionally(settledLater -> null);
+                : unlock(completing, State.OPEN, open.attempt());
     }
 
     /** The file is written, so the caller gets it even if the record cannot be changed now. */
     private CompletableFuture<FileInfo> finish(FileInfo file) {
         PartUploadRecord completing = Objects.requireNonNull(claimed);
         Optional<Attempt> answered = completing.attempt().map(attempt -> attempt.answered(file));
-        return records.become(name, completing, State.DONE, answered, call.left())
-                .thenRun(() -> parts.deleteSoon(name))
-                .handle((done, settledLater) -> file);
+        return unlock(completing, State.DONE, answered).thenApply(tried -> file);
+    }
+
+    /** Gets the whole timeout, because a record that stays COMPLETING holds up the next call. The caller waits only until its deadline. */
+    private CompletableFuture<Void> unlock(PartUploadRecord completing, State next, Optional<Attempt> attempt) {
+        CompletableFuture<Void> changed = records.become(name, completing, next, attempt, given.timeout());
+        return parts.loop()
+                .awaitAtMost(call.left(), next == State.DONE ? changed.thenRun(() -> parts.deleteSoon(name)) : changed);
     }
 
     private static String hashOf(SortedMap<Integer, String> tags) {
