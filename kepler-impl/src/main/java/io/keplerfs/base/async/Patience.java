@@ -3,7 +3,6 @@ package io.keplerfs.base.async;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 
 /**
  * Tells whether the caller of a write still waits for it. A caller that has given up goes on to write through another node, and a late
@@ -32,27 +31,6 @@ public interface Patience {
     /** Returns {@link Long#MAX_VALUE} while no time limit runs. Queues may use it to serve the most urgent write first. */
     default long nanosLeft() {
         return Long.MAX_VALUE;
-    }
-
-    /** Returns a patience that is also over when the future is done. */
-    default Patience until(Future<?> givenUp) {
-        Patience outer = this;
-        return new Patience() {
-            @Override
-            public boolean isOver() {
-                return givenUp.isDone() || outer.isOver();
-            }
-
-            @Override
-            public CompletableFuture<Boolean> confirm() {
-                return outer.confirm().thenApply(waits -> waits && !givenUp.isDone());
-            }
-
-            @Override
-            public long nanosLeft() {
-                return outer.nanosLeft();
-            }
-        };
     }
 
     /** An API object whose writes can follow a patience. */

@@ -120,8 +120,7 @@ class UploadWindowTest {
     void aPutWhoseRequestHasEndedJumpsTheLine() {
         puts(30, 2);
         pass(500);
-        CompletableFuture<?> urgent =
-                put(1, PutOptions.defaults(), requestThatHasEnded().until(new CompletableFuture<>()));
+        CompletableFuture<?> urgent = put(1, PutOptions.defaults(), requestThatHasEnded());
         pass(1000);
 
         assertThat(urgent).isCompleted();
