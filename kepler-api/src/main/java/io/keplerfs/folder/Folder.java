@@ -80,7 +80,7 @@ public final class Folder {
     public FolderReport upload(Path directory, FolderOptions options) throws IOException {
         return FolderRun.execute(
                 "upload " + directory + " to " + this,
-                withoutDelete(options),
+                forTransfer(withoutDelete(options)),
                 run -> new FolderUpload(run, directory, this).sendAll());
     }
 
@@ -98,7 +98,7 @@ public final class Folder {
     public FolderReport download(Path directory, FolderOptions options) throws IOException {
         return FolderRun.execute(
                 "download " + this + " to " + directory,
-                withoutDelete(options),
+                forTransfer(withoutDelete(options)),
                 run -> new FolderDownload(run, this, directory).fetchAll());
     }
 
@@ -111,7 +111,7 @@ public final class Folder {
     public FolderReport syncFrom(Path directory, FolderOptions options) throws IOException {
         refuseEmptyPath(directory, options);
         return FolderRun.execute(
-                "sync " + directory + " to " + this, options, run -> new FolderUpload(run, directory, this).sync());
+                "sync " + directory + " to " + this, forTransfer(options), run -> new FolderUpload(run, directory, this).sync());
     }
 
     /** As {@link #syncTo(Path, FolderOptions)}, with the default options. */
@@ -123,7 +123,7 @@ public final class Folder {
     public FolderReport syncTo(Path directory, FolderOptions options) throws IOException {
         refuseEmptyPath(directory, options);
         return FolderRun.execute(
-                "sync " + this + " to " + directory, options, run -> new FolderDownload(run, this, directory).sync());
+                "sync " + this + " to " + directory, forTransfer(options), run -> new FolderDownload(run, this, directory).sync());
     }
 
     /** As {@link #syncTo(Folder, FolderOptions)}, with the default options. */
@@ -134,7 +134,7 @@ public final class Folder {
     /** {@linkplain #copyTo(Folder, FolderOptions) Copies} the files that are missing there, or that differ in bytes, content type, metadata or notes. */
     public FolderReport syncTo(Folder target, FolderOptions options) throws IOException {
         return FolderRun.execute(
-                "sync " + this + " to " + target, options, run -> new FolderCopy(run, this, target).sync());
+                "sync " + this + " to " + target, forTransfer(options, target), run -> new FolderCopy(run, this, target).sync());
     }
 
     /** As {@link #copyTo(Folder, FolderOptions)}, with the default options. */
@@ -152,7 +152,7 @@ public final class Folder {
     public FolderReport copyTo(Folder target, FolderOptions options) throws IOException {
         return FolderRun.execute(
                 "copy " + this + " to " + target,
-                withoutDelete(options),
+                forTransfer(withoutDelete(options), target),
                 run -> new FolderCopy(run, this, target).copyAll());
     }
 
@@ -172,7 +172,7 @@ public final class Folder {
         }
         return FolderRun.execute(
                 "move " + this + " to " + target,
-                withoutDelete(options),
+                forTransfer(withoutDelete(options), target),
                 run -> new FolderCopy(run, this, target).moveAll());
     }
 
@@ -199,6 +199,15 @@ public final class Folder {
     public FolderReport delete(Iterable<String> names, FolderOptions options) throws IOException {
         Iterable<String> all = options.maxDelete().isPresent() ? inMemory(names) : names;
         return FolderRun.execute("delete in " + this, options, run -> new FolderRemoval(run, this).delete(all));
+    }
+
+    /** A transfer must neither copy nor delete the locks and drafts of a file system. */
+    FolderOptions forTransfer(FolderOptions options) {
+        return prefix.isEmpty() ? options.withFilter(options.filter().withoutReserved()) : options;
+    }
+
+    private FolderOptions forTransfer(FolderOptions options, Folder target) {
+        return (prefix.isEmpty() ? this : target).forTransfer(options);
     }
 
     private static List<String> inMemory(Iterable<String> names) {

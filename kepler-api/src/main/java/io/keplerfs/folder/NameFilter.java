@@ -2,6 +2,7 @@ package io.keplerfs.folder;
 
 import io.keplerfs.text.Description;
 import io.keplerfs.text.Excerpt;
+import io.keplerfs.text.ReservedKeys;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -29,6 +30,8 @@ import java.util.stream.Stream;
 public final class NameFilter implements Predicate<String> {
     /** Lets every name pass. */
     public static final NameFilter ALL = new NameFilter(List.of(), List.of(), Set.of());
+
+    private static final IgnorePattern RESERVED = new IgnorePattern("/" + ReservedKeys.DIRECTORY + "/");
 
     private final List<IgnorePattern> included;
     private final List<IgnorePattern> excluded;
@@ -130,10 +133,16 @@ public final class NameFilter implements Predicate<String> {
         return false;
     }
 
+    /** For the top of a bucket, where its file system keeps locks and drafts. */
+    NameFilter withoutReserved() {
+        return new NameFilter(included, concat(excluded, List.of(RESERVED)), Set.of());
+    }
+
     /** A filter for one call, which remembers the patterns that have matched. */
     NameFilter tracked() {
         Set<IgnorePattern> all = ConcurrentHashMap.newKeySet();
         all.addAll(concat(included, excluded));
+        all.remove(RESERVED);
         return new NameFilter(included, excluded, all);
     }
 

@@ -4,7 +4,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.nio.protocol.MoveClaim;
-import io.keplerfs.nio.protocol.ReservedKeys;
+import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;

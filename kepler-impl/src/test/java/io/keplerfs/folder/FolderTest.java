@@ -54,6 +54,24 @@ class FolderTest extends FolderCase {
     }
 
     @Test
+    void transfersOfAWholeBucketLeaveOutTheLocksOfItsFileSystem() throws IOException {
+        store(".kepler-nio/locks/held", "a", "b/.kepler-nio/c");
+        Folder whole = Folder.of(bucket);
+        Folder copy = Folder.of(newBucket());
+
+        whole.syncTo(work);
+        whole.copyTo(copy);
+        assertThat(contents(work)).isEqualTo(contents(copy)).containsOnlyKeys("a", "b/.kepler-nio/c");
+
+        copy.syncTo(whole, DELETE);
+        whole.syncFrom(write(work, ".kepler-nio/locks/stale"), DELETE);
+        assertThat(keys()).containsExactly(".kepler-nio/locks/held", "a", "b/.kepler-nio/c");
+
+        whole.delete();
+        assertThat(keys()).isEmpty();
+    }
+
+    @Test
     void progressRisesToTheTotalsOfTheTree() throws IOException {
         Files.writeString(write(work, "a", "b/c", "left.out").resolve("large"), LARGE);
         List<FolderProgress> steps = new ArrayList<>();

@@ -7,7 +7,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.nio.protocol.Repeats;
-import io.keplerfs.nio.protocol.ReservedKeys;
+import io.keplerfs.text.ReservedKeys;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.UUID;

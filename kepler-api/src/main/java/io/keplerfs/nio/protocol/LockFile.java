@@ -10,6 +10,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.Subscription;
 import io.keplerfs.lock.Lease;
 import io.keplerfs.lock.LeaseOptions;
+import io.keplerfs.text.ReservedKeys;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.keplerfs.nio.protocol;
+package io.keplerfs.text;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -6,7 +6,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** Names the files that a file system keeps in its bucket for itself. No directory lists them. */
+/** Names the files that a file system keeps in its bucket for itself. No directory lists them, and no folder transfers them. */
 public final class ReservedKeys {
     /** The directory below the root that has them all. */
     public static final String DIRECTORY = ".kepler-nio";
@@ -17,7 +17,7 @@ public final class ReservedKeys {
     private ReservedKeys() {}
 
     /** The lock file of a key. It is named by a hash, because the key may have the greatest length already. */
-    static String lockOf(String key) {
+    public static String lockOf(String key) {
         try {
             byte[] hash = MessageDigest.getInstance("SHA-256").digest(key.getBytes(UTF_8));
             return DIRECTORY + "/locks/" + HexFormat.of().formatHex(hash);
