@@ -175,7 +175,7 @@ final class BucketFileChannel extends FileChannel {
             throw new FileSystemException(
                     file.path().toString(), null, "the mapping ends beyond its " + size() + " bytes");
         }
-        if (file.isEncrypted()) {
+        if (file.mayBeEncrypted()) {
             ByteBuffer copy = ByteBuffer.allocateDirect((int) size);
             read(copy, position);
             return (MappedByteBuffer) copy.flip().asReadOnlyBuffer();

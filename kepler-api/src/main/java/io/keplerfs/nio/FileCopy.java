@@ -56,10 +56,13 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
                 ? from.getFileSystem().repeats().untilWon(from, () -> tryAtomicMove(from, to))
                 : copyAndDelete(from, to, options.contains(REPLACE_EXISTING));
         if (!writers.isEmpty() && !moved.copy.equals(moved.source)) {
+            // A writer can only store to its own bucket, so it stays behind if the copy is not there.
             Optional<FileInfo> copy =
-                    to.bucket().find(to.key()).filter(file -> file.version().equals(moved.copy));
-            for (OpenFile writer : writers) {
-                writer.follow(to, moved.source, copy);
+                    from.bucket().find(to.key()).filter(file -> file.version().equals(moved.copy));
+            if (copy.isPresent() || from.getFileSystem().equals(to.getFileSystem())) {
+                for (OpenFile writer : writers) {
+                    writer.follow(to, moved.source, copy);
+                }
             }
         }
     }

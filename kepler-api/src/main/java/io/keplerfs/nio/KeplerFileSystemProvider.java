@@ -158,12 +158,12 @@ public final class KeplerFileSystemProvider extends FileSystemProvider {
 
     @Override
     public void copy(Path source, Path target, CopyOption... options) throws IOException {
-        FileCopy.copy(AsyncWriters.stored(source), BucketPath.of(target), List.of(options));
+        FileCopy.copy(AsyncWriters.stored(source), AsyncWriters.stored(target), List.of(options));
     }
 
     @Override
     public void move(Path source, Path target, CopyOption... options) throws IOException {
-        FileCopy.move(AsyncWriters.stored(source), BucketPath.of(target), List.of(options));
+        FileCopy.move(AsyncWriters.stored(source), AsyncWriters.stored(target), List.of(options));
     }
 
     @Override

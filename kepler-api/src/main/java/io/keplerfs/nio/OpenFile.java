@@ -149,8 +149,8 @@ final class OpenFile implements Channel {
         return path;
     }
 
-    synchronized boolean isEncrypted() {
-        return seen.filter(FileInfo::isEncrypted).isPresent();
+    synchronized boolean mayBeEncrypted() {
+        return !draft.isUnencrypted();
     }
 
     synchronized long size() throws IOException {

@@ -71,7 +71,8 @@ record RemoteFile(
                 file.version().equals(head.getKey().version()) ? FileHeaders.ofContent(head.getValue()) : Map.of());
         headers.putAll(ContentHeaders.inNotes(file.notes().pairs()));
         RemoteFile ordinary = new RemoteFile(bucket, key, location, options, requests, client.ordinary());
-        return new RemoteFileSnapshot(file, headers, ordinary.at(file.version()));
+        boolean isEncrypted = file.isEncrypted() || head.getValue().header(BytesHeader.NAME) != null;
+        return new RemoteFileSnapshot(file, headers, isEncrypted, ordinary.at(file.version()));
     }
 
     /** Opens the file with one GET. Only notes that are too long for a header cost a second one. */

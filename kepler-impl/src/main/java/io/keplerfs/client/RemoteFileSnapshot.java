@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>Once the bucket no longer has the version, its streams throw UnavailableException when they request more bytes.
  */
-record RemoteFileSnapshot(FileInfo info, Map<String, String> contentHeaders, RemoteFile source)
+record RemoteFileSnapshot(FileInfo info, Map<String, String> contentHeaders, boolean isEncrypted, RemoteFile source)
         implements FileSnapshot, FleetingSnapshot, ContentHeaders.Holder {
     @Override
     public InputStream stream(long offset, long length) {

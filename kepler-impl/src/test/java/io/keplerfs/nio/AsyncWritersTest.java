@@ -40,6 +40,17 @@ class AsyncWritersTest {
     }
 
     @Test
+    void aLateCloseDoesNotUndoAMoveOntoItsFile() throws Exception {
+        FILES.put("newer");
+        AsynchronousFileChannel channel = written(FILES.path("a"));
+
+        Files.move(FILES.path("newer"), FILES.path("a"), ATOMIC_MOVE);
+        channel.close();
+
+        assertThat(FILES.get("a")).isEqualTo("newer");
+    }
+
+    @Test
     void aMoveDuringTheCloseWaitsForIt() throws Exception {
         AsynchronousFileChannel channel = written(FILES.path("a"));
         FutureTask<Path> move = new FutureTask<>(() -> Files.move(FILES.path("a"), FILES.path("b"), ATOMIC_MOVE));

@@ -247,6 +247,36 @@ class ChannelsTest {
     }
 
     @Test
+    @Tag("long")
+    @Tag("busy")
+    void aLargeRewriteComesBackToItsOwnBytes() throws IOException {
+        byte[] content = TestFiles.random(PartBuffer.MEMORY_BYTES + 100_000);
+        Path file = Files.writeString(FILES.path("rewritten"), "the old content");
+
+        try (FileChannel channel = FileChannel.open(file, READ, WRITE)) {
+            channel.truncate(0).write(ByteBuffer.wrap(content));
+            content[0]++;
+            channel.write(ByteBuffer.wrap(content, 0, 1), 0);
+        }
+
+        assertThat(Arrays.mismatch(FILES.bucket.get("rewritten"), content)).isEqualTo(-1);
+    }
+
+    @Test
+    void aWriterDoesNotFollowItsFileToAnotherBucket() throws IOException {
+        Path archived = KeplerFileSystems.of(FILES.newBucket()).getPath("unrelated");
+        FILES.put("unrelated");
+
+        try (FileChannel channel = FileChannel.open(FILES.path("log"), CREATE, WRITE, TRUNCATE_EXISTING)) {
+            Files.move(FILES.path("log"), archived);
+            channel.write(ByteBuffer.wrap("late".getBytes(UTF_8)));
+        }
+
+        assertThat(FILES.get("unrelated")).isEqualTo("unrelated");
+        assertThat(FILES.get("log")).isEqualTo("late");
+    }
+
+    @Test
     void anEncryptedFileIsMappedFromMemory() throws IOException {
         Path file = KeplerFileSystems.of(TestFiles.create(FILES.node.cluster(), "mapped", 2))
                 .getPath("a");

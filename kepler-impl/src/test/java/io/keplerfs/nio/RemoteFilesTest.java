@@ -9,9 +9,15 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.AccessKeyOptions;
+import io.keplerfs.admin.AccessKeys;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.Right;
+import io.keplerfs.admin.Rights;
 import io.keplerfs.work.PartBuffer;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystem;
@@ -21,11 +27,14 @@ import java.nio.file.StandardWatchEventKinds;
 import java.nio.file.WatchKey;
 import java.nio.file.WatchService;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The file system over the bucket of a remote client. */
@@ -73,6 +82,45 @@ class RemoteFilesTest {
 
             assertThat(Channels.newInputStream(channel)).hasContent("old");
         }
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void aKeyThatOnlyReadsMapsNoEncryptedFileFromDisk(@TempDir Path directory) throws IOException {
+        try (KeplerNode guarded = KeplerNode.start(TestFiles.options("b", InMemoryNetwork.create())
+                .dataDirectory(directory)
+                .clusterSecret("the secret of a cluster with access keys")
+                .httpPort(0)
+                .build())) {
+            TestFiles.create(guarded.cluster(), "plain", 0).put("a", new byte[] {7});
+            TestFiles.create(guarded.cluster(), "encrypted", 2).put("a", new byte[] {7});
+            AccessKeys.Created key = ClusterAdmin.of(guarded.cluster())
+                    .accessKeys()
+                    .create(AccessKeyOptions.named("reader").withRights(Rights.NONE.with(Right.READ, "*")));
+            try (KeplerCluster reader =
+                    KeplerCluster.connect(guarded.httpUri().orElseThrow().toString(), key.credentials())) {
+                assertThat(reader.bucket("encrypted").find("a").orElseThrow().isEncrypted())
+                        .isFalse();
+                assertThat(isMappedFromDisk(reader.bucket("encrypted"))).isFalse();
+                assertThat(isMappedFromDisk(reader.bucket("plain"))).isTrue();
+            }
+        }
+    }
+
+    private static boolean isMappedFromDisk(Bucket bucket) throws IOException {
+        List<String> before = mappedCopies();
+        try (FileChannel channel = FileChannel.open(KeplerFileSystems.of(bucket).getPath("a"))) {
+            ByteBuffer mapped = channel.map(FileChannel.MapMode.READ_ONLY, 0, 1);
+            List<String> after = mappedCopies();
+            assertThat(mapped.get()).isEqualTo((byte) 7);
+            return !before.containsAll(after);
+        }
+    }
+
+    private static List<String> mappedCopies() throws IOException {
+        return Files.readAllLines(Path.of("/proc/self/maps")).stream()
+                .filter(line -> line.matches(".*/kepler-\\d+\\.copy.*"))
+                .toList();
     }
 
     @Test

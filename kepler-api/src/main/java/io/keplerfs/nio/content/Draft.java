@@ -7,6 +7,7 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.nio.protocol.Repeats;
+import io.keplerfs.work.FleetingSnapshot;
 import io.keplerfs.work.PartBuffer;
 import java.io.ByteArrayInputStream;
 import java.io.Closeable;
@@ -77,6 +78,7 @@ public final class Draft implements Closeable {
     private long sentBytes;
 
     private boolean isClosed;
+    private boolean isUnencrypted;
 
     private record Range(long from, long to) {}
 
@@ -107,6 +109,7 @@ public final class Draft implements Closeable {
     public static Draft of(Bucket bucket, Repeats repeats, FileSnapshot version) {
         Draft draft = of(bucket, repeats, version.info());
         draft.baseReader = new ReadChannel(version);
+        draft.isUnencrypted = !isEncrypted(version);
         return draft;
     }
 
@@ -114,6 +117,7 @@ public final class Draft implements Closeable {
     public static Draft copyOf(Bucket bucket, Repeats repeats, FileSnapshot version) throws IOException {
         Draft draft = new Draft(bucket, repeats, MEMORY_OF_COPY_BYTES);
         draft.sizeBytes = version.info().sizeBytes();
+        draft.isUnencrypted = !isEncrypted(version);
         try (InputStream content = version.stream()) {
             for (long index = 0; index * BLOCK_BYTES < draft.sizeBytes; index++) {
                 content.readNBytes(draft.blocks.put(index, new byte[BLOCK_BYTES]), 0, BLOCK_BYTES);
@@ -123,6 +127,15 @@ public final class Draft implements Closeable {
             throw failure;
         }
         return draft;
+    }
+
+    private static boolean isEncrypted(FileSnapshot version) {
+        return version instanceof FleetingSnapshot remote ? remote.isEncrypted() : version.info().isEncrypted();
+    }
+
+    /** Whether it began with a version that is known to be stored without encryption. */
+    public boolean isUnencrypted() {
+        return isUnencrypted;
     }
 
     private void rebase(FileInfo version) {
@@ -250,6 +263,7 @@ public final class Draft implements Closeable {
                         "byte " + offset + " of " + key + " was sent, and must be stored first");
             }
             hidden = completeUpload(PutOptions.defaults());
+            closeBaseReader();
             rebase(hidden);
         }
     }
@@ -365,10 +379,15 @@ public final class Draft implements Closeable {
     public void follow(FileInfo copy) throws IOException {
         if (base != null && hidden == null) {
             base = copy;
-            if (baseReader != null) {
-                baseReader.close();
-                baseReader = null;
-            }
+            closeBaseReader();
+        }
+    }
+
+    private void closeBaseReader() throws IOException {
+        ReadChannel reader = baseReader;
+        baseReader = null;
+        if (reader != null) {
+            reader.close();
         }
     }
 
@@ -394,9 +413,7 @@ public final class Draft implements Closeable {
             hidden = null;
         }
         try (blocks) {
-            if (baseReader != null) {
-                baseReader.close();
-            }
+            closeBaseReader();
         }
     }
 }
