@@ -8,27 +8,20 @@ import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
-import io.keplerfs.Notes;
-import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.nio.content.Appends;
 import io.keplerfs.nio.content.Draft;
 import io.keplerfs.nio.protocol.FileLocks;
 import io.keplerfs.nio.protocol.FileNotes;
-import io.keplerfs.nio.protocol.MoveClaim;
 import io.keplerfs.nio.protocol.Repeats;
 import io.keplerfs.values.VersionId;
-import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.AsynchronousCloseException;
 import java.nio.channels.Channel;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.ClosedChannelException;
-import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
-import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -306,14 +299,14 @@ final class OpenFile implements Channel {
     }
 
     private boolean isSeen(Optional<FileInfo> current) {
-        return current.map(FileInfo::version).equals(seen.map(FileInfo::version));
+        return nextVersion().follows(current);
     }
 
     private void store() throws IOException {
         if (!changed || unlinked) {
             return;
         }
-        FileInfo stored = request.appends() ? append() : storeWhole(draft);
+        FileInfo stored = request.appends() ? nextVersion().append(draft) : storeWhole(draft);
         changed = false;
         truncated = false;
         replaces = false;
@@ -334,84 +327,11 @@ final class OpenFile implements Channel {
     private FileInfo storeWhole(Draft content) throws IOException {
         // The lookup shows attributes that others have set meanwhile. A plain writer does without.
         Optional<FileInfo> current = isPlain ? seen : FileTree.findFileToChange(path);
-        if (!replaces && !isSeen(current)) {
-            throw conflict(new PreconditionFailedException(path + " no longer has the version that was opened"));
-        }
-        PutOptions options = optionsAfter(current);
-        try {
-            return write(() -> content.store(
-                    path.key(),
-                    replaces
-                            ? options
-                            : current.map(old -> MoveClaim.ifUnchanged(options, old))
-                                    .orElseGet(options::withIfAbsent)));
-        } catch (PreconditionFailedException refused) {
-            throw conflict(refused);
-        }
+        return replaces ? nextVersion().replace(current, content) : nextVersion().storeIfSeen(current, content);
     }
 
-    private IOException conflict(KeplerException refused) {
-        IOException conflict = seen.isEmpty()
-                ? new FileAlreadyExistsException(path.toString())
-                : new FileSystemException(
-                        path.toString(),
-                        null,
-                        "somebody else has written, moved or deleted it, so these changes were not stored."
-                                + " Open it again and repeat them. A lock keeps other writers out");
-        conflict.initCause(refused);
-        return conflict;
-    }
-
-    private FileInfo append() throws IOException {
-        synchronized (path.getFileSystem().appendTurn(path)) {
-            return repeats.untilWon(path, this::tryAppend);
-        }
-    }
-
-    private Optional<FileInfo> tryAppend() throws IOException {
-        Optional<FileInfo> current = FileTree.findFileToChange(path);
-        PutOptions options = optionsAfter(current);
-        if (current.isPresent()) {
-            return write(() -> new Appends(bucket, repeats)
-                    .tryAppend(current.get(), draft, MoveClaim.ifUnchanged(options, current.get())));
-        } else if (!request.creates()) {
-            throw new NoSuchFileException(
-                    path.toString(),
-                    null,
-                    "it was moved or deleted, so nothing was appended. With CREATE, it is made anew");
-        }
-        try {
-            return Optional.of(write(() -> draft.store(path.key(), options.withIfAbsent())));
-        } catch (PreconditionFailedException created) {
-            return Optional.empty();
-        }
-    }
-
-    private <T> T write(Retry.Call<T> call) throws IOException {
-        if (!locks.stream().allMatch(FileLocks.Region::isValid)) {
-            throw new FileSystemException(
-                    path.toString(),
-                    null,
-                    "its lock is lost, so these changes were not stored. Open it again, lock it, and repeat them");
-        }
-        return path.getFileSystem().change(call);
-    }
-
-    /** Describes the version that follows this one. */
-    private PutOptions optionsAfter(Optional<FileInfo> current) {
-        PutOptions options = description;
-        Notes notes = current.map(
-                        old -> truncated ? FileNotes.afterReplacement(old.notes()) : FileNotes.afterChange(old.notes()))
-                .orElse(Notes.NONE);
-        if (current.isPresent() && !truncated) {
-            FileInfo old = current.get();
-            options = options.withMetadata(old.metadata()).withMetadata(description.metadata());
-            if (options.contentType().equals(FileInfo.DEFAULT_CONTENT_TYPE)
-                    && !old.contentType().equals(FileInfo.DEFAULT_CONTENT_TYPE)) {
-                options = options.withContentType(old.contentType());
-            }
-        }
-        return options.withContentTypeOf(path.key()).withNotes(FileNotes.with(notes, newAttributes));
+    private NextVersion nextVersion() {
+        return new NextVersion(request, path, seen, truncated, description, newAttributes, locks);
     }
 
     /** Keeps a lock. As on NFS, the channel then shows what the last holder has stored, unless it has changes of its own. */
@@ -591,7 +511,7 @@ final class OpenFile implements Channel {
         } catch (KeplerException failure) {
             boolean lacksItsVersion =
                     failure instanceof NotFoundException && seen.isPresent() && !truncated && !request.appends();
-            throw lacksItsVersion ? conflict(failure) : FileTree.translate(failure, path, false);
+            throw lacksItsVersion ? nextVersion().conflict(failure) : FileTree.translate(failure, path, false);
         }
     }
 
