@@ -111,7 +111,9 @@ public final class Folder {
     public FolderReport syncFrom(Path directory, FolderOptions options) throws IOException {
         refuseEmptyPath(directory, options);
         return FolderRun.execute(
-                "sync " + directory + " to " + this, forTransfer(options), run -> new FolderUpload(run, directory, this).sync());
+                "sync " + directory + " to " + this,
+                forTransfer(options),
+                run -> new FolderUpload(run, directory, this).sync());
     }
 
     /** As {@link #syncTo(Path, FolderOptions)}, with the default options. */
@@ -123,7 +125,9 @@ public final class Folder {
     public FolderReport syncTo(Path directory, FolderOptions options) throws IOException {
         refuseEmptyPath(directory, options);
         return FolderRun.execute(
-                "sync " + this + " to " + directory, forTransfer(options), run -> new FolderDownload(run, this, directory).sync());
+                "sync " + this + " to " + directory,
+                forTransfer(options),
+                run -> new FolderDownload(run, this, directory).sync());
     }
 
     /** As {@link #syncTo(Folder, FolderOptions)}, with the default options. */
@@ -134,7 +138,9 @@ public final class Folder {
     /** {@linkplain #copyTo(Folder, FolderOptions) Copies} the files that are missing there, or that differ in bytes, content type, metadata or notes. */
     public FolderReport syncTo(Folder target, FolderOptions options) throws IOException {
         return FolderRun.execute(
-                "sync " + this + " to " + target, forTransfer(options, target), run -> new FolderCopy(run, this, target).sync());
+                "sync " + this + " to " + target,
+                forTransfer(options, target),
+                run -> new FolderCopy(run, this, target).sync());
     }
 
     /** As {@link #copyTo(Folder, FolderOptions)}, with the default options. */

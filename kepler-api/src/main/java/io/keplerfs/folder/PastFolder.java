@@ -92,7 +92,9 @@ public final class PastFolder {
         int files = options.withDefaultParallelism(PARALLELISM).parallelism();
         int batches = Math.min(files, MOST_BATCHES);
         return FolderRun.execute(
-                "restore " + this + (inPlace ? "" : " into " + bucket), target.forTransfer(options.withParallelism(batches)), run -> {
+                "restore " + this + (inPlace ? "" : " into " + bucket),
+                target.forTransfer(options.withParallelism(batches)),
+                run -> {
                     BucketInfo source = cluster.bucketInfo(folder.bucket().name());
                     requireVersions(source, inPlace);
                     Optional<BucketInfo> present = inPlace ? Optional.of(source) : find(bucket);

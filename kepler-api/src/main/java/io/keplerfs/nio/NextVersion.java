@@ -1,6 +1,5 @@
 package io.keplerfs.nio;
 
-
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerException;
 import io.keplerfs.Notes;
@@ -30,8 +29,14 @@ import java.util.Optional;
  * @param newAttributes those that were set since the last store
  * @param locks nothing is stored once one of them is lost
  */
-record NextVersion(OpenRequest request, BucketPath path, Optional<FileInfo> seen, boolean truncated, PutOptions description,
-        Map<String, String> newAttributes, List<FileLocks.Region> locks) {
+record NextVersion(
+        OpenRequest request,
+        BucketPath path,
+        Optional<FileInfo> seen,
+        boolean truncated,
+        PutOptions description,
+        Map<String, String> newAttributes,
+        List<FileLocks.Region> locks) {
     /** Whether the file is still as it was seen. */
     boolean follows(Optional<FileInfo> current) {
         return current.map(FileInfo::version).equals(seen.map(FileInfo::version));
@@ -48,7 +53,8 @@ record NextVersion(OpenRequest request, BucketPath path, Optional<FileInfo> seen
             throw conflict(new PreconditionFailedException(path + " no longer has the version that was opened"));
         }
         PutOptions options = optionsAfter(current);
-        return store(draft, current.map(old -> MoveClaim.ifUnchanged(options, old)).orElseGet(options::withIfAbsent));
+        return store(
+                draft, current.map(old -> MoveClaim.ifUnchanged(options, old)).orElseGet(options::withIfAbsent));
     }
 
     private FileInfo store(Draft draft, PutOptions options) throws IOException {

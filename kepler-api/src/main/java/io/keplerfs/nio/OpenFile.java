@@ -327,7 +327,9 @@ final class OpenFile implements Channel {
     private FileInfo storeWhole(Draft content) throws IOException {
         // The lookup shows attributes that others have set meanwhile. A plain writer does without.
         Optional<FileInfo> current = isPlain ? seen : FileTree.findFileToChange(path);
-        return replaces ? nextVersion().replace(current, content) : nextVersion().storeIfSeen(current, content);
+        return replaces
+                ? nextVersion().replace(current, content)
+                : nextVersion().storeIfSeen(current, content);
     }
 
     private NextVersion nextVersion() {

@@ -130,7 +130,9 @@ public final class Draft implements Closeable {
     }
 
     private static boolean isEncrypted(FileSnapshot version) {
-        return version instanceof FleetingSnapshot remote ? remote.isEncrypted() : version.info().isEncrypted();
+        return version instanceof FleetingSnapshot remote
+                ? remote.isEncrypted()
+                : version.info().isEncrypted();
     }
 
     /** Whether it began with a version that is known to be stored without encryption. */
