@@ -5,6 +5,8 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.Waiting;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.NodeMaintenance;
+import io.keplerfs.text.ContentHeaders;
+import io.keplerfs.work.FleetingSnapshot;
 import io.micrometer.observation.Observation;
 import java.io.InputStream;
 import java.lang.reflect.InvocationHandler;
@@ -28,7 +30,13 @@ record ObservedHandle(Class<?> type, Object target, Spans spans, Subject subject
     static Object wrap(Class<?> type, Object handle, Spans spans, Subject subject) {
         Object target = unwrap(handle);
         Class<?>[] interfaces = Stream.of(
-                        type, KeplerCluster.class, ClusterAdmin.class, NodeMaintenance.class, Waiting.Direct.class)
+                        type,
+                        KeplerCluster.class,
+                        ClusterAdmin.class,
+                        NodeMaintenance.class,
+                        Waiting.Direct.class,
+                        FleetingSnapshot.class,
+                        ContentHeaders.Holder.class)
                 .filter(candidate -> candidate.isInstance(target))
                 .distinct()
                 .toArray(Class<?>[]::new);

@@ -101,7 +101,7 @@ class LayersTest {
         layers.put("base.net", List.of());
         layers.put("base.s3", List.of("base.wire"));
         layers.put("base.policy", List.of("base.wire"));
-        layers.put("base.rules", List.of("base.policy"));
+        layers.put("base.rules", List.of("base.async", "base.policy"));
         layers.put("base.encryption", List.of("base.async", "base.wire"));
         layers.put("base.notes", List.of("base.wire", "base.s3"));
         layers.put("base.expiry", List.of("base.async", "base.wire"));

@@ -7,8 +7,10 @@ import com.google.common.base.Throwables;
 import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
+import io.keplerfs.FileSnapshot;
 import io.keplerfs.FileStream;
 import io.keplerfs.GetOptions;
+import io.keplerfs.HttpAnswer;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerCluster;
@@ -22,7 +24,9 @@ import io.keplerfs.Waiting;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.NodeMaintenance;
 import io.keplerfs.node.host.ApiCalls;
+import io.keplerfs.text.ContentHeaders;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.FleetingSnapshot;
 import io.micrometer.common.KeyValue;
 import io.micrometer.core.instrument.observation.DefaultMeterObservationHandler;
 import io.micrometer.observation.Observation;
@@ -311,6 +315,21 @@ class KeplerObservationsTest {
         assertThat(embedded).isInstanceOf(ClusterAdmin.class).isNotInstanceOf(NodeMaintenance.class);
         assertThat(KeplerObservations.of(registry).observe(remote)).isInstanceOf(NodeMaintenance.class);
         assertThat(embedded).isEqualTo(embedded.admin()).hasSameHashCodeAs(embedded.admin());
+    }
+
+    /** Channels and HttpAnswer ask a snapshot for more than the API shows. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSnapshotKeepsTheInterfacesThatItsReadersAskFor(boolean isRemote) throws KeplerException {
+        KeplerCluster observed = KeplerObservations.of(registry).observe(plain(isRemote));
+        FileSnapshot original = plain(isRemote).bucket(name).snapshot("secret.txt", GetOptions.defaults());
+
+        FileSnapshot snapshot = observed.bucket(name).snapshot("secret.txt", GetOptions.defaults());
+
+        assertThat(snapshot instanceof FleetingSnapshot).isEqualTo(isRemote);
+        assertThat(snapshot instanceof ContentHeaders.Holder).isEqualTo(isRemote);
+        assertThat(HttpAnswer.of(snapshot, "GET", header -> null).headers())
+                .isEqualTo(HttpAnswer.of(original, "GET", header -> null).headers());
     }
 
     private static KeplerCluster plain(boolean isRemote) {

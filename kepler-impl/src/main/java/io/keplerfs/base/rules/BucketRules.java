@@ -1,6 +1,5 @@
 package io.keplerfs.base.rules;
 
-import static com.google.common.base.Suppliers.memoize;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.cache.CacheBuilder;
@@ -8,6 +7,7 @@ import io.keplerfs.BucketSettings;
 import io.keplerfs.Hold;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.Lazy;
 import io.keplerfs.base.policy.Policy;
 import io.keplerfs.text.EncryptionRule;
 import io.keplerfs.text.MalformedXmlException;
@@ -52,13 +52,13 @@ public final class BucketRules {
     private BucketRules(BucketSettings settings) {
         notes = settings.notes();
         allowsHolds = settings.holds();
-        encryption = memoize(() -> EncryptionRule.in(notes));
-        hasNativeEncryption = memoize(() -> EncryptionRule.isNative(notes));
-        blocksCustomerKeys = memoize(() -> EncryptionRule.blockedTypes(notes).contains("SSE-C"));
-        retention = memoize(() -> parse(S3Notes.LOCK, DefaultRetention.ROOT, DefaultRetention::parse)
+        encryption = Lazy.of(() -> EncryptionRule.in(notes));
+        hasNativeEncryption = Lazy.of(() -> EncryptionRule.isNative(notes));
+        blocksCustomerKeys = Lazy.of(() -> EncryptionRule.blockedTypes(notes).contains("SSE-C"));
+        retention = Lazy.of(() -> parse(S3Notes.LOCK, DefaultRetention.ROOT, DefaultRetention::parse)
                 .flatMap(rule -> rule));
-        ownership = memoize(() -> parse(S3Notes.OWNERSHIP, ObjectOwnership.ROOT, ObjectOwnership::parse));
-        block = memoize(() -> parse(S3Notes.BLOCK, PublicAccessBlock.ROOT, PublicAccessBlock::parse));
+        ownership = Lazy.of(() -> parse(S3Notes.OWNERSHIP, ObjectOwnership.ROOT, ObjectOwnership::parse));
+        block = Lazy.of(() -> parse(S3Notes.BLOCK, PublicAccessBlock.ROOT, PublicAccessBlock::parse));
     }
 
     public static BucketRules of(BucketSettings settings) {
