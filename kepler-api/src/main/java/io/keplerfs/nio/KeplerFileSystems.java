@@ -44,7 +44,7 @@ public final class KeplerFileSystems {
      * Lets {@link java.nio.file.Path#of(java.net.URI)} find the files of a node as {@code kepler://<label>/<bucket>/<key>}.
      *
      * @return ends the registration and closes its file systems. Close it before the node
-     * @throws FileSystemAlreadyExistsException if a node with this label is registered
+     * @throws java.nio.file.FileSystemAlreadyExistsException if a node with this label is registered
      */
     public static Closeable register(KeplerNode node) {
         return RegisteredNode.register(node);
