@@ -80,6 +80,36 @@
 
   <profiles>
     <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <!-- The tag @hidden alone leaves a type in the indexes, and the plugin also documents packages that are not exported.
+                 PublicApiTest checks this list. -->
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <configuration>
+              <sourceFileExcludes>
+                <exclude>io/keplerfs/nio/content/*.java</exclude>
+                <exclude>io/keplerfs/nio/protocol/*.java</exclude>
+                <exclude>io/keplerfs/settings/*.java</exclude>
+                <exclude>io/keplerfs/text/*.java</exclude>
+                <exclude>io/keplerfs/work/*.java</exclude>
+                <exclude>io/keplerfs/CopyAccess.java</exclude>
+                <exclude>io/keplerfs/ExpiredHistory.java</exclude>
+                <exclude>io/keplerfs/KeplerProvider.java</exclude>
+                <exclude>io/keplerfs/PartialMove.java</exclude>
+                <exclude>io/keplerfs/PendingFile.java</exclude>
+                <exclude>io/keplerfs/Waiting.java</exclude>
+                <exclude>io/keplerfs/admin/SalvageProvider.java</exclude>
+                <exclude>io/keplerfs/nio/KeplerFileSystemProvider.java</exclude>
+              </sourceFileExcludes>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <id>analysis</id>
       <build>
         <plugins>

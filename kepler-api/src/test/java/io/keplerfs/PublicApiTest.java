@@ -2,6 +2,7 @@ package io.keplerfs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
@@ -74,6 +75,23 @@ class PublicApiTest {
     void plumbingSaysThatItIsInternalAndIsHiddenFromTheJavadoc() {
         Released.check("internal-types", internal().stream().map(Class::getName).toList());
         assertThat(internal()).allSatisfy(type -> assertThat(TYPES.get(type)).contains("<p>Internal: "));
+    }
+
+    @Test
+    void theReleasedJavadocLeavesOutInternalTypesAndPackages() throws IOException {
+        List<String> exported = groups("exports ([\\w.]+);", module);
+        List<String> expected = new ArrayList<>();
+        internal().forEach(type -> expected.add(type.getName().replace('.', '/') + ".java"));
+        try (Stream<Path> files = Files.walk(SOURCES.resolve("io"))) {
+            files.filter(Files::isRegularFile)
+                    .map(file -> SOURCES.relativize(file.getParent()).toString().replace(File.separatorChar, '/'))
+                    .filter(folder -> !exported.contains(folder.replace('/', '.')))
+                    .distinct()
+                    .forEach(folder -> expected.add(folder + "/*.java"));
+        }
+        assertThat(groups("<exclude>(io/.*)</exclude>", Files.readString(Path.of("pom.xml"))))
+                .as("sourceFileExcludes in pom.xml")
+                .containsExactlyInAnyOrderElementsOf(expected);
     }
 
     @Test
