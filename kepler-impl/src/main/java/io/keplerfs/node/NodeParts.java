@@ -2,6 +2,7 @@ package io.keplerfs.node;
 
 import io.keplerfs.KeplerEvent;
 import io.keplerfs.access.SignedLink;
+import io.keplerfs.backend.tcp.TcpTransport;
 import io.keplerfs.base.async.Listeners;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.encryption.WrappingKeys;
@@ -32,6 +33,7 @@ import io.keplerfs.cluster.repair.context.RepairContext;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
 import io.keplerfs.cluster.repair.context.UploadNeedCheck;
 import io.keplerfs.cluster.replication.Bandwidth;
+import io.keplerfs.cluster.replication.ChainServer;
 import io.keplerfs.cluster.replication.ChunkHandoff;
 import io.keplerfs.cluster.replication.ChunkServer;
 import io.keplerfs.cluster.replication.ChunkWriter;
@@ -214,7 +216,7 @@ public final class NodeParts {
                 policy.views(),
                 (current, next) -> capacity().refusals(current, next));
         viewAdmin = new ViewAdmin(loop, rpc, views, proposer, environment.membership()::members, policy.views());
-        levels = new LevelAdmin(loop, rpc.self(), views, proposer);
+        levels = new LevelAdmin(loop, rpc.self(), views, proposer, environment.membership()::members);
         guard = buildGuard();
 
         RepairContext replication = buildReplication();
@@ -340,6 +342,7 @@ public final class NodeParts {
 
     private NodeContext buildContext(RepairContext replication) {
         ChunkWriter writer = new ChunkWriter(loop, rpc, replication.bandwidth());
+        writer.start();
         return new NodeContext(
                 loop,
                 rpc,
@@ -357,13 +360,10 @@ public final class NodeParts {
     private EmbeddedCluster buildFiles(EmbeddedCluster.Admin admin) {
         EmbeddedCluster files = new EmbeddedCluster(
                 nodeContext, environment.clock(), admin, environment.calls(), environment.callbacks());
-        new ChunkServer(
-                        rpc,
-                        store,
-                        files.uploadRetention(),
-                        compression::copied,
-                        new LaterStages(loop, rpc, views)::entered)
-                .start();
+        ChunkServer chunks = new ChunkServer(
+                rpc, store, files.uploadRetention(), compression::copied, new LaterStages(loop, rpc, views)::entered);
+        chunks.start();
+        new ChainServer(rpc, chunks, TcpTransport.receiveBudgetBytes()).start();
         return files;
     }
 
@@ -534,6 +534,10 @@ public final class NodeParts {
                         Measure.gauge(
                                 "kepler_disk_free_bytes", "free space on the disk", "", (double) usage.freeBytes()),
                         Measure.gauge("kepler_disk_size_bytes", "size of the disk", "", (double) usage.totalBytes()));
+    }
+
+    List<Measure> chainMeasures() {
+        return nodeContext.chunkWriter().measures();
     }
 
     List<Measure> repairMeasures() {

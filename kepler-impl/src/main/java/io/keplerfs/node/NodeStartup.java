@@ -420,6 +420,7 @@ final class NodeStartup {
         measures.addAll(parts.levelMeasures());
         measures.addAll(parts.diskMeasures());
         measures.addAll(parts.environment().calls().budget().measures());
+        measures.addAll(parts.chainMeasures());
         certificatesByPort.forEach((port, files) -> measures.add(files.measure(port)));
         return measures;
     }

@@ -113,7 +113,8 @@ class ChunkLifeCycleTest {
     @Test
     void aReplacedVersionIsReleasedAtAnOwnerThatGotItsChunksLate() {
         VirtualCluster cluster = new VirtualCluster(3);
-        EnumSet<MessageKind> chunkMessages = EnumSet.of(MessageKind.PIN, MessageKind.CHUNK_PUT);
+        EnumSet<MessageKind> chunkMessages =
+                EnumSet.of(MessageKind.PIN, MessageKind.CHUNK_PUT, MessageKind.CHUNK_CHAIN);
         cluster.network.courier(
                 (from, to, kind) -> to.equals(cluster.node(3).id()) && chunkMessages.contains(kind) ? 2_000 : 0);
         cluster.put(1, "a", content(1));
@@ -148,8 +149,10 @@ class ChunkLifeCycleTest {
     @Test
     void aReleaseThatOvertakesTheChunkOfASlowOwnerCounts() {
         VirtualCluster cluster = new VirtualCluster(3);
-        cluster.network.courier((from, to, kind) ->
-                kind == MessageKind.PIN && to.equals(cluster.node(3).id()) ? 30_000 : 0);
+        cluster.network.courier((from, to, kind) -> (kind == MessageKind.PIN || kind == MessageKind.CHUNK_CHAIN)
+                        && to.equals(cluster.node(3).id())
+                ? 30_000
+                : 0);
         cluster.put(1, "a", content(1));
         cluster.put(1, "a", new byte[5]);
         cluster.pass(Duration.ofMinutes(2));
@@ -574,7 +577,7 @@ class ChunkLifeCycleTest {
     private static void repairedFromTheTrash(PlantedStore planted) {
         VirtualCluster cluster = new VirtualCluster(3, "NONE", planted::over);
         byte[] content = content(1);
-        cluster.network.courier((from, to, kind) -> (kind == MessageKind.PIN || kind == MessageKind.CHUNK_PUT)
+        cluster.network.courier((from, to, kind) -> (kind == MessageKind.PIN || VirtualCluster.carriesChunk(kind))
                         && to.equals(cluster.node(3).id())
                 ? Courier.LOST
                 : 0);
@@ -693,7 +696,7 @@ class ChunkLifeCycleTest {
         cluster.pass(Duration.ofSeconds(2));
         // The new owner gets references, but no bytes.
         NodeId fourth = new NodeId(new UUID(0, 4));
-        cluster.network.courier((from, to, kind) -> (kind == MessageKind.CHUNK_PUT && to.equals(fourth))
+        cluster.network.courier((from, to, kind) -> (VirtualCluster.carriesChunk(kind) && to.equals(fourth))
                         || (kind == MessageKind.CHUNK_GET && from.equals(fourth))
                 ? Courier.LOST
                 : 0);

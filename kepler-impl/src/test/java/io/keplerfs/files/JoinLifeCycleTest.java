@@ -61,7 +61,7 @@ class JoinLifeCycleTest {
         cluster.await(join("b", source));
 
         cluster.assertPinned("b", content(1));
-        assertThat(sent).doesNotContain(MessageKind.CHUNK_GET, MessageKind.CHUNK_PUT);
+        assertThat(sent).doesNotContain(MessageKind.CHUNK_GET, MessageKind.CHUNK_PUT, MessageKind.CHUNK_CHAIN);
         cluster.delete(2, "a");
         cluster.pass(HOUR.multipliedBy(3));
         assertThat(cluster.liveBytes()).isEqualTo(3L * content(1).length);

@@ -326,7 +326,7 @@ class KeyStoriesTest {
 
     @Test
     void aRunningPutAndAPendingFastWriteKeepTheOldKey() {
-        cluster.network.courier((from, to, kind) -> kind == MessageKind.CHUNK_PUT ? 3000 : 0);
+        cluster.network.courier((from, to, kind) -> VirtualCluster.carriesChunk(kind) ? 3000 : 0);
         CompletableFuture<FileInfo> slow = cluster.putLater(2, "slow", LARGE);
         cluster.pass(Duration.ofMillis(100));
         editAll(NEW, OLD);
@@ -346,7 +346,7 @@ class KeyStoriesTest {
 
     @Test
     void aPutWhoseKeyIsDroppedMeanwhileIsNotAcknowledged() {
-        cluster.network.courier((from, to, kind) -> kind == MessageKind.CHUNK_PUT ? 3000 : 0);
+        cluster.network.courier((from, to, kind) -> VirtualCluster.carriesChunk(kind) ? 3000 : 0);
         CompletableFuture<FileInfo> slow = cluster.putLater(2, "slow", LARGE);
         cluster.pass(Duration.ofMillis(100));
         editAll(NEW);

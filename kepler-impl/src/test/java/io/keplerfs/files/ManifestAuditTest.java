@@ -329,10 +329,11 @@ class ManifestAuditTest {
             lose(cluster, 3, chunk);
         }
         NodeId third = cluster.node(3).id();
-        cluster.network.courier((from, to, kind) ->
-                (kind == MessageKind.PIN || kind == MessageKind.CHUNK_PUT) && to.equals(third) && !from.equals(third)
-                        ? Courier.LOST
-                        : 0);
+        cluster.network.courier((from, to, kind) -> (kind == MessageKind.PIN || VirtualCluster.carriesChunk(kind))
+                        && to.equals(third)
+                        && !from.equals(third)
+                ? Courier.LOST
+                : 0);
         audit(cluster);
         assertThat(found(cluster)).isEqualTo(4);
         cluster.put(1, "a", content(2));

@@ -1,7 +1,9 @@
 package io.keplerfs.files;
 
 import static io.keplerfs.cluster.rpc.MessageKind.ACCEPT;
+import static io.keplerfs.cluster.rpc.MessageKind.CHUNK_CHAIN;
 import static io.keplerfs.cluster.rpc.MessageKind.CHUNK_PUT;
+import static io.keplerfs.cluster.rpc.MessageKind.CHUNK_RECEIPT;
 import static io.keplerfs.cluster.rpc.MessageKind.CONFIRM;
 import static io.keplerfs.cluster.rpc.MessageKind.PIN;
 import static io.keplerfs.cluster.rpc.MessageKind.PREPARE;
@@ -19,6 +21,7 @@ import io.keplerfs.sim.SimNetwork;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -47,14 +50,26 @@ class OperationCostTest {
     void onlyTheOwnersHearOfAFileOfOneChunk(int nodes) {
         OperationCosts.Life life = new OperationCosts(nodes).ofFile(1);
 
-        assertRequests(life.put(), 0, Map.of(PIN, 3, CHUNK_PUT, 3, ACCEPT, 3, CONFIRM, 3));
+        assertRequests(life.put(), 0, withChunk(life.put(), Map.of(ACCEPT, 3, CONFIRM, 3)));
         assertRequests(
-                life.overwrite(), 2, Map.of(PIN, 3, CHUNK_PUT, 3, ACCEPT, 3, CONFIRM, 3, UPLOAD_STATE, 9, UNPIN, 3));
+                life.overwrite(),
+                2,
+                withChunk(life.overwrite(), Map.of(ACCEPT, 3, CONFIRM, 3, UPLOAD_STATE, 9, UNPIN, 3)));
         assertRequests(
                 life.delete(),
                 2,
                 Map.of(PREPARE, prepares(life.delete(), nodes), ACCEPT, 3, UPLOAD_STATE, 9, UNPIN, 3));
         assertThat(life.get().total()).isBetween(3, 6);
+    }
+
+    /** Each owner gets a pin and the bytes. A coordinator that is an owner puts its own, and the others are one chain. */
+    private static Map<MessageKind, Integer> withChunk(OperationCosts.Cost put, Map<MessageKind, Integer> others) {
+        Map<MessageKind, Integer> all = new HashMap<>(others);
+        all.putAll(
+                put.requests().containsKey(CHUNK_PUT)
+                        ? Map.of(PIN, 3, CHUNK_PUT, 1, CHUNK_CHAIN, 2, CHUNK_RECEIPT, 2)
+                        : Map.of(PIN, 3, CHUNK_CHAIN, 3, CHUNK_RECEIPT, 3));
+        return all;
     }
 
     /** An owner asks only itself for the promise of a delete. Of three nodes, each is an owner. */

@@ -34,7 +34,7 @@ class SlowOwnerTest {
         cluster.node(1).readDelay = Duration.ofMillis(10);
         Duration healthy = put("healthy", content(1));
         cluster.network.courier(
-                (from, to, kind) -> to.equals(cluster.node(3).id()) && kind == MessageKind.CHUNK_PUT ? 10_000 : 0);
+                (from, to, kind) -> to.equals(cluster.node(3).id()) && VirtualCluster.carriesChunk(kind) ? 10_000 : 0);
 
         byte[] content = content(2);
         Duration withSlowOwner = put("slow", content);

@@ -51,12 +51,12 @@ class SmallChunkTest {
         return Arrays.copyOf(VirtualCluster.content(seed), VirtualNode.CHUNK + VirtualNode.CHUNK / 4);
     }
 
-    /** Puts a file, and returns the requests about its chunks that the third node gets. */
+    /** Puts a file, and returns the requests about its chunks that the third node gets. A chain counts as a put. */
     private static List<MessageKind> put(VirtualCluster cluster, String key, byte[] content) {
         List<MessageKind> sent = new ArrayList<>();
         cluster.network.courier((from, to, kind) -> {
-            if (to.equals(THIRD) && (kind == MessageKind.PIN || kind == MessageKind.CHUNK_PUT)) {
-                sent.add(kind);
+            if (to.equals(THIRD) && (kind == MessageKind.PIN || VirtualCluster.carriesChunk(kind))) {
+                sent.add(kind == MessageKind.PIN ? kind : MessageKind.CHUNK_PUT);
             }
             return 0;
         });

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
 /** The link of the first node carries one chunk after the other, or one owner is far away. */
@@ -30,9 +31,11 @@ class ThinLinkTest {
         return Duration.ofNanos(cluster.loop.nowNanos());
     }
 
-    private void limitLink(MessageKind carried, int millisPerChunk) {
+    private void limitLink(Predicate<MessageKind> carried, int millisPerChunk) {
         cluster.network.courier((from, to, kind) -> {
-            if (kind != carried || from.equals(to)) {
+            if (!carried.test(kind)
+                    || from.equals(to)
+                    || !from.equals(cluster.node(1).id())) {
                 return 0;
             }
             asked.add(to);
@@ -60,7 +63,7 @@ class ThinLinkTest {
                 .filter(chunk -> !cluster.isLive(1, chunk))
                 .count();
         cluster.network.reportProgress();
-        limitLink(MessageKind.CHUNK_GET, 700);
+        limitLink(MessageKind.CHUNK_GET::equals, 700);
 
         assertThat(cluster.get(1, "file")).isEqualTo(content);
         assertThat(asked).hasSize((int) elsewhere);
@@ -116,7 +119,7 @@ class ThinLinkTest {
 
     @Test
     void eachOf64PutsEndsSoonAfterItsLastByteWasReadAndTheLinkStaysBusy() {
-        limitLink(MessageKind.CHUNK_PUT, 200);
+        limitLink(VirtualCluster::carriesChunk, 200);
         Duration begun = now();
         List<CompletableFuture<Duration>> afterLastByte = new ArrayList<>();
         for (int i = 0; i < 64; i++) {

@@ -34,7 +34,7 @@ class VersionCostTest {
             if (!from.equals(to)) {
                 requests.add(kind);
             }
-            return kind == MessageKind.CHUNK_PUT ? chunkMillis : 0;
+            return VirtualCluster.carriesChunk(kind) ? chunkMillis : 0;
         });
         long before = cluster.network.bytesBetweenNodes();
         for (int version = 0; version < versions; version++) {
@@ -55,7 +55,7 @@ class VersionCostTest {
         for (int version = 0; version < 18; version++) {
             requests.clear();
             long bytes = put(1, nodes, 0);
-            if (!requests.contains(MessageKind.CHUNK_PUT)) {
+            if (requests.stream().noneMatch(VirtualCluster::carriesChunk)) {
                 checked++;
                 assertThat(bytes).as("bytes of version %d", version).isLessThan(11_000);
                 assertThat(requests)

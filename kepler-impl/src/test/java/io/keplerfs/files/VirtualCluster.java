@@ -11,6 +11,7 @@ import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
+import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.sim.SimLoop;
@@ -199,6 +200,11 @@ public final class VirtualCluster {
         byte[] bytes = new byte[3 * VirtualNode.CHUNK + 50];
         new Random(seed).nextBytes(bytes);
         return bytes;
+    }
+
+    /** Whether a request of this kind brings the bytes of a chunk. */
+    static boolean carriesChunk(MessageKind kind) {
+        return kind == MessageKind.CHUNK_PUT || kind == MessageKind.CHUNK_CHAIN;
     }
 
     static List<ChunkId> chunks(byte[] content) {

@@ -70,12 +70,12 @@ public final class TcpTransport implements Transport {
      * @param certificates the node's own certificate and authorities, or empty for a throwaway certificate
      */
     public TcpTransport(LongSupplier nanoClock, SecureRandom random, Optional<Supplier<TlsIdentity>> certificates) {
-        this(
-                nanoClock,
-                random,
-                certificates,
-                TransportTimings.STANDARD,
-                BodyPool.budgetFor(Runtime.getRuntime().maxMemory()));
+        this(nanoClock, random, certificates, TransportTimings.STANDARD, receiveBudgetBytes());
+    }
+
+    /** The memory for the bodies of received requests. When it is used up, the transport stops reading from its sockets. */
+    public static long receiveBudgetBytes() {
+        return BodyPool.budgetFor(Runtime.getRuntime().maxMemory());
     }
 
     TcpTransport(

@@ -33,7 +33,7 @@ public enum FormatLevel {
     TWO(2),
 
     /**
-     * Brings:
+     * The formats of release 9536aa84. Brings:
      *
      * <ul>
      *   <li>format 3 of {@code node.json}
@@ -51,13 +51,23 @@ public enum FormatLevel {
      *   <li>encryption of files that do not come through S3. ded580ac would give their readers the cipher text
      * </ul>
      */
-    THREE(3);
+    THREE(3),
+
+    /**
+     * Brings:
+     *
+     * <ul>
+     *   <li>format 4 of {@code node.json}
+     *   <li>the messages {@code CHUNK_CHAIN} and {@code CHUNK_RECEIPT}
+     * </ul>
+     */
+    FOUR(4);
 
     /** The lowest level at which this release works. */
     public static final FormatLevel OLDEST = ONE;
 
     /** The highest level that this release knows. */
-    public static final FormatLevel NEWEST = THREE;
+    public static final FormatLevel NEWEST = FOUR;
 
     private final int number;
 

@@ -48,7 +48,8 @@ public final class IdentityGuard {
             MessageKind.TOMBSTONES,
             MessageKind.PIN,
             MessageKind.PIN_STORED,
-            MessageKind.CHUNK_PUT);
+            MessageKind.CHUNK_PUT,
+            MessageKind.CHUNK_CHAIN);
 
     private static final Duration RETRY = Duration.ofSeconds(1);
     private static final Logger log = LoggerFactory.getLogger(IdentityGuard.class);

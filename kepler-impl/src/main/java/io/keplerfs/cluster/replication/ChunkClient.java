@@ -115,8 +115,12 @@ record ChunkClient(Rpc rpc, long stage) {
     CompletableFuture<Void> put(NodeId to, ChunkId chunk, Optional<Pin> pin, ByteBuffer bytes) {
         WireWriter head = MessageKind.CHUNK_PUT.request().chunk(chunk).optional(pin, WireWriter::pin);
         return rpc.call(to, Lane.BULK, new Message(head.toBuffer(), bytes.duplicate()), BULK_SILENCE)
-                .thenCompose(answer -> hasBytes(to, new ChunkRef(chunk, bytes.remaining()), answer))
-                .thenAccept(stored -> {});
+                .thenCompose(answer -> stored(to, new ChunkRef(chunk, bytes.remaining()), answer));
+    }
+
+    /** Reads the receipt of a node for the bytes of a chunk, however they have reached it. Fails unless it counts. */
+    CompletableFuture<Void> stored(NodeId at, ChunkRef chunk, Message receipt) {
+        return hasBytes(at, chunk, receipt).thenAccept(stored -> {});
     }
 
     /** Reads a part of a chunk. Fails with {@link MissingChunkException} if the node has no good copy. */

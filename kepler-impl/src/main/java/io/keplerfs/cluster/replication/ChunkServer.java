@@ -149,8 +149,15 @@ public final class ChunkServer {
 
     private CompletableFuture<Message> put(NodeId from, WireReader head, ByteBuffer body) {
         ChunkId chunk = head.chunk();
-        CompletableFuture<Integer> stored =
-                head.bool() ? pinAndWrite(from, chunk, head.pin(), body) : writeCopy(chunk, body);
+        return head.bool() ? storeNew(from, chunk, head.pin(), body) : receiptOf(writeCopy(chunk, body));
+    }
+
+    /** Stores a chunk of a running upload with its reference. Completes with the receipt. */
+    CompletableFuture<Message> storeNew(NodeId from, ChunkId chunk, Pin pin, ByteBuffer bytes) {
+        return receiptOf(pinAndWrite(from, chunk, pin, bytes));
+    }
+
+    private CompletableFuture<Message> receiptOf(CompletableFuture<Integer> stored) {
         return stored.exceptionallyCompose(Futures.fallback(DiskFullException.class, ChunkMessages.NO_ROOM))
                 .thenApply(code -> receipt(new WireWriter().u8(code)));
     }

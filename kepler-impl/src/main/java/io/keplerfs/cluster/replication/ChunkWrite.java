@@ -63,8 +63,13 @@ public final class ChunkWrite {
 
     /** Takes the place of a failed write of the same buffer, whose requests may still read it. */
     public ChunkWrite replacing(ChunkWrite failed) {
-        allFinished = CompletableFuture.allOf(allFinished, failed.finished());
+        keepBufferUntil(failed.finished());
         return this;
+    }
+
+    /** For calls that may read the buffer after all owners have answered. */
+    void keepBufferUntil(CompletableFuture<Void> unread) {
+        allFinished = CompletableFuture.allOf(allFinished, unread);
     }
 
     void failAsOutdated(UnavailableException why) {

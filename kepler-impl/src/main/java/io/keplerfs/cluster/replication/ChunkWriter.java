@@ -12,6 +12,7 @@ import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.TransportException;
 import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.Measure;
 import io.keplerfs.values.NodeId;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -36,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  * for a while, and one that is slow until it has stored the chunks that are on their way to it. Otherwise it would get all
  * buffers of this node in the end. These nodes get the skipped chunks from the replication queue. They are asked after all
  * if the others fail or fall silent.
+ *
+ * <p>A large chunk passes along a {@link Chain} of its owners. Each of them still has an outcome of its own, so these rules are the same.
  */
 public final class ChunkWriter {
     private static final Duration SKIP_SILENT = Duration.ofSeconds(5);
@@ -51,9 +54,16 @@ public final class ChunkWriter {
     /** Asking first costs a round trip, and saves the bytes of a chunk that the owner has. Up to this size, the trip costs more. */
     private static final int MOST_UNASKED_BYTES = 1 << 20;
 
+    /** A chain costs a hop, and saves the time that copies take on the link of this node. Below this size, the hop costs more. */
+    private static final int LEAST_CHAINED_BYTES = 256 << 10;
+
+    /** Clients that share a link tend to finish together. So a node still counts as busy for this time after chunks have overlapped. */
+    private static final Duration BUSY_FOR = Duration.ofSeconds(1);
+
     private final Loop loop;
     private final Rpc rpc;
     private final Bandwidth bandwidth;
+    private final ChainSender chains;
     private final Map<NodeId, Long> silentUntilNanos = new HashMap<>();
     /** Number of chunks that each slow node still has to store. */
     private final Map<NodeId, Integer> late = new HashMap<>();
@@ -61,18 +71,36 @@ public final class ChunkWriter {
     /** Nodes whose last answer was that they have no room. They are asked first, so that they waste no bandwidth. */
     private final Set<NodeId> withoutRoom = new HashSet<>();
 
+    /** Number of chunks that are neither durable nor have failed. */
+    private int undecided;
+
+    private long busyUntilNanos;
+
     /** @param bandwidth is told how much uploads of clients move */
     public ChunkWriter(Loop loop, Rpc rpc, Bandwidth bandwidth) {
         this.loop = loop;
         this.rpc = rpc;
         this.bandwidth = bandwidth;
+        this.chains = new ChainSender(loop, rpc);
+        this.busyUntilNanos = loop.nanoTime();
+    }
+
+    /** Starts to take the receipts of chains. Call it once, before any message can arrive. */
+    public void start() {
+        chains.start();
+    }
+
+    /** Thread-safe. */
+    public List<Measure> measures() {
+        return chains.measures();
     }
 
     /**
      * Pins the chunk at its owners, and sends the bytes to those that lack them. A small chunk is sent without asking first.
      *
      * @param bytes from position to limit. They must not change until {@link ChunkWrite#finished}
-     * @param fullChunkBytes size of a full chunk of this node. A small chunk has at most a quarter of it
+     * @param fullChunkBytes size of a full chunk of this node. A small chunk has at most a quarter of it, and one in a chain
+     *     at least a sixteenth
      */
     public ChunkWrite write(
             ChunkId chunk, ByteBuffer bytes, int fullChunkBytes, Pin pin, Durability durability, Ownership ownership) {
@@ -88,11 +116,34 @@ public final class ChunkWriter {
                 && ownership.newest().level().has(FormatLevel.TWO);
         // No owner is counted for a fast write, so it needs no fence.
         ChunkClient client = durability == Durability.FAST ? new ChunkClient(rpc) : new ChunkClient(rpc, write.stage());
-        Function<NodeId, CompletableFuture<Void>> request = target -> unasked && !withoutRoom.contains(target)
+        Function<NodeId, CompletableFuture<Void>> direct = target -> unasked && !withoutRoom.contains(target)
                 ? client.put(target, chunk, Optional.of(pin), bytes)
                 : client.store(target, chunk, pin, bytes, receivers.size() == 1);
-        new FanOut(write, new ChunkRef(chunk, bytes.remaining()), ownership.newest(), request).send(receivers);
+        ChunkRef ref = new ChunkRef(chunk, bytes.remaining());
+        // A lone small chunk finds the link free.
+        boolean chained = ownership.newest().level().has(FormatLevel.FOUR)
+                && bytes.remaining() >= Math.min(LEAST_CHAINED_BYTES, fullChunkBytes / 16)
+                && (!unasked || isBusy());
+        List<NodeId> links =
+                chained ? receivers.stream().filter(this::fitsInChain).sorted().toList() : List.of();
+        Function<NodeId, CompletableFuture<Void>> request = direct;
+        if (links.size() > 1) {
+            ChainSender.Transfer transfer =
+                    chains.send(new ChainSender.Cargo(client, ref, pin, bytes, fullChunkBytes), links, !unasked);
+            write.keepBufferUntil(transfer.unread());
+            request = target -> links.contains(target) ? transfer.outcomeAt(target) : direct.apply(target);
+        }
+        undecided++;
+        new FanOut(write, ref, ownership.newest(), request).send(receivers);
         return write;
+    }
+
+    private boolean isBusy() {
+        return undecided > 0 || busyUntilNanos - loop.nanoTime() > 0;
+    }
+
+    private boolean fitsInChain(NodeId node) {
+        return !node.equals(rpc.self()) && !isSkipped(node) && !withoutRoom.contains(node) && rpc.reachable(node);
     }
 
     private boolean isSkipped(NodeId node) {
@@ -226,6 +277,9 @@ public final class ChunkWriter {
             }
             boolean justDecided = !decided && write.durable().isDone();
             decided |= justDecided;
+            if (justDecided && --undecided > 0) {
+                busyUntilNanos = loop.nanoTime() + BUSY_FOR.toNanos();
+            }
             if (justDecided && !open.isEmpty()) {
                 Duration taken = Duration.ofNanos(loop.nanoTime() - begunNanos);
                 loop.schedule(taken.compareTo(LEAST_GRACE) > 0 ? taken : LEAST_GRACE, this::endGrace);

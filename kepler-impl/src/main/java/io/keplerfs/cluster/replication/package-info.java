@@ -6,6 +6,8 @@
  *
  * <pre>
  * put      Upload (package files) → ChunkWriter → ChunkClient.store ⇒ ChunkServer.pin, then put → Store
+ * chain    ChunkWriter → ChainSender (Chain, ChainSpeeds) ⇒ ChainServer → ChunkServer.storeNew, and ⇒ the next ChainServer.
+ *            Each owner ⇒ ChainSender with its receipt
  * copy     Upload (package files) → StoredChunkPins → ChunkClient.pinStored ⇒ ChunkServer.pinStored → Store
  * get      FileRangeReader (package files) → ChunkFetcher → ChunkClient.get ⇒ ChunkServer.get → Store
  * delete   ReplacedVersionCleanup (package files) → ChunkHandoff.release (→ ReplicationQueue, if an owner is silent)

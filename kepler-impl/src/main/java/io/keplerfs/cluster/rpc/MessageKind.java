@@ -36,6 +36,10 @@ public enum MessageKind {
     PIN(20),
     /** Chunks: store these bytes. */
     CHUNK_PUT(21),
+    /** Chunks: store these bytes, pass them on to the next owner, and send your receipt to the coordinator. */
+    CHUNK_CHAIN(90),
+    /** Chunks: here is my receipt for a chunk that came along your chain. */
+    CHUNK_RECEIPT(91),
     /** Chunks: send these bytes. */
     CHUNK_GET(22),
     /** Chunks: release the references of these uploads. */

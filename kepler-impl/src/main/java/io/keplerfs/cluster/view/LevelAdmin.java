@@ -5,12 +5,16 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.spi.MemberInfo;
+import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,8 +34,11 @@ public final class LevelAdmin {
     private final Views views;
     private final Releases releases;
     private final ViewProposer proposer;
+    private final Supplier<List<MemberInfo>> gossiped;
 
-    public LevelAdmin(Loop loop, NodeId self, Views views, ViewProposer proposer) {
+    /** @param gossiped all nodes that gossip knows, with the members without data */
+    public LevelAdmin(Loop loop, NodeId self, Views views, ViewProposer proposer, Supplier<List<MemberInfo>> gossiped) {
+        this.gossiped = gossiped;
         this.loop = loop;
         this.self = self;
         this.views = views;
@@ -158,6 +165,28 @@ public final class LevelAdmin {
     /** Completes with the view after this one, which has the old level if another change came first. Call it on the loop. */
     private CompletableFuture<View> rise(View view, LevelStatus status, boolean despiteHold) {
         FormatLevel level = FormatLevel.of(status.target());
+        return sparesNonOwners(level).thenCompose(spared -> promise(view, level, despiteHold));
+    }
+
+    /** Members without data are in no view and promise nothing. But one that runs and does not know the level would stop serving. */
+    private CompletableFuture<Void> sparesNonOwners(FormatLevel level) {
+        Set<String> older = new TreeSet<>();
+        List<MemberInfo> nonOwners = gossiped.get().stream()
+                .filter(member -> !member.ownsData() && member.state() == MemberState.ALIVE)
+                .toList();
+        return Futures.all(
+                        nonOwners,
+                        member -> releases.ask(member.id())
+                                .thenAccept(told -> told.filter(release -> !release.knows(level.number()))
+                                        .ifPresent(release -> older.add(member.label() + " runs release " + release))))
+                .thenCompose(all -> older.isEmpty()
+                        ? CompletableFuture.completedFuture(null)
+                        : refuse("the format level cannot rise to " + level.number()
+                                + ", because members without data would be locked out: " + String.join(", ", older)
+                                + ". Update or stop them"));
+    }
+
+    private CompletableFuture<View> promise(View view, FormatLevel level, boolean despiteHold) {
         Set<String> missing = new TreeSet<>();
         return Futures.all(
                         view.members(),

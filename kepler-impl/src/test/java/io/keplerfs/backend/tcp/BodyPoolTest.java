@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.base.wire.BufferPool;
+import io.keplerfs.cluster.replication.ChainServer;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.Message;
 import io.keplerfs.values.NodeId;
@@ -138,5 +139,10 @@ class BodyPoolTest {
 
     private static boolean isMarked(BodyPool.Buffer body) {
         return body.bytes().get(1) == 7;
+    }
+
+    @Test
+    void chunksThatWaitForTheNextOwnerLeaveHalfOfTheRequestsOfAConnection() {
+        assertThat(ChainServer.MOST_PASSING_CHUNKS).isLessThanOrEqualTo(IncomingConnection.MAX_BULK / 2);
     }
 }

@@ -116,7 +116,8 @@ class ReleasedClusterTest {
         LEVEL_2(FormatLevel.TWO),
         DED580AC(FormatLevel.TWO),
         LEVEL_3(FormatLevel.THREE),
-        COMMIT_9536AA84(FormatLevel.THREE);
+        COMMIT_9536AA84(FormatLevel.THREE),
+        LEVEL_4(FormatLevel.FOUR);
 
         final FormatLevel level;
 

@@ -111,7 +111,7 @@ final class ChangingOwners {
     }
 
     static boolean storesChunks(int code) {
-        return isOneOf(code, MessageKind.PIN, MessageKind.PIN_STORED, MessageKind.CHUNK_PUT);
+        return isOneOf(code, MessageKind.PIN, MessageKind.PIN_STORED, MessageKind.CHUNK_PUT, MessageKind.CHUNK_CHAIN);
     }
 
     static boolean commits(int code) {

@@ -1,5 +1,6 @@
 package io.keplerfs.sim.whole;
 
+import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.sim.SimLoop;
@@ -77,6 +78,8 @@ final class FaultyNetwork {
     Watcher watcher = (to, kind, isAnswer, message) -> {};
     Gate gate = (from, to, kind) -> false;
     long messages;
+    /** Chunks that an owner has got from another one. */
+    long chunksPassedOn;
 
     FaultyNetwork(SimLoop world, EventTrace trace, FaultInjector faults, PlantedNodeBug bug) {
         this.world = world;
@@ -150,6 +153,14 @@ final class FaultyNetwork {
                 sum * 31 + kind + size,
                 () -> shortName(from) + way + shortName(to) + " " + name(kind) + " " + Long.toHexString(sum) + " +"
                         + size);
+    }
+
+    private static NodeId coordinatorOf(Message chain) {
+        WireReader head = new WireReader(chain.head());
+        head.u8();
+        head.chunk();
+        head.pin();
+        return head.node();
     }
 
     static String shortName(NodeId id) {
@@ -261,6 +272,9 @@ final class FaultyNetwork {
                 int kind = request.head().get(request.head().position());
                 note(id, to, " > ", kind, request);
                 watcher.arrives(to, kind, false, request);
+                if (kind == MessageKind.CHUNK_CHAIN.code() && !node.equals(coordinatorOf(request))) {
+                    chunksPassedOn++;
+                }
                 if (there != null) {
                     there.handle(node, request, new Answer(receiver, answer, kind));
                 }

@@ -91,6 +91,30 @@ class LevelStoriesTest {
     }
 
     @Test
+    @Tag("promise")
+    void aClusterOfLevelThreeUsesNoChainAndCanBeDowngradedUntilItIsRaised() {
+        Release third = new Release("9536aa84", 1, 3);
+        Story story = new Story(third, 3);
+        FaultyNetwork network = story.apart.world.network();
+        story.restart(NEW, 0, 1);
+        story.apart.put(story.node(0), "mixed", "m".repeat(WholeNode.CHUNK));
+        story.assertRefused(story.node(0).levels().finish(), "n3 runs release 9536aa84");
+        story.restart(NEW, 2);
+        story.apart.put(story.node(0), "updated", "u".repeat(WholeNode.CHUNK));
+        story.restart(third, 0, 1, 2);
+        story.restart(NEW, 0, 1, 2);
+        story.assertLevel(FormatLevel.THREE);
+        assertThat(network.chunksPassedOn).isZero();
+
+        story.await(story.node(1).levels().finish());
+        story.assertLevel(FormatLevel.NEWEST);
+        story.apart.put(story.node(0), "raised", "r".repeat(WholeNode.CHUNK));
+
+        assertThat(network.chunksPassedOn).isOne();
+        assertThat(story.apart.read(story.node(2), "mixed")).isEqualTo("m".repeat(WholeNode.CHUNK));
+    }
+
+    @Test
     void aQuotaWaitsForLevelTwoAndACountStoresNothingUntilThen() {
         Story story = new Story(OLD, 3);
         story.restart(NEW, 0, 1, 2);

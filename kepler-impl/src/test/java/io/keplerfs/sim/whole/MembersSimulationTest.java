@@ -3,6 +3,7 @@ package io.keplerfs.sim.whole;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.sim.Seeds;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -14,13 +15,20 @@ class MembersSimulationTest {
     @Tag("promise")
     @Tag("seeds")
     void noChangeOfMembersLosesAnAcknowledgedFile() {
+        AtomicLong passedOn = new AtomicLong();
         SeedRuns.quietly(() -> Seeds.each(Seeds.count(5), seed -> {
             MembersSimulation simulation = new MembersSimulation(seed);
 
             assertThat(simulation.run())
                     .as(() -> String.join("\n", simulation.story))
                     .isEmpty();
+            passedOn.addAndGet(simulation.machines.world.network().chunksPassedOn);
         }));
+        System.out.println("chunks passed on: " + passedOn);
+
+        if (Seeds.areFixed()) {
+            assertThat(passedOn).as("chunks in chains").hasPositiveValue();
+        }
     }
 
     /** This seed has so few files that one of five nodes holds far less than its share. */

@@ -39,6 +39,9 @@ final class MixedLevels {
     /** The kinds of requests that release ded580ac adds. */
     private static final Set<Integer> KINDS_OF_LEVEL_TWO = Set.of(50, 60, 70, 71);
 
+    /** The kinds of requests that release 9536aa84 adds. */
+    private static final Set<Integer> KINDS_OF_LEVEL_THREE = Set.of(80, 81, 82);
+
     private final WholeSimulation world;
     private final Release older;
     private final SplittableRandom random;
@@ -179,8 +182,9 @@ final class MixedLevels {
             world.violation(
                     "the old release can open the disk of " + node.name() + ", which has a view of a later level");
         }
-        if (node.onDisk(tables -> tables.registersAfter(null, Integer.MAX_VALUE)).stream()
-                .anyMatch(MixedLevels::isCompressed)) {
+        if (!older.knows(FormatLevel.THREE.number())
+                && node.onDisk(tables -> tables.registersAfter(null, Integer.MAX_VALUE)).stream()
+                        .anyMatch(MixedLevels::isCompressed)) {
             world.violation("the old release can open the disk of " + node.name() + ", which has a compressed file");
         }
     }
@@ -210,7 +214,9 @@ final class MixedLevels {
         head.get(bytes);
         boolean isNewQuery = kind == MessageKind.QUERY.code() && !isAnswer && asksForSummary(new WireReader(bytes));
         boolean knowsLevelTwo = older.knows(FormatLevel.TWO.number());
-        boolean knowsKind = OLD_KINDS.contains(kind) || (knowsLevelTwo && KINDS_OF_LEVEL_TWO.contains(kind));
+        boolean knowsKind = OLD_KINDS.contains(kind)
+                || (knowsLevelTwo && KINDS_OF_LEVEL_TWO.contains(kind))
+                || (older.knows(FormatLevel.THREE.number()) && KINDS_OF_LEVEL_THREE.contains(kind));
         if ((isNewQuery && !knowsLevelTwo)
                 || isNews(bytes, node)
                 || (!knowsKind && kind != MessageKind.LEVEL_PROMISE.code())) {

@@ -22,7 +22,7 @@ class MixedLevelsTest {
     private static final Duration LENGTH = Duration.ofSeconds(20);
 
     @ParameterizedTest
-    @CsvSource({"eb7be69e, 1", "ded580ac, 2"})
+    @CsvSource({"eb7be69e, 1", "ded580ac, 2", "9536aa84, 3"})
     @Tag("gate")
     @Tag("seeds")
     void nodesAreUpdatedAndGoBackWithoutLoss(String release, int newestLevel) {

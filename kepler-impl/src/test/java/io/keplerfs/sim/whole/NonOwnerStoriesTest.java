@@ -14,14 +14,19 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.view.Release;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -159,6 +164,56 @@ class NonOwnerStoriesTest {
         world.pass(Duration.ofSeconds(2));
 
         assertThat(deleted).isCompleted();
+    }
+
+    @Test
+    void itSendsEachChunkOnce() {
+        WholeNode node = startNonOwner();
+        byte[] content = new byte[40 * WholeNode.CHUNK];
+        new Random(1).nextBytes(content);
+        AtomicInteger sent = new AtomicInteger();
+        world.world.network().gate = (from, to, kind) -> {
+            if (from.equals(node.id())
+                    && ChangingOwners.isOneOf(kind, MessageKind.CHUNK_PUT, MessageKind.CHUNK_CHAIN)) {
+                sent.incrementAndGet();
+            }
+            return false;
+        };
+
+        world.await(ClustersApart.files(node).putAsync("file", content));
+        world.pass(Duration.ofSeconds(10));
+
+        assertThat(sent).hasValueBetween(40, 44);
+        assertThat(ContentGenerator.chunksOf(content))
+                .allMatch(chunk ->
+                        world.nodes.subList(0, 3).stream().allMatch(owner -> owner.diskContent.hasGood(chunk)));
+    }
+
+    @Test
+    void theLevelDoesNotRiseWhileThatWouldLockItOut() {
+        Release third = new Release("9536aa84", 1, 3);
+        world = new ClustersApart(1, List.of(3), Duration.ofDays(1), number -> third);
+        WholeNode old = world.newNode(false);
+        old.ownsData = false;
+        old.release = third;
+        old.start();
+        for (int number = 0; number < 3; number++) {
+            owner(number).crash();
+            owner(number).release = Release.THIS;
+            owner(number).start();
+            world.pass(Duration.ofSeconds(5));
+        }
+
+        assertThatThrownBy(() -> world.await(owner(0).levels().finish()))
+                .hasCauseInstanceOf(PreconditionFailedException.class)
+                .hasMessageContaining("n4 runs release 9536aa84");
+        world.put(old, "file", LARGE);
+        assertThat(owner(0).diskContent.formatLevel).isEqualTo(3);
+
+        old.crash();
+        WholeNode updated = startNonOwner();
+        assertThat(world.await(owner(0).levels().finish()).level()).isEqualTo(FormatLevel.NEWEST.number());
+        assertThat(world.read(updated, "file")).isEqualTo(LARGE);
     }
 
     @Test

@@ -22,13 +22,13 @@ class PlantedMemberBugsTest {
     @ParameterizedTest
     @CsvSource({
         "STUCK_OWNER_NEVER_WITHDRAWS, OVERFILL, 6, an order neither ends nor is cancelled",
-        "ORDERS_IGNORE_DISKS, OVERFILL, 1, an order that cannot fit",
-        "FORMER_OWNERS_RECEIPT_COUNTS, REPLACE_ALL, 0, a file is lost",
+        "ORDERS_IGNORE_DISKS, OVERFILL, 5, an order that cannot fit",
+        "FORMER_OWNERS_RECEIPT_COUNTS, REPLACE_ALL, 10, a file is lost",
         "DRAIN_TRUSTS_CHUNKS, SHRINK, 2, a file is lost",
         "DRAIN_TRUSTS_REGISTERS, SHRINK, 10, an order does not end",
         "NO_REPAIR_FROM_DRAINING_NODES, SHRINK, 4, an order does not end",
         "DRAINED_NODE_KEEPS_FAST_WRITES, SHRINK, 2, a file is lost",
-        "ORDER_TRUSTS_AN_OLD_VIEW, CANCEL, 1, an order cannot be cancelled",
+        "ORDER_TRUSTS_AN_OLD_VIEW, CANCEL, 2, an order cannot be cancelled",
         "CANCEL_DROPS_THE_GOOD_REPLICA, CANCEL, 4, an order cannot be cancelled",
         "SKIPPED_OWNER_IS_NOT_ASKED, STOP, 5, a put fails although",
         "EXPIRY_TRUSTS_THE_ID, JOIN, 6, a file is lost",

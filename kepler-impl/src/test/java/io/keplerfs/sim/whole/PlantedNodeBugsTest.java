@@ -1,12 +1,18 @@
 package io.keplerfs.sim.whole;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.keplerfs.cluster.repair.context.RetentionTimes;
+import io.keplerfs.sim.Patch;
+import io.keplerfs.sim.PatchedCode;
 import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.whole.FaultInjector.Kind;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -50,8 +56,8 @@ class PlantedNodeBugsTest {
 
     private static Scene sceneOf(PlantedNodeBug bug) {
         return switch (bug) {
-            case CHUNK_ACKED_BEFORE_FSYNC, COMMIT_ACKED_BEFORE_FSYNC ->
-                new Scene(0, 5, 30, NOT_DURABLE, List.of(Kind.SLOW_DISK));
+            case CHUNK_ACKED_BEFORE_FSYNC -> new Scene(1, 5, 30, NOT_DURABLE, List.of(Kind.SLOW_DISK));
+            case COMMIT_ACKED_BEFORE_FSYNC -> new Scene(0, 5, 30, NOT_DURABLE, List.of(Kind.SLOW_DISK));
             case CHUNK_LOST_AFTER_ACK -> new Scene(0, 3, 10, NOT_DURABLE, List.of());
             case FAILED_CHUNK_COUNTED -> new Scene(0, 5, 30, NOT_DURABLE, List.of(Kind.PARTITION));
             case PIN_ANSWERS_HAVE, HINTS_NOT_QUEUED -> new Scene(0, 3, 3, LACKS_REPLICA, List.of(Kind.CRASH));
@@ -71,5 +77,28 @@ class PlantedNodeBugsTest {
         Scene scene = sceneOf(bug);
 
         SeedRuns.quietly(() -> Seeds.hunt(bug, scene.seed(), MOST_SEEDS, seed -> scene.violations(seed, bug)));
+    }
+
+    @Test
+    void aRecordedSeedFindsThatTheAnswerOfAChainIsNoAck() {
+        String bug = "CHAIN_ANSWER_COUNTS";
+        PatchedCode planted = Patch.named(bug).plant();
+
+        long seed = Seeds.hunt(bug, 0, MOST_SEEDS, tried -> planted.call(() -> violationsWithBrokenChains(tried)));
+
+        assertThat(violationsWithBrokenChains(seed)).as("without the bug").isEmpty();
+    }
+
+    /** The first node reaches all others, which cannot pass chunks to each other. */
+    private static List<String> violationsWithBrokenChains(long seed) {
+        WholeSimulation simulation = new WholeSimulation(seed, Duration.ofSeconds(5), PlantedNodeBug.NONE);
+        simulation.lookFor(NOT_DURABLE, 5, List.of());
+        List<WholeNode> others = List.copyOf(simulation.nodes().subList(1, 5));
+        simulation.whenFaultsBegin = () -> others.forEach(from -> others.stream()
+                .filter(to -> to != from)
+                .forEach(to -> simulation.network().cut(from.id(), to.id())));
+        List<String> found = new ArrayList<>();
+        SeedRuns.quietly(() -> found.addAll(simulation.run()));
+        return found;
     }
 }

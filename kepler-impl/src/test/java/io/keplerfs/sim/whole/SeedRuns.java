@@ -22,6 +22,7 @@ final class SeedRuns {
     private long virtualSeconds;
     private long views;
     private long messages;
+    private long chunksPassedOn;
 
     /** Turns off logging, because crashing nodes and failing disks log thousands of warnings. */
     static void quietly(Runnable work) {
@@ -42,6 +43,7 @@ final class SeedRuns {
         virtualSeconds += simulation.loop().nowNanos() / 1_000_000_000;
         views += simulation.epochs();
         messages += simulation.network().messages;
+        chunksPassedOn += simulation.network().chunksPassedOn;
         simulation.outcomes().forEach((what, count) -> outcomes.merge(what, count, Long::sum));
         simulation.faults().counts().forEach((what, count) -> faults.merge(what, count, Long::sum));
         if (printEvents) {
@@ -77,10 +79,15 @@ final class SeedRuns {
         return outcomes.containsKey(WholeSimulation.READ_COMPRESSED);
     }
 
+    long chunksPassedOn() {
+        return chunksPassedOn;
+    }
+
     void print() {
         Figure.print("whole.seeds", seeds);
         Figure.print("whole.virtual_minutes", virtualSeconds / 60);
         Figure.print("whole.messages", messages);
+        Figure.print("whole.chunks_passed_on", chunksPassedOn);
         Figure.print("whole.view_changes", views);
         outcomes.forEach((what, count) -> Figure.print("whole.operations." + name(what), count));
         faults.forEach((what, count) -> Figure.print("whole.faults." + name(what), count));

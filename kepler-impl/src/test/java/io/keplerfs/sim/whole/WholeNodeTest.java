@@ -29,6 +29,9 @@ class WholeNodeTest {
         assertThat(runs.hasCompressed() || !Seeds.areFixed() || SEEDS < 2)
                 .as("a file was compressed")
                 .isTrue();
+        if (Seeds.areFixed()) {
+            assertThat(runs.chunksPassedOn()).as("chunks in chains").isPositive();
+        }
     }
 
     @Test
