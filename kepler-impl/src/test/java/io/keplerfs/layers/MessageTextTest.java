@@ -26,6 +26,8 @@ class MessageTextTest {
             "the JDK has no type for a server without TLS",
             "WatchedDisk.java",
             "the JDK has no type for a full or broken disk",
+            "LibraryFamily.java",
+            "the JDK names a missing class only in the message",
             "XmlParser.java",
             "the JDK has no type for its limits",
             "ErrorReport.java",
