@@ -12,6 +12,7 @@ module io.keplerfs.impl {
     requires static io.netty.common;
     requires static io.netty.handler;
     requires static io.netty.transport;
+    requires static java.desktop;
     requires java.net.http;
     requires java.sql;
     requires static jdk.jfr;
