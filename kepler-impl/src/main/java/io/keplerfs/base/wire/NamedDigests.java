@@ -49,6 +49,10 @@ public final class NamedDigests {
             this.lengthBytes = lengthBytes;
         }
 
+        boolean isCalled(String name) {
+            return Ascii.equalsIgnoreCase(name.replace("-", ""), word.replace("-", ""));
+        }
+
         RunningHash start() {
             return switch (this) {
                 case CRC32C -> RunningHash.of32Bits(new CRC32C());
@@ -80,7 +84,7 @@ public final class NamedDigests {
     private void addMember(String member) {
         String[] nameAndValue = member.split(";", 2)[0].split("=", 2);
         for (Algorithm algorithm : Algorithm.values()) {
-            if (nameAndValue.length == 2 && Ascii.equalsIgnoreCase(nameAndValue[0].strip(), algorithm.word)) {
+            if (nameAndValue.length == 2 && algorithm.isCalled(nameAndValue[0].strip())) {
                 add(HEADER, algorithm, nameAndValue[1]);
             }
         }

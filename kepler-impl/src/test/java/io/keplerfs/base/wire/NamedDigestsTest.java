@@ -32,6 +32,7 @@ class NamedDigestsTest {
             strings = {
                 "sha-256=:" + SHA256 + ":",
                 "SHA-256=" + SHA256,
+                "sha256=:" + SHA256 + ":",
                 "sha-256=\"" + SHA256 + "\"",
                 "sha-256=:LPJNul-wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ:",
                 "sha-256=2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824",
