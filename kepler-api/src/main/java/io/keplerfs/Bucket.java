@@ -129,7 +129,7 @@ public interface Bucket {
 
     /**
      * Async twin of {@link #put(String, InputStream, PutOptions)}. A thread of the library reads the stream, for up to 64 such
-     * puts at a time. Further ones wait their turn.
+     * puts at a time. Further ones wait their turn. Close the stream yourself when the future has completed.
      */
     CompletableFuture<FileInfo> putAsync(String key, InputStream content, PutOptions options);
 
