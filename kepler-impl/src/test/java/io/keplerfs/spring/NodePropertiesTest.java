@@ -84,7 +84,8 @@ class NodePropertiesTest {
         return Stream.of(KeplerOptions.Builder.class.getDeclaredMethods())
                 .filter(method -> Modifier.isPublic(method.getModifiers()) && !ONLY_IN_CODE.contains(method.getName()))
                 // Its properties have names that the user chooses. A test of its own has them.
-                .filter(method -> !method.getName().equals("targets"));
+                .filter(method -> !method.getName().equals("targets"))
+                .filter(method -> !method.getName().equals("toString"));
     }
 
     private static String nameOf(Method setter) {

@@ -78,6 +78,7 @@ class FastWritesTest {
 
         fast.start();
         fast.start();
+        world.runUntil(() -> !tasks().isEmpty(), Duration.ofSeconds(1));
 
         assertThat(tasks())
                 .singleElement()

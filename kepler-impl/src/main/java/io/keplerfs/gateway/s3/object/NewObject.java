@@ -1,18 +1,22 @@
 package io.keplerfs.gateway.s3.object;
 
 import io.keplerfs.FileInfo;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.gateway.s3.call.Call;
 import io.keplerfs.gateway.s3.call.RepeatedWrite;
 import io.keplerfs.gateway.s3.encryption.Encryption;
 import io.keplerfs.gateway.s3.permission.AccessNotes;
+import io.keplerfs.gateway.s3.protocol.Failures;
+import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Request;
 import io.keplerfs.gateway.s3.protocol.Tags;
 import io.keplerfs.gateway.s3.signature.ContentHashes;
 import java.io.InputStream;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -63,7 +67,7 @@ public record NewObject(String contentType, Map<String, String> metadata, Notes 
                         call,
                         addTo(conditions).withNotes(notesWith(hashes)),
                         options -> call.bucket().putAsync(call.request().key(), stored, options))
-                .exceptionallyCompose(Writes.explainCondition(call));
+                .exceptionallyCompose(explain(call));
     }
 
     /** @param hashes asked after the last byte */
@@ -74,7 +78,14 @@ public record NewObject(String contentType, Map<String, String> metadata, Notes 
                         call.request().key(),
                         encryption.encrypt(content, Encryption.WHOLE),
                         addTo(conditions).withNotesAtEnd(() -> notesWith(hashes.get())))
-                .exceptionallyCompose(Writes.explainCondition(call));
+                .exceptionallyCompose(explain(call));
+    }
+
+    /** A put needs no key, so all that it can miss is its bucket. */
+    private static Function<Throwable, CompletableFuture<FileInfo>> explain(Call call) {
+        return Failures.<FileInfo>as(
+                        NotFoundException.class, S3Error.NO_SUCH_BUCKET, "the bucket was deleted meanwhile")
+                .andThen(failed -> failed.exceptionallyCompose(Writes.explainCondition(call)));
     }
 
     private Notes notesWith(ContentHashes hashes) {
