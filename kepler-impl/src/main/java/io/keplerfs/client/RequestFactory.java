@@ -306,6 +306,10 @@ final class RequestFactory {
         VersionId version = options.version().orElseGet(this::newVersion);
         return checked(name + " v" + version, what -> {
             Headers.Builder headers = headers(options.timeout(), version, options.isRetry());
+            if (options.contentType().isEmpty()) {
+                // A gateway would take it for the unknown type of a browser, while a node refuses it.
+                throw new IllegalArgumentException("the content type is empty. Leave it out if the type is unknown");
+            }
             headers.add("Content-Type", options.contentType());
             headers.add(BytesHeader.NAME, BytesHeader.of(options.storedBytes()));
             FileHeaders.addMetadata(options.metadata(), headers);
