@@ -2,6 +2,7 @@ package io.keplerfs.cluster.view;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireReader;
@@ -32,6 +33,9 @@ final class RowImport {
     static final int FETCH_BYTES = 512 << 10;
 
     private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(30);
+
+    /** How often a fetch looks whether its owner can still respond. */
+    private static final Duration LOOK_AT_OWNER = Duration.ofSeconds(1);
 
     private final Loop loop;
     private final Rpc rpc;
@@ -105,6 +109,24 @@ final class RowImport {
                 });
     }
 
+    /** Fails early if the owner dies, because the pages of the other owners wait for this response. */
+    private <T> CompletableFuture<T> whileReachable(NodeId old, CompletableFuture<T> response) {
+        CompletableFuture<T> result = response.copy();
+        lookLater(old, result);
+        return result;
+    }
+
+    private void lookLater(NodeId old, CompletableFuture<?> response) {
+        Loop.Timer look = loop.schedule(LOOK_AT_OWNER, () -> {
+            if (rpc.reachable(old)) {
+                lookLater(old, response);
+            } else {
+                response.completeExceptionally(new UnavailableException("node " + old + " is unreachable"));
+            }
+        });
+        response.whenComplete((answer, failure) -> look.cancel());
+    }
+
     /**
      * Merges whole rows, which may be newer than those of the page. Completes with their keys. If values have grown, these are only
      * the first ones.
@@ -114,7 +136,7 @@ final class RowImport {
         return pace.room(bytes)
                 .thenCompose(room -> pace.turn(old, bytes))
                 // On a thin link, votes must not queue behind content.
-                .thenCompose(turn -> rpc.call(old, Lane.BULK, request.toMessage(), FETCH_TIMEOUT))
+                .thenCompose(turn -> whileReachable(old, rpc.call(old, Lane.BULK, request.toMessage(), FETCH_TIMEOUT)))
                 .thenApply(answer -> MovedRow.Page.read(new WireReader(answer.head()))
                         .orElseThrow(this::stageEnded)
                         .rows())
