@@ -131,6 +131,11 @@ public final class ReadChannel implements SeekableByteChannel {
         range.close();
     }
 
+    @Override
+    public String toString() {
+        return "SeekableByteChannel[" + file.info().key() + "]";
+    }
+
     private void requireOpen() throws ClosedChannelException {
         if (!open) {
             throw new ClosedChannelException();
