@@ -37,7 +37,7 @@ class MirrorSimulationTest {
             delimiter = ';',
             value = {
                 "CURSOR_BEFORE_DELIVERY; 7; at rest|no event",
-                "NO_SECOND_READ; 0; at rest",
+                "NO_SECOND_READ; 3; at rest",
                 "HEALED_NODE_IS_A_WITNESS; 0; after single nodes have healed",
                 "IGNORE_CLAIM; 0; the backup has lost",
                 "IGNORE_MARKS; 1; the backup has lost .* put back"
