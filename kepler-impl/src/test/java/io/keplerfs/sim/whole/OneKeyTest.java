@@ -347,7 +347,7 @@ class OneKeyTest {
         assertThat(fateWithoutAnswer(false)).isEqualTo("IndeterminateException, kept");
         assertThat(fateWithoutAnswer(true)).isEqualTo("IndeterminateException, kept");
         assertThat(Patch.named("FORWARDED_RETRY_UNAVAILABLE").plant().call(() -> fateWithoutAnswer(true)))
-                .isEqualTo("UnavailableException, released");
+                .isEqualTo("IndeterminateException, released");
     }
 
     /** The owner commits the put. Its sender is cut off before the answer, and another write has the turn of the key there. */
