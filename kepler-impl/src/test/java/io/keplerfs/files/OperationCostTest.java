@@ -19,6 +19,7 @@ import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.sim.SimNetwork;
 import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.values.Backlog;
 import io.keplerfs.spi.Store;
 import java.time.Duration;
 import java.util.HashMap;
@@ -136,6 +137,18 @@ class OperationCostTest {
         cluster.pass(Duration.ofSeconds(2));
 
         assertThat(cluster.liveBytes()).isEqualTo(3 * VirtualNode.CHUNK);
+    }
+
+    /** The end of a chain also brings the chunk to an owner that returns soon. Only the hint outlasts the put. */
+    @Test
+    void anOwnerThatStaysSilentHasAHintForItsChunk() {
+        VirtualCluster cluster = new OperationCosts(3).cluster;
+        cluster.network.courier((from, to, kind) -> to.equals(cluster.node(3).id()) ? SimNetwork.Courier.LOST : 0);
+        cluster.put(1, "a", new byte[VirtualNode.CHUNK]);
+
+        cluster.pass(Duration.ofSeconds(2));
+
+        assertThat(Backlog.copies(cluster.look(1, Store.Snapshot::backlog))).isOne();
     }
 
     @Test

@@ -16,7 +16,7 @@ class PlantedReleaseBugsTest {
             ConflictStore; Manifest.isOf(record.loser(), upload); false; ReleaseTest#theLoserOfAConflictIsKeptWhileItsOnlyCopyIsAway
             UploadCommit; else if (mayAppear); else if (mayAppear = false); ReleaseTest#aCommitInDoubtThatAppearsKeepsItsChunks
             UploadCommit; else if (mayAppear); else if (false); ReleaseTest#aCommitInDoubtThatNeverAppearsIsReleasedSoon
-            UploadCommit; upload.hintLacking(); upload.owners(); OperationCostTest#anOwnerThatStaysSilentGetsItsChunkFromTheQueue
+            UploadCommit; upload.hintLacking(); upload.owners(); OperationCostTest#anOwnerThatStaysSilentHasAHintForItsChunk
             Upload; write.awaited().isDone(); true; OperationCostTest#aPutWritesNoHintForAnOwnerThatIsALittleSlower
             UploadReferences; released == 0; false; LatePinTest#aPinThatArrivesAfterItsOnlyUnpinLeavesNothingForEver
             VersionAudit; current ? answered; false ? answered; ReleaseTest#theWalkRenewsTheReferencesOfACurrentVersion
