@@ -16,8 +16,9 @@ value() {
 
 # Runs Maven, and shows its output only if it fails. Most runs are short, so they start faster without the optimising compiler.
 maven() {
-  MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}" mvn -B "$@" > "$work/maven.log" 2>&1 && return
-  cat "$work/maven.log" >&2
+  local log=$work/maven-$BASHPID.log
+  MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}" mvn -B "$@" > "$log" 2>&1 && return
+  cat "$log" >&2
   fail "mvn $*"
 }
 
