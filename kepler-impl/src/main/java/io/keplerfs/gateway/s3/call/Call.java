@@ -1,5 +1,8 @@
 package io.keplerfs.gateway.s3.call;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.KeplerCluster;
@@ -7,6 +10,7 @@ import io.keplerfs.gateway.s3.permission.AclReader;
 import io.keplerfs.gateway.s3.permission.Permissions;
 import io.keplerfs.gateway.s3.protocol.Operation;
 import io.keplerfs.gateway.s3.protocol.Replies;
+import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Request;
 import io.keplerfs.gateway.s3.signature.Requester;
 import io.keplerfs.gateway.web.WebExchange.Step;
@@ -85,8 +89,16 @@ public final class Call {
         return Objects.requireNonNull(bucketInfo, "this operation has no bucket");
     }
 
-    boolean hasBucket() {
-        return bucketInfo != null;
+    /** The client decides how long its body takes. It must not reach a bucket that another user has made under this name meanwhile. */
+    public CompletableFuture<Boolean> requireSameBucket() {
+        if (bucketInfo == null) {
+            return completedFuture(true);
+        }
+        Instant createdAt = bucketInfo.createdAt();
+        return context.findBucket(bucketInfo.name())
+                .thenCompose(present -> present.createdAt().equals(createdAt)
+                        ? completedFuture(true)
+                        : failedFuture(S3Error.NO_SUCH_BUCKET.because("the bucket was deleted meanwhile")));
     }
 
     /** The cluster for this request. Its writes end when the client gives up. */

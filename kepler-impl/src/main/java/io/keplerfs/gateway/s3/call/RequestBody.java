@@ -1,9 +1,5 @@
 package io.keplerfs.gateway.s3.call;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
-import static java.util.concurrent.CompletableFuture.failedFuture;
-
-import io.keplerfs.BucketInfo;
 import io.keplerfs.base.wire.PushedStream;
 import io.keplerfs.gateway.s3.protocol.Failures;
 import io.keplerfs.gateway.s3.protocol.Operation;
@@ -16,7 +12,6 @@ import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.text.Xml;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpUtil;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +57,8 @@ public final class RequestBody {
                     .because("the body has " + length + " bytes, allowed are " + most)
                     .withDetail("MaxMessageLengthBytes", most);
         }
-        Consumer<byte[]> complete = bytes -> call.then(requireSameBucket(), same -> next.accept(checks.bytes(bytes)));
+        Consumer<byte[]> complete =
+                bytes -> call.then(call.requireSameBucket(), same -> next.accept(checks.bytes(bytes)));
         CollectedBody body =
                 length < 0 ? CollectedBody.upTo((int) most, complete) : new CollectedBody((int) length, complete);
         call.exchange().receive(body);
@@ -82,7 +78,7 @@ public final class RequestBody {
     /** The body as it comes, for a reader that decodes and verifies it itself. */
     public PushedStream raw() {
         requireLength();
-        return new CheckedEnd(call.exchange().receivePiped(), this::requireSameBucket);
+        return new CheckedEnd(call.exchange().receivePiped(), call::requireSameBucket);
     }
 
     private long requireLength() {
@@ -91,18 +87,5 @@ public final class RequestBody {
         } catch (RefusedRequestException refused) {
             throw Failures.explain(refused.problem());
         }
-    }
-
-    /** The client decides how long its body takes. It must not reach a bucket that another user has made under this name meanwhile. */
-    private CompletableFuture<Boolean> requireSameBucket() {
-        if (!call.hasBucket()) {
-            return completedFuture(true);
-        }
-        BucketInfo atStart = call.bucketInfo();
-        return call.context()
-                .findBucket(atStart.name())
-                .thenCompose(present -> present.createdAt().equals(atStart.createdAt())
-                        ? completedFuture(true)
-                        : failedFuture(S3Error.NO_SUCH_BUCKET.because("the bucket was deleted meanwhile")));
     }
 }

@@ -9,7 +9,6 @@ import io.keplerfs.gateway.s3.call.RepeatedWrite;
 import io.keplerfs.gateway.s3.encryption.Encryption;
 import io.keplerfs.gateway.s3.permission.AccessNotes;
 import io.keplerfs.gateway.s3.protocol.Failures;
-import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Request;
 import io.keplerfs.gateway.s3.protocol.Tags;
 import io.keplerfs.gateway.s3.signature.ContentHashes;
@@ -81,10 +80,12 @@ public record NewObject(String contentType, Map<String, String> metadata, Notes 
                 .exceptionallyCompose(explain(call));
     }
 
-    /** A put needs no key, so all that it can miss is its bucket. */
+    /** A put misses either its bucket, or the key that its condition names. */
     private static Function<Throwable, CompletableFuture<FileInfo>> explain(Call call) {
-        return Failures.<FileInfo>as(
-                        NotFoundException.class, S3Error.NO_SUCH_BUCKET, "the bucket was deleted meanwhile")
+        return Failures.<FileInfo, NotFoundException>on(
+                        NotFoundException.class,
+                        missing ->
+                                call.requireSameBucket().thenCompose(same -> CompletableFuture.failedFuture(missing)))
                 .andThen(failed -> failed.exceptionallyCompose(Writes.explainCondition(call)));
     }
 
