@@ -56,12 +56,12 @@ import org.junit.jupiter.api.io.TempDir;
  * Measures calls on paths beside the same calls on {@link Bucket}. Three processes run, and the one that measures has a heap of 128 MB.
  * The two sides alternate, and each figure is a median. The disk needs 6 × rounds × the size of the large file.
  *
- * <p>Options: {@code -Dmegabytes=1000 -Drounds=3 -Dsmall=500 -Dappends=10000 -Dfiles=100000 -Devents=200}. A size of 0 skips its part.
+ * <p>Options: {@code -Dmegabytes=1000 -Drounds=5 -Dsmall=500 -Dappends=10000 -Dfiles=100000 -Devents=200}. A size of 0 skips its part.
  */
 class PathFigures {
     private static final List<String> OPTIONS = List.of("megabytes", "rounds", "small", "appends", "files", "events");
     private static final long BYTES = Long.getLong("megabytes", 1000) * 1_000_000;
-    private static final int ROUNDS = Integer.getInteger("rounds", 3);
+    private static final int ROUNDS = Integer.getInteger("rounds", 5);
     private static final int SMALL_ROUNDS = Integer.getInteger("small", 500);
     private static final int APPENDS = Integer.getInteger("appends", 10_000);
     private static final int FILES = Integer.getInteger("files", 100_000);

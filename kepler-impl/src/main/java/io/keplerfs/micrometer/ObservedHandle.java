@@ -6,6 +6,7 @@ import io.keplerfs.Waiting;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.NodeMaintenance;
 import io.keplerfs.text.ContentHeaders;
+import io.keplerfs.work.EmbeddedUpload;
 import io.keplerfs.work.FleetingSnapshot;
 import io.micrometer.observation.Observation;
 import java.io.InputStream;
@@ -36,6 +37,7 @@ record ObservedHandle(Class<?> type, Object target, Spans spans, Subject subject
                         NodeMaintenance.class,
                         Waiting.Direct.class,
                         FleetingSnapshot.class,
+                        EmbeddedUpload.class,
                         ContentHeaders.Holder.class)
                 .filter(candidate -> candidate.isInstance(target))
                 .distinct()

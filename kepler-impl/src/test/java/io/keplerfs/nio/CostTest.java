@@ -11,6 +11,7 @@ import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
+import io.keplerfs.PartInfo;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
 import io.keplerfs.spi.Store;
@@ -169,6 +170,21 @@ class CostTest {
                         "PartUpload.put",
                         "PartUpload.complete");
         assertThat(sentBytes).isEqualTo(size);
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("busy")
+    void theFullPartsOfAChannelAreNotHashedForTheirTags() throws IOException {
+        Path file = KeplerFileSystems.of(bucket).getPath("/large");
+
+        try (FileChannel channel = FileChannel.open(file, CREATE, WRITE)) {
+            channel.write(ByteBuffer.allocate(2 * PartBuffer.MEMORY_BYTES + 1));
+        }
+
+        assertThat(bucket.snapshot("large", GetOptions.defaults()).parts())
+                .map(PartInfo::tag)
+                .startsWith("part-1", "part-2");
     }
 
     @Test

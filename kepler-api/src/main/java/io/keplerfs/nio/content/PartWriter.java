@@ -4,6 +4,7 @@ import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
+import io.keplerfs.Notes;
 import io.keplerfs.PartChoice;
 import io.keplerfs.PartInfo;
 import io.keplerfs.PartUpload;
@@ -12,6 +13,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
 import io.keplerfs.nio.protocol.Repeats;
+import io.keplerfs.work.EmbeddedUpload;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.io.InputStream;
@@ -61,7 +63,14 @@ final class PartWriter {
         inFlight.add(new InFlight(
                 number,
                 content,
-                Waiting.withoutCallbackExecutor(upload).putAsync(number, content.get(), PutOptions.defaults())));
+                Waiting.withoutCallbackExecutor(upload).putAsync(number, content.get(), withoutHash(number))));
+    }
+
+    /** A node hashes a part that comes without a tag a second time. Each number has one content here, so it can be the tag. */
+    private PutOptions withoutHash(int number) {
+        return upload instanceof EmbeddedUpload
+                ? PutOptions.defaults().withNotes(Notes.NONE.withTag("part-" + number))
+                : PutOptions.defaults();
     }
 
     void join(Piece range) throws IOException {
