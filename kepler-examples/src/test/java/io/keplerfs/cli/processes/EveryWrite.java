@@ -38,6 +38,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -76,6 +77,9 @@ final class EveryWrite implements AutoCloseable {
     /** Begun in the round before, so that other nodes and releases complete it. */
     private Optional<Unfinished> unfinished = Optional.empty();
 
+    /** Takes ten seconds while a node is away, so no round waits for it then. */
+    private CompletableFuture<Void> bucketDelete = CompletableFuture.completedFuture(null);
+
     private record Kept(String key, VersionId version, byte[] content, Hold hold) {}
 
     private record Unfinished(String key, String id, byte[] firstPart) {}
@@ -107,7 +111,7 @@ final class EveryWrite implements AutoCloseable {
         parts(bucket, folder);
         versions(client(writer).bucket(VAULT), client(reader).bucket(VAULT), "ledger-" + round / 4);
         objects(s3(writer), s3(reader), folder);
-        keysAndBuckets(client(writer), client(reader), round);
+        keysAndBuckets(client(writer), client(reader), round, allAreUp);
         follow(bucket);
     }
 
@@ -208,18 +212,32 @@ final class EveryWrite implements AutoCloseable {
                 end -> end.bucket(OBJECTS).key(parts).uploadId(id).multipartUpload(all -> all.parts(part)));
     }
 
-    /** Every second round removes the key and the bucket of the round before. */
-    private void keysAndBuckets(KeplerCluster writer, KeplerCluster other, int round) throws IOException {
+    /**
+     * Every second round removes the key and the bucket of the round before. While a node is away, each round removes that bucket, unless
+     * a delete is still running.
+     */
+    private void keysAndBuckets(KeplerCluster writer, KeplerCluster other, int round, boolean allAreUp)
+            throws IOException {
         if (round % 2 == 1) {
             ClusterAdmin.of(other)
                     .accessKeys()
                     .remove(keys.remove(keys.size() - 1).key().id());
+        }
+        if (allAreUp && round % 2 == 1) {
             other.deleteBucket(buckets.remove(buckets.size() - 1));
+        } else if (!allAreUp && bucketDelete.isDone()) {
+            awaitBucketDelete();
+            bucketDelete = other.deleteBucketAsync(buckets.remove(buckets.size() - 1));
         }
         keys.add(ClusterAdmin.of(writer)
                 .accessKeys()
                 .create(AccessKeyOptions.named("round-" + round).withRights(Rights.NONE.with(Right.READ, FILES))));
         buckets.add(writer.createBucket("round-" + round).name());
+    }
+
+    /** Waits for the delete that a round has left running, and throws its failure. */
+    void awaitBucketDelete() {
+        bucketDelete.join();
     }
 
     private void follow(Bucket bucket) throws IOException {
@@ -233,6 +251,7 @@ final class EveryWrite implements AutoCloseable {
 
     /** Checks that the cluster has exactly what was written. */
     void verify(Daemon node) throws IOException {
+        awaitBucketDelete();
         KeplerCluster client = client(node);
         verifyFiles(client.bucket(FILES));
         verifyVersions(client.bucket(VAULT));

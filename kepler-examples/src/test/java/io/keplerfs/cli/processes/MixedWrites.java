@@ -59,6 +59,7 @@ final class MixedWrites implements AutoCloseable {
 
     /** Returns when no call runs through this node, and no call needs it. */
     void avoid(Daemon stopping) {
+        awaitBucketDelete();
         use(all.stream().filter(node -> !node.equals(stopping)).toList());
     }
 
@@ -71,6 +72,16 @@ final class MixedWrites implements AutoCloseable {
         try {
             healthy = nodes;
             all.stream().filter(node -> !nodes.contains(node)).forEach(files::disconnect);
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    /** Waits for the delete of a bucket that a round has left running. */
+    void awaitBucketDelete() {
+        turn.lock();
+        try {
+            files.awaitBucketDelete();
         } finally {
             turn.unlock();
         }

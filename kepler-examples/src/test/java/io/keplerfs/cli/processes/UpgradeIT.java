@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,7 +47,7 @@ class UpgradeIT {
     @TempDir
     Path home;
 
-    private Path lastRelease;
+    private ReleasedJar lastRelease;
     private Daemons nodes;
     private MixedWrites writes;
 
@@ -59,12 +60,12 @@ class UpgradeIT {
     @ParameterizedTest
     @MethodSource("releases")
     void nodesAreUpdatedGoBackAndAreUpdatedAgainUnderWritesOfEveryKind(String commit) throws Exception {
-        lastRelease = Path.of(outputOf("../.ci/build-last-release", "--path", commit));
-        ToolCheck.require(Files.exists(lastRelease), "build the release first: .ci/build-last-release " + commit);
+        lastRelease = ReleasedJar.of(commit);
         nodes = Daemons.prepare(home, 3, SECRET);
         nodes.all()
                 .forEach(node ->
-                        node.with("NETWORK", "local").with("COMPRESS", "true").withJar(lastRelease));
+                        lastRelease.install(node).with("NETWORK", "local").with("COMPRESS", "true"));
+        lastRelease.recordClassesOf(nodes.a());
         try (S3Daemons cluster = S3Daemons.start(nodes);
                 MixedWrites started = MixedWrites.start(cluster)) {
             writes = started;
@@ -89,15 +90,9 @@ class UpgradeIT {
         }
     }
 
-    private static String outputOf(String... command) throws IOException, InterruptedException {
-        Process script = new ProcessBuilder(command).redirectErrorStream(true).start();
-        String output = new String(script.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-        assertThat(script.waitFor()).as(output).isZero();
-        return output;
-    }
-
     private UpgradeStatus update() throws Exception {
-        replace(nodes.a(), Daemon.JAR);
+        replace(nodes.a(), ReleasedJar::uninstall);
+        lastRelease.keepRecordedClasses();
         UpgradeStatus mixed = call(nodes.a(), ClusterUpgrade::hold);
         assertThat(mixed.members())
                 .extracting(UpgradeStatus.Member::newestLevel)
@@ -110,8 +105,8 @@ class UpgradeIT {
         assertThat(kepler(nodes.b(), "status", "--await-redundant", "3"))
                 .contains("any one of these nodes may be stopped");
 
-        replace(nodes.b(), Daemon.JAR);
-        replace(nodes.c(), Daemon.JAR);
+        replaceAfterBucketDelete(nodes.b(), ReleasedJar::uninstall);
+        replace(nodes.c(), ReleasedJar::uninstall);
         UpgradeStatus updated = call(nodes.c(), ClusterUpgrade::status);
         assertThat(updated.level()).isEqualTo(mixed.level());
         assertThat(updated.held()).isTrue();
@@ -173,15 +168,15 @@ class UpgradeIT {
     }
 
     private void goBack() throws Exception {
-        for (Daemon node : nodes.all()) {
-            replace(node, lastRelease);
-        }
+        replace(nodes.a(), lastRelease::install);
+        replaceAfterBucketDelete(nodes.b(), lastRelease::install);
+        replace(nodes.c(), lastRelease::install);
         writes.verifyThrough(nodes.a());
     }
 
     private void updateAgain() throws Exception {
         for (Daemon node : nodes.all()) {
-            replace(node, Daemon.JAR);
+            replace(node, ReleasedJar::uninstall);
         }
         assertThat(call(nodes.b(), ClusterUpgrade::status).held())
                 .as("the hold has outlasted the way back")
@@ -212,14 +207,14 @@ class UpgradeIT {
     }
 
     private void theLastReleaseIsRefused() throws Exception {
-        try (Daemon old = nodes.outsider("node-old")
+        try (Daemon old = lastRelease
+                .install(nodes.outsider("node-old"))
                 .with("NETWORK", "local")
-                .withJar(lastRelease)
                 .start()) {
             stop(nodes.c());
-            assertThat(nodes.c().withJar(lastRelease).start().awaitExit()).isNotZero();
+            assertThat(lastRelease.install(nodes.c()).start().awaitExit()).isNotZero();
             assertThat(nodes.c().log()).contains("use a release that is at least as new");
-            start(nodes.c(), Daemon.JAR);
+            start(nodes.c(), ReleasedJar::uninstall);
 
             await().atMost(Daemons.PATIENCE)
                     .failFast(old::requireRunning)
@@ -235,9 +230,16 @@ class UpgradeIT {
         }
     }
 
-    private void replace(Daemon node, Path jar) throws Exception {
+    private void replace(Daemon node, UnaryOperator<Daemon> release) throws Exception {
         stop(node);
-        start(node, jar);
+        start(node, release);
+    }
+
+    /** The node misses the whole delete of a bucket. After other stops, it may return in the middle of one. */
+    private void replaceAfterBucketDelete(Daemon node, UnaryOperator<Daemon> release) throws Exception {
+        stop(node);
+        writes.awaitBucketDelete();
+        start(node, release);
     }
 
     private void stop(Daemon node) throws Exception {
@@ -247,8 +249,8 @@ class UpgradeIT {
         node.awaitExit();
     }
 
-    private void start(Daemon node, Path jar) throws Exception {
-        node.withJar(jar).start();
+    private void start(Daemon node, UnaryOperator<Daemon> release) throws Exception {
+        release.apply(node).start();
         nodes.awaitRedundant();
         writes.useAll();
         writes.roundThrough(node);
