@@ -9,6 +9,7 @@ import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -36,9 +37,12 @@ class WholeNodeCostTest {
             pass();
             Bucket bucket = world.await(world.nodes.get(0).cluster().createBucketAsync(WholeSimulation.BUCKET));
             for (int file = 0; file < files; file++) {
-                world.await(bucket.putAsync(
+                CompletableFuture<?> put = bucket.putAsync(
                         "file-" + file,
-                        ByteBuffer.allocate(2 * WholeNode.INLINE).putInt(file).array()));
+                        ByteBuffer.allocate(2 * WholeNode.INLINE).putInt(file).array());
+                // Awaiting alone would let all nodes idle for a second after each put.
+                world.loop.runUntil(put::isDone, WATCHED);
+                world.await(put);
             }
             pass();
         }
