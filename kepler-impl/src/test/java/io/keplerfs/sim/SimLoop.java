@@ -2,9 +2,11 @@ package io.keplerfs.sim;
 
 import com.google.common.collect.Lists;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -28,6 +30,9 @@ public final class SimLoop {
     private record Note(long nanos, Supplier<String> what) {}
 
     private final PriorityQueue<Event> events = new PriorityQueue<>();
+    /** Most events have no delay. They arrive in their order, and so need no place in the heap. */
+    private final ArrayDeque<Event> immediate = new ArrayDeque<>();
+
     private final SplittableRandom random;
     private final List<Note> trace = new ArrayList<>();
     private long now;
@@ -51,23 +56,33 @@ public final class SimLoop {
     }
 
     public void after(long delayNanos, Runnable task) {
-        events.add(new Event(now + Math.max(0, delayNanos), sequence++, task));
+        Event event = new Event(now + Math.max(0, delayNanos), sequence++, task);
+        boolean inOrder =
+                delayNanos <= 0 && (immediate.isEmpty() || immediate.getLast().nanos() <= now);
+        (inOrder ? immediate : events).add(event);
     }
 
     /** Runs events until the condition holds or the virtual time has passed. Returns whether the condition holds. */
     public boolean runUntil(BooleanSupplier condition, Duration limit) {
         long end = now + limit.toNanos();
         while (!condition.getAsBoolean()) {
-            Event next = events.peek();
+            Queue<Event> queue = queueOfNext();
+            Event next = queue.peek();
             if (next == null || next.nanos() > end) {
                 now = end;
                 return false;
             }
-            events.remove();
+            queue.remove();
             now = next.nanos();
             next.task().run();
         }
         return true;
+    }
+
+    private Queue<Event> queueOfNext() {
+        boolean first =
+                !immediate.isEmpty() && (events.isEmpty() || immediate.element().compareTo(events.element()) < 0);
+        return first ? immediate : events;
     }
 
     /** Adds a line to the trace, with the virtual time. */
