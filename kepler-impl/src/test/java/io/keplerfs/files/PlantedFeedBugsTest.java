@@ -1,12 +1,14 @@
 package io.keplerfs.files;
 
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Plants a mistake in each rule of the change feed, and shows that a test finds it. */
 @Tag("long")
 @Tag("busy")
+@Isolated
 class PlantedFeedBugsTest {
     @ParameterizedTest
     @CsvSource(delimiter = ';', textBlock = """

@@ -7,6 +7,7 @@ import io.keplerfs.sim.PatchedCode;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Tag("long")
 @Tag("busy")
+@Isolated
 class PlantedJoinBugsTest {
     enum Bug {
         A_COPY_PINS_NOTHING(

@@ -11,12 +11,16 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import org.junit.platform.commons.support.ReflectionSupport;
 
-/** Compiles one class with a mistake, and runs a test of this package against it. */
+/** Compiles one class with a mistake, and runs a test of this package against it. The caller must be {@code @Isolated}. */
 final class PlantedSource {
     private PlantedSource() {}
 
     static void assertFound(String file, String right, String wrong, String test) {
-        assertThat(failureOf(test, Patch.replacing(file, right, wrong).plant()))
+        assertFound(test, Patch.replacing(file, right, wrong).plant().inPlace());
+    }
+
+    static void assertFound(String test, PatchedCode code) {
+        assertThat(failureOf(test, code))
                 .get()
                 .isInstanceOfAny(AssertionError.class, CompletionException.class, KeplerException.class);
     }

@@ -7,9 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Checks that no planted bug goes stale, and that a stale one cannot pass for a bug that was found. */
 @Tag("busy")
+@Isolated
 class PatchTest {
     @Test
     void everyPatchAppliesAndChangesItsClasses() {
@@ -67,6 +69,42 @@ class PatchTest {
         PatchedCode copy = new Patch("HARMLESS", "@@ RegisterWrite\n-hurried = true;\n+hurried = !false;").plant();
 
         assertThat(copy.call(PatchTest::events)).hasSizeGreaterThan(100).isEqualTo(events());
+    }
+
+    @Tag("long")
+    @Test
+    void aBugInPlaceChangesTheRunAsInACopyAndEndsWithItsStory() {
+        List<String> sound = events();
+        PatchedCode copy = Patch.replacing("AcceptorClient", "Duration.ofNanos(pause)", "Duration.ofNanos(pause + 1)")
+                .plant();
+        PatchedCode inPlace = copy.inPlace();
+
+        assertThat(inPlace.call(() -> PatchTest.class.getClassLoader().getName()))
+                .isEqualTo(PatchTest.class.getClassLoader().getName());
+        assertThat(inPlace.call(PatchTest::uncheckedEvents))
+                .isEqualTo(copy.call(PatchTest::uncheckedEvents))
+                .isNotEqualTo(sound);
+        assertThatIllegalStateException()
+                .isThrownBy(() -> inPlace.run(() -> {
+                    throw new IllegalStateException("the story fails");
+                }));
+        assertThat(events()).isEqualTo(sound);
+    }
+
+    @Tag("long")
+    @Test
+    void aPatchWithANewLambdaGetsACopy() {
+        PatchedCode code = new Patch("LAMBDA", "@@ RegisterWrite\n-hurried = true;\n+Runnable more = () -> {};")
+                .plant()
+                .inPlace();
+
+        assertThat(code.call(() -> PatchTest.class.getClassLoader().getName())).isEqualTo("LAMBDA");
+    }
+
+    private static List<String> uncheckedEvents() {
+        RegisterSimulation simulation = new RegisterSimulation(1, true, PlantedBugs.NONE);
+        simulation.run();
+        return List.copyOf(simulation.trace());
     }
 
     private static List<String> events() {

@@ -19,6 +19,8 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.tools.FileObject;
 import javax.tools.ForwardingJavaFileManager;
@@ -47,10 +49,12 @@ public final class PatchedCode {
     /** Code without a result, to be run in the copy. */
     public interface Scenario extends Runnable, Serializable {}
 
-    private final ClassLoader loader;
+    private final Loader loader;
+    private final boolean inPlace;
 
-    private PatchedCode(ClassLoader loader) {
+    private PatchedCode(Loader loader, boolean inPlace) {
         this.loader = loader;
+        this.inPlace = inPlace;
     }
 
     static synchronized PatchedCode compile(String name, Map<Path, String> sources) {
@@ -75,7 +79,17 @@ public final class PatchedCode {
                 .call()) {
             throw new IllegalStateException(name + " does not compile:\n" + errors);
         }
-        return new PatchedCode(new Loader(name, classes));
+        return new PatchedCode(new Loader(name, classes), false);
+    }
+
+    /**
+     * Runs stories in the caller's own classes, with the patched methods swapped in meanwhile. That spares the JVM loading and
+     * compiling a whole node again. A patch that a {@link ClassSwap} cannot apply still gets its copy.
+     *
+     * <p>The whole JVM has the bug during a story, so the test must be {@code @Isolated}. Static initializers do not run again.
+     */
+    public PatchedCode inPlace() {
+        return new PatchedCode(loader, true);
     }
 
     private static JavaFileObject unit(Path file, String text) {
@@ -90,12 +104,24 @@ public final class PatchedCode {
     /** Returns what the story returns with the bug, and throws what it throws. */
     @SuppressWarnings("unchecked") // The copy is the same lambda.
     public <T> T call(Story<T> story) {
-        return ((Supplier<T>) copyOf(story)).get();
+        return withBug(story, patched -> ((Supplier<T>) patched).get());
     }
 
     /** Throws what the scenario throws with the bug. */
     public void run(Scenario scenario) {
-        ((Runnable) copyOf(scenario)).run();
+        withBug(scenario, patched -> {
+            ((Runnable) patched).run();
+            return true;
+        });
+    }
+
+    private <T> T withBug(Serializable lambda, Function<Object, T> runner) {
+        Optional<ClassSwap> swap = inPlace ? ClassSwap.begin(loader.patched) : Optional.empty();
+        try {
+            return runner.apply(swap.isPresent() ? lambda : copyOf(lambda));
+        } finally {
+            swap.ifPresent(ClassSwap::end);
+        }
     }
 
     private Object copyOf(Serializable lambda) {

@@ -10,12 +10,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs some seeds of {@link MirrorSimulation}. {@code -Dseed=4711} replays one seed. */
 @Tag("busy")
 @Tag("long")
+@Isolated
 class MirrorSimulationTest {
     private static final long SEEDS_TO_FIND_A_BUG = 40;
 
@@ -45,6 +47,7 @@ class MirrorSimulationTest {
     void aPlantedBugIsFound(String bug, long knownSeed, String violation) {
         Patch.named(bug)
                 .plant()
+                .inPlace()
                 .run(() -> Seeds.hunt(
                         bug,
                         knownSeed,
@@ -66,6 +69,7 @@ class MirrorSimulationTest {
     void aPlantedBugOfThePauseIsFound(String bug, long knownSeed, String violation) {
         Patch.named(bug)
                 .plant()
+                .inPlace()
                 .run(() -> Seeds.hunt(bug, knownSeed, SEEDS_TO_FIND_A_BUG, seed -> {
                     List<String> found = new ArrayList<>();
                     SeedRuns.quietly(() -> found.addAll(new MirrorSimulation(seed).runPauses()));

@@ -11,12 +11,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs some seeds of {@link MixedLevels}. {@code -Dseed=4711} replays one seed and prints its events. */
 @Tag("long")
 @Tag("busy")
+@Isolated
 class MixedLevelsTest {
     private static final long SEEDS = Seeds.count(2);
     private static final Duration LENGTH = Duration.ofSeconds(20);
@@ -48,6 +50,7 @@ class MixedLevelsTest {
     void aPlantedBugIsFound(String bug, long knownSeed) {
         Patch.named(bug)
                 .plant()
+                .inPlace()
                 .run(() -> Seeds.hunt(
                         bug,
                         knownSeed,

@@ -7,6 +7,7 @@ import io.keplerfs.sim.whole.RandomOperator.Order;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Tag("long")
 @Tag("busy")
+@Isolated
 class PlantedMemberBugsTest {
     private static final long MOST_SEEDS = 100;
 
@@ -37,7 +39,7 @@ class PlantedMemberBugsTest {
         "ADVISES_NEWEST_DIRECTORIES_ALONE, ROLL_BACK, 4, nodes stay locked out"
     })
     void aRecordedSeedFindsTheBug(String bug, Order order, long recorded, String violation) {
-        PatchedCode planted = Patch.named(bug).plant();
+        PatchedCode planted = Patch.named(bug).plant().inPlace();
 
         Seeds.hunt(
                 bug,
