@@ -71,12 +71,15 @@ public final class CommandServer {
             variables.put(entry.split("=", 2)[0], entry.split("=", 2)[1]);
         }
         String words = Files.readString(call.resolve("arguments"));
+        String[] arguments = words.substring(0, words.length() - 1).split("\0", -1);
         try (InputStream in = Files.newInputStream(call.resolve("in"));
                 PrintStream out = new PrintStream(call.resolve("out").toFile(), UTF_8);
                 PrintStream err = new PrintStream(call.resolve("err").toFile(), UTF_8)) {
             CommandEnvironment.Connector connector = urls -> KeplerCluster.connect(urls, Credentials.from(variables));
-            return Kepler.commands(new CommandEnvironment(variables, in, out, err, false, connector, KeplerNode::start))
-                    .execute(words.substring(0, words.length() - 1).split("\0", -1));
+            return Kepler.commandsFor(
+                            arguments[0],
+                            new CommandEnvironment(variables, in, out, err, false, connector, KeplerNode::start))
+                    .execute(arguments);
         }
     }
 }

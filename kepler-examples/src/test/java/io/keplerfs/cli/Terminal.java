@@ -156,7 +156,10 @@ public final class Terminal {
                 watched,
                 new Connector(),
                 starter);
-        int exitCode = Kepler.commands(commandEnvironment).execute(arguments);
+        String name = ArgumentOrder.commandFirst(List.of(arguments)).stream()
+                .findFirst()
+                .orElse("");
+        int exitCode = Kepler.commandsFor(name, commandEnvironment).execute(arguments);
         return new Result(exitCode, text(out), text(err));
     }
 
