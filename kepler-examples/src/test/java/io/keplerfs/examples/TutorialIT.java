@@ -50,7 +50,15 @@ class TutorialIT {
             String java =
                     Path.of(System.getProperty("java.home"), "bin", "java").toString();
             String classPath = System.getProperty("java.class.path");
-            process = new ProcessBuilder(java, "-XX:TieredStopAtLevel=1", "-cp", classPath, "App.java", name, port)
+            process = new ProcessBuilder(
+                            java,
+                            "-XX:TieredStopAtLevel=1",
+                            "-XX:+UseSerialGC",
+                            "-cp",
+                            classPath,
+                            "App.java",
+                            name,
+                            port)
                     .directory(home.toFile())
                     .redirectOutput(output.toFile())
                     .redirectError(errors.toFile())

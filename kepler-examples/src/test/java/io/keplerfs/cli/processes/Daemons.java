@@ -22,6 +22,8 @@ final class Daemons implements AutoCloseable {
     /** Far more than a node needs to start or to catch up. On a busy machine, the start of a process alone can take a minute. */
     static final Duration PATIENCE = Duration.ofMinutes(5);
 
+    private static final Duration POLL = Duration.ofMillis(200);
+
     private final List<Daemon> all = new ArrayList<>();
     private final Path home;
     /** Settings that all nodes share. */
@@ -147,7 +149,8 @@ final class Daemons implements AutoCloseable {
             try {
                 await(daemon.label() + " sees a settled cluster")
                         .atMost(PATIENCE)
-                        .pollInterval(Duration.ofMillis(200))
+                        .pollDelay(daemon.equals(a()) ? POLL : Duration.ZERO)
+                        .pollInterval(POLL)
                         .failFast(daemon::requireRunning)
                         .ignoreExceptions()
                         .untilAsserted(() -> assertSettled(daemon));
@@ -184,7 +187,7 @@ final class Daemons implements AutoCloseable {
     void awaitThreeCopies(Duration timeout) {
         await("three copies of everything")
                 .atMost(timeout)
-                .pollInterval(Duration.ofMillis(200))
+                .pollInterval(POLL)
                 .untilAsserted(
                         () -> assertThat(ChunkFiles.of(all).withFewerThan(3)).isZero());
     }

@@ -47,6 +47,7 @@ final class ExampleShell implements AutoCloseable {
                         java,
                         Daemon.FIRST_COMPILER_ONLY,
                         "-XX:+UseSerialGC",
+                        ClassArchive.option(),
                         "-cp",
                         classPath,
                         CommandServer.class.getName()),

@@ -56,6 +56,7 @@ class S3ClientsIT {
                 home.resolve("keys"), List.of("default " + "A".repeat(42) + "E=", "other " + "B".repeat(42) + "E="));
         Daemons daemons = Daemons.prepare(
                 home, 3, Map.of("CLUSTER_SECRET", "correct horse battery staple", "S3_KEY_FILE", keys.toString()));
+        daemons.all().forEach(Daemon::withFastCrypto);
         certificate.giveTo(daemons.c());
         cluster = S3Daemons.start(daemons);
     }
@@ -178,6 +179,7 @@ class S3ClientsIT {
     private Map<String, String> variables(S3Endpoint endpoint, String bucket) {
         return Map.of(
                 "HOME", work.toString(),
+                "AWS_EC2_METADATA_DISABLED", "true",
                 "S3_URL", endpoint.url().toString(),
                 "AWS_ACCESS_KEY_ID", endpoint.keyId(),
                 "AWS_SECRET_ACCESS_KEY", endpoint.secret(),

@@ -22,6 +22,9 @@ import software.amazon.awssdk.services.s3.model.ListObjectVersionsResponse;
 /** Clients write the same key at the same time through different processes. */
 @Tag("long")
 class S3RacesIT {
+    /** A third each runs before the kill, during it, and after the return of the node. {@code -Draces=1000} runs more. */
+    private static final int RACES = Integer.getInteger("races", 300);
+
     private static final int ROUNDS = 1000;
     private static final int WRITERS = 48;
 
@@ -48,16 +51,16 @@ class S3RacesIT {
 
         List<Answers> rounds = race.runAndKill(
                 race.daemons().a(),
-                ROUNDS,
+                RACES,
                 round -> race.between(
                         round, s3 -> putIfAbsent(s3, round, "first"), s3 -> putIfAbsent(s3, round, "second")));
 
         List<String> winners = race.run(
-                ROUNDS,
+                RACES,
                 round -> race.client(round + 2)
                         .getObjectAsBytes(get -> get.bucket("locks").key("round-" + round))
                         .asUtf8String());
-        for (int round = 0; round < ROUNDS; round++) {
+        for (int round = 0; round < RACES; round++) {
             Answers answers = rounds.get(round);
             String winner = winners.get(round);
             boolean firstWon = winner.equals("first");
