@@ -44,15 +44,21 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Causes a problem, takes the command out of what the node prints, runs it, and checks that the problem is gone. */
 @Tag("long")
+@Execution(ExecutionMode.CONCURRENT)
 class AdviceTest {
     private static final UnaryOperator<KeplerOptions.Builder> AS_IS = UnaryOperator.identity();
     private static final byte[] CONTENT = "content".repeat(20_000).getBytes(UTF_8);
+
+    /** The threads of a node inherit the test that has started it. So no test follows advice from the log of another. */
+    private static final ThreadLocal<AdviceTest> OWNER = new InheritableThreadLocal<>();
 
     @TempDir
     private Path home;
@@ -68,6 +74,9 @@ class AdviceTest {
     private final AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
         @Override
         protected void append(ILoggingEvent event) {
+            if (!AdviceTest.this.equals(OWNER.get())) {
+                return;
+            }
             log.add(event.getFormattedMessage());
             if (event.getThreadName().startsWith("kepler-node-a-")) {
                 logOfNodeA.add(event.getFormattedMessage());
@@ -77,6 +86,7 @@ class AdviceTest {
 
     @BeforeEach
     void listen() {
+        OWNER.set(this);
         data = home.resolve("node data");
         nodes = LocalCluster.onDisk(data);
         appender.start();
@@ -87,6 +97,7 @@ class AdviceTest {
     void close() {
         nodes.close();
         logger.detachAppender(appender);
+        OWNER.remove();
     }
 
     private Terminal terminal() {
