@@ -13,16 +13,19 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
@@ -32,25 +35,34 @@ import picocli.CommandLine;
  * {@code kepler} command. Two spaces begin its comment. {@link ExampleScene} provides what it needs.
  */
 @Tag("long")
+@Execution(ExecutionMode.CONCURRENT)
 @EnabledOnOs(OS.LINUX)
 class HelpExamplesIT {
     /** These run for minutes or until Ctrl-C. {@code DemoTest} and {@code BenchIT} run them with less data. */
     private static final Set<String> ONLY_PARSED = Set.of("kepler", "demo", "bench");
 
-    private static ExampleShell shell;
+    /** Only for reading. */
+    private static final CommandLine KEPLER = Terminal.model();
 
-    @BeforeAll
-    static void startShell(@TempDir Path home) throws IOException {
-        shell = new ExampleShell(home);
+    /** The shells that no test uses now. A new one costs the start of a JVM. */
+    private static final Queue<ExampleShell> IDLE = new ConcurrentLinkedQueue<>();
+
+    @TempDir
+    private static Path homes;
+
+    private static ExampleShell takeShell() throws IOException {
+        ExampleShell idle = IDLE.poll();
+        return idle != null ? idle : new ExampleShell(Files.createTempDirectory(homes, "shell"));
     }
 
     @AfterAll
-    static void stopShell() {
-        shell.close();
+    static void stopShells() {
+        IDLE.forEach(ExampleShell::close);
+        IDLE.clear();
     }
 
     static Stream<String> commands() {
-        return Terminal.model().getSubcommands().keySet().stream()
+        return KEPLER.getSubcommands().keySet().stream()
                 .filter(name ->
                         !ONLY_PARSED.contains(name) && !Set.of("node", "help").contains(name));
     }
@@ -63,9 +75,8 @@ class HelpExamplesIT {
     }
 
     private static List<String> examplesOf(String command) {
-        CommandLine kepler = Terminal.model();
-        String[] footer = kepler.getSubcommands()
-                .getOrDefault(command, kepler)
+        String[] footer = KEPLER.getSubcommands()
+                .getOrDefault(command, KEPLER)
                 .getCommandSpec()
                 .usageMessage()
                 .footer();
@@ -93,11 +104,14 @@ class HelpExamplesIT {
     }
 
     private static void run(String command, boolean throughS3) throws Exception {
+        ExampleShell shell = takeShell();
         try (ExampleScene scene = new ExampleScene(command, shell)) {
             scene.set(throughS3);
             for (String example : examplesOf(command)) {
                 scene.run(example);
             }
+        } finally {
+            IDLE.add(shell);
         }
     }
 
@@ -131,17 +145,23 @@ class HelpExamplesIT {
 
     @Test
     void theExamplesThatRunForMinutesParse() throws IOException {
-        shell.clear();
-        Path words = shell.directory().resolve("words");
-        for (String example :
-                ONLY_PARSED.stream().flatMap(name -> examplesOf(name).stream()).toList()) {
-            shell.run("kepler() { printf '%s\\0' \"$@\" > words; }; " + example, () -> null);
+        ExampleShell shell = takeShell();
+        try {
+            shell.clear();
+            Path words = shell.directory().resolve("words");
+            for (String example : ONLY_PARSED.stream()
+                    .flatMap(name -> examplesOf(name).stream())
+                    .toList()) {
+                shell.run("kepler() { printf '%s\\0' \"$@\" > words; }; " + example, () -> null);
 
-            assertThat(Terminal.model()
-                            .parseArgs(Files.readString(words).split("\0"))
-                            .hasSubcommand())
-                    .as(example)
-                    .isTrue();
+                assertThat(Terminal.model()
+                                .parseArgs(Files.readString(words).split("\0"))
+                                .hasSubcommand())
+                        .as(example)
+                        .isTrue();
+            }
+        } finally {
+            IDLE.add(shell);
         }
     }
 }
