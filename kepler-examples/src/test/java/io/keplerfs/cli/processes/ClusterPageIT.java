@@ -19,9 +19,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Watches real nodes in the Cluster view while they die, return, join and leave. */
 @Tag("long")
+@Execution(ExecutionMode.CONCURRENT)
 class ClusterPageIT {
     static final String CALM = "Every file has its 3 replicas";
 
