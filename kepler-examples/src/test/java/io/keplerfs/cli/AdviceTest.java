@@ -57,6 +57,9 @@ class AdviceTest {
     private static final UnaryOperator<KeplerOptions.Builder> AS_IS = UnaryOperator.identity();
     private static final byte[] CONTENT = "content".repeat(20_000).getBytes(UTF_8);
 
+    /** Taken before the tests begin, because SLF4J gives other threads a substitute while it starts. */
+    private static final Logger LOGGER = (Logger) LoggerFactory.getLogger("io.keplerfs");
+
     /** The threads of a node inherit the test that has started it. So no test follows advice from the log of another. */
     private static final ThreadLocal<AdviceTest> OWNER = new InheritableThreadLocal<>();
 
@@ -65,7 +68,6 @@ class AdviceTest {
 
     private Path data;
     private LocalCluster nodes;
-    private final Logger logger = (Logger) LoggerFactory.getLogger("io.keplerfs");
     private final Queue<String> log = new ConcurrentLinkedQueue<>();
 
     /** Of the node that gets the commands. Another node may give its advice before this one has heard the cause. */
@@ -90,13 +92,13 @@ class AdviceTest {
         data = home.resolve("node data");
         nodes = LocalCluster.onDisk(data);
         appender.start();
-        logger.addAppender(appender);
+        LOGGER.addAppender(appender);
     }
 
     @AfterEach
     void close() {
         nodes.close();
-        logger.detachAppender(appender);
+        LOGGER.detachAppender(appender);
         OWNER.remove();
     }
 
