@@ -46,6 +46,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.parallel.ResourceAccessMode;
+import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.api.parallel.ResourceLockTarget;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
@@ -53,6 +56,7 @@ import org.slf4j.LoggerFactory;
 /** Causes a problem, takes the command out of what the node prints, runs it, and checks that the problem is gone. */
 @Tag("long")
 @Execution(ExecutionMode.CONCURRENT)
+@ResourceLock(value = AdviceTest.LOG, mode = ResourceAccessMode.READ, target = ResourceLockTarget.CHILDREN)
 class AdviceTest {
     private static final UnaryOperator<KeplerOptions.Builder> AS_IS = UnaryOperator.identity();
     private static final byte[] CONTENT = "content".repeat(20_000).getBytes(UTF_8);
@@ -60,8 +64,8 @@ class AdviceTest {
     /** Taken before the tests begin, because SLF4J gives other threads a substitute while it starts. */
     private static final Logger LOGGER = (Logger) LoggerFactory.getLogger("io.keplerfs");
 
-    /** The threads of a node inherit the test that has started it. So no test follows advice from the log of another. */
-    private static final ThreadLocal<AdviceTest> OWNER = new InheritableThreadLocal<>();
+    /** All nodes write to one log. So a test that reads it runs alone. */
+    static final String LOG = "log";
 
     @TempDir
     private Path home;
@@ -76,9 +80,6 @@ class AdviceTest {
     private final AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
         @Override
         protected void append(ILoggingEvent event) {
-            if (!AdviceTest.this.equals(OWNER.get())) {
-                return;
-            }
             log.add(event.getFormattedMessage());
             if (event.getThreadName().startsWith("kepler-node-a-")) {
                 logOfNodeA.add(event.getFormattedMessage());
@@ -88,7 +89,6 @@ class AdviceTest {
 
     @BeforeEach
     void listen() {
-        OWNER.set(this);
         data = home.resolve("node data");
         nodes = LocalCluster.onDisk(data);
         appender.start();
@@ -99,7 +99,6 @@ class AdviceTest {
     void close() {
         nodes.close();
         LOGGER.detachAppender(appender);
-        OWNER.remove();
     }
 
     private Terminal terminal() {
@@ -157,6 +156,7 @@ class AdviceTest {
     }
 
     @Test
+    @ResourceLock(LOG)
     void aSecretThatAnOlderReleaseReadWithItsQuotesIsReplaced() throws Exception {
         String meant = "k3Jq9ZxV7mWp2RtY8cLb";
         String literal = '"' + meant + '"';
@@ -258,6 +258,7 @@ class AdviceTest {
     }
 
     @Test
+    @ResourceLock(LOG)
     void theFilesOfASurvivorAreRestoredIntoReplacementsThatAreInService() throws Exception {
         startWithFile(3, AS_IS);
         nodes.close();
@@ -316,6 +317,7 @@ class AdviceTest {
     }
 
     @Test
+    @ResourceLock(LOG)
     void aMajorityThatWasPutBackIsForcedAndItsWebhookIsResumed() throws Exception {
         Queue<String> events = new ConcurrentLinkedQueue<>();
         HttpServer receiver = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -392,6 +394,7 @@ class AdviceTest {
     }
 
     @Test
+    @ResourceLock(LOG)
     void aSecretThatWasAddedAtRunTimeIsRemoved() throws Exception {
         startWithFile(1, AS_IS);
         NodeAdmin.of(nodes.a()).keys().add("a second secret of the cluster of this test");
@@ -428,6 +431,7 @@ class AdviceTest {
     }
 
     @Test
+    @ResourceLock(LOG)
     void theInitialKeyGetsItsNewSecret() throws Exception {
         String renewed = "b".repeat(40);
         startWithFile(1, options -> options.initialKey("advised", "a".repeat(40)));
