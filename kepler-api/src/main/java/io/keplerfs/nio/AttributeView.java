@@ -36,7 +36,7 @@ record AttributeView(BucketPath path, String name) implements PosixFileAttribute
 
     @Override
     public PosixFileAttributes readAttributes() throws IOException {
-        return DirectoryListing.attributesOf(path);
+        return DirectoryListing.attributesOf(AsyncWriters.stored(path));
     }
 
     @Override

@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.AsynchronousFileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributeView;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -33,10 +34,13 @@ class AsyncWritersTest {
             channel.write(ByteBuffer.wrap("!".getBytes(UTF_8)), 5).get();
             assertThat(Files.size(FILES.path("a"))).isEqualTo(6);
             channel.write(ByteBuffer.wrap("?".getBytes(UTF_8)), 6).get();
+            BasicFileAttributeView view = Files.getFileAttributeView(FILES.path("a"), BasicFileAttributeView.class);
+            assertThat(view.readAttributes().size()).isEqualTo(7);
+            channel.write(ByteBuffer.wrap(".".getBytes(UTF_8)), 7).get();
             Files.copy(FILES.path("a"), FILES.path("b"));
         }
 
-        assertThat(FILES.get("b")).isEqualTo("hello!?");
+        assertThat(FILES.get("b")).isEqualTo("hello!?.");
     }
 
     @Test
