@@ -188,9 +188,15 @@ final class RestoreWrites {
         Notes own = retention.apply(write.notes.withHold(Hold.NONE));
         return !write.hasFewerGrants && own.hold().equals(Hold.NONE)
                 ? given
-                : given.withContentType(write.file.contentType())
-                        .withMetadata(write.file.metadata())
-                        .withNotes(own.equals(Notes.NONE) ? own.with(S3Notes.ACL, "") : own);
+                : inheriting(given, write.file).withNotes(own.equals(Notes.NONE) ? own.with(S3Notes.ACL, "") : own);
+    }
+
+    /** Adds the content type and the metadata that a copy without notes would inherit. */
+    private static PutOptions inheriting(PutOptions given, FileInfo file) {
+        PutOptions typed = given.contentType().equals(FileInfo.DEFAULT_CONTENT_TYPE)
+                ? given.withContentType(file.contentType())
+                : given;
+        return given.metadata().isEmpty() ? typed.withMetadata(file.metadata()) : typed;
     }
 
     private List<FileResult> sendDeletes(List<Write> batch) throws KeplerException {

@@ -301,6 +301,25 @@ class WaysInTest {
     }
 
     @Test
+    void aRetainedRestoreKeepsTheDescriptionOfItsCaller() throws Exception {
+        Bucket bucket = newBucket(RETAINING);
+        FileInfo old = bucket.put(
+                KEY, OLD, PutOptions.defaults().withContentType("text/csv").withMetadata(Map.of("a", "b")));
+        TwoSites.awaitLaterThan(old.modifiedAt());
+        bucket.put(KEY, CONTENT);
+        PutOptions described =
+                PutOptions.defaults().withContentType("text/plain").withMetadata(Map.of("c", "d"));
+
+        PastFolder.of(ways.cluster, bucket.name(), KEY, old.modifiedAt())
+                .restore(FolderOptions.defaults().withPuts(described));
+
+        FileInfo restored = bucket.find(KEY).orElseThrow();
+        assertThat(restored.contentType()).isEqualTo("text/plain");
+        assertThat(restored.metadata()).isEqualTo(Map.of("c", "d"));
+        assertThat(restored.notes().hold().mode()).isEqualTo(Hold.Mode.COMPLIANCE);
+    }
+
+    @Test
     void aRepeatedRestoreAddsNoRetainedVersion() throws Exception {
         Bucket bucket = newBucket(RETAINING.withEncryption());
         FileInfo old = bucket.put(
