@@ -97,6 +97,55 @@ public final class Kepler implements Runnable, Subcommand.Parent {
 
     private static final int IMPORT_BUFFER_BYTES = 128 << 10;
 
+    private static final List<String> NAMES = List.of(
+            "demo",
+            "node",
+            "put",
+            "get",
+            "sync",
+            "ls",
+            "cat",
+            "du",
+            "find",
+            "tree",
+            "watch",
+            "cp",
+            "mv",
+            "rm",
+            "uploads",
+            "stat",
+            "versions",
+            "restore",
+            "conflicts",
+            "lock",
+            "gc",
+            "status",
+            "repair",
+            "scrub",
+            "compression",
+            "owners",
+            "drain",
+            "shrink",
+            "evict",
+            "force-view",
+            "upgrade",
+            "mb",
+            "rb",
+            "buckets",
+            "access",
+            "profile",
+            "link",
+            "keys",
+            "import",
+            "rewrap",
+            "mirror",
+            "webhook",
+            "backup",
+            "rebuild",
+            "bench",
+            "prepare",
+            "completion");
+
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
@@ -141,20 +190,11 @@ public final class Kepler implements Runnable, Subcommand.Parent {
         return variable.matches("(KEPLER|AWS)_.*") || NodeCommand.reads(variable);
     }
 
-    /** A node and the commands that scripts call often start alone. Reading the annotations of all others takes a third of a start. */
+    /** A command starts alone, unless it lists the others. Reading the annotations of all takes half of a start. */
     static CommandLine commandsFor(String name, CommandEnvironment environment) {
-        return switch (name) {
-            case "node" -> commands(environment, Stream.of(NodeCommand.spec(environment)));
-            case "put" -> commands(environment, Stream.of(new PutCommand()));
-            case "get" -> commands(environment, Stream.of(new GetCommand()));
-            case "sync" -> commands(environment, Stream.of(new SyncCommand()));
-            case "ls" -> commands(environment, Stream.of(new LsCommand()));
-            case "cat" -> commands(environment, Stream.of(new CatCommand()));
-            case "rm" -> commands(environment, Stream.of(new RmCommand()));
-            case "restore" -> commands(environment, Stream.of(new RestoreCommand()));
-            case "import" -> commands(environment, Stream.of(new ImportCommand()));
-            default -> commands(environment);
-        };
+        return NAMES.contains(name) && !name.equals("completion")
+                ? commands(environment, Stream.of(command(name, environment)))
+                : commands(environment);
     }
 
     @Override
@@ -164,56 +204,60 @@ public final class Kepler implements Runnable, Subcommand.Parent {
 
     /** Builds the command line with all commands. */
     static CommandLine commands(CommandEnvironment environment) {
-        return commands(
-                environment,
-                Stream.of(
-                        new DemoCommand(),
-                        NodeCommand.spec(environment),
-                        new PutCommand(),
-                        new GetCommand(),
-                        new SyncCommand(),
-                        new LsCommand(),
-                        new CatCommand(),
-                        new DuCommand(),
-                        new FindCommand(),
-                        new TreeCommand(),
-                        new WatchCommand(),
-                        new CpCommand(),
-                        new MvCommand(),
-                        new RmCommand(),
-                        new UploadsCommand(),
-                        new StatCommand(),
-                        new VersionsCommand(),
-                        new RestoreCommand(),
-                        new ConflictsCommand(),
-                        new LockCommand(),
-                        new GcCommand(),
-                        new StatusCommand(),
-                        new RepairCommand(),
-                        new ScrubCommand(),
-                        new CompressionCommand(),
-                        new OwnersCommand(),
-                        new DrainCommand(),
-                        new ShrinkCommand(),
-                        new EvictCommand(),
-                        new ForceViewCommand(),
-                        new UpgradeCommand(),
-                        new MbCommand(),
-                        new RbCommand(),
-                        new BucketsCommand(),
-                        new AccessCommand(),
-                        new ProfileCommand(),
-                        new LinkCommand(),
-                        new KeysCommand(),
-                        new ImportCommand(),
-                        new RewrapCommand(),
-                        new MirrorCommand(),
-                        new WebhookCommand(),
-                        new BackupCommand(),
-                        new RebuildCommand(),
-                        new BenchCommand(),
-                        new PrepareCommand(environment, Kepler::commands),
-                        new CompletionCommand(environment)));
+        return commands(environment, NAMES.stream().map(name -> command(name, environment)));
+    }
+
+    private static Object command(String name, CommandEnvironment environment) {
+        return switch (name) {
+            case "demo" -> new DemoCommand();
+            case "node" -> NodeCommand.spec(environment);
+            case "put" -> new PutCommand();
+            case "get" -> new GetCommand();
+            case "sync" -> new SyncCommand();
+            case "ls" -> new LsCommand();
+            case "cat" -> new CatCommand();
+            case "du" -> new DuCommand();
+            case "find" -> new FindCommand();
+            case "tree" -> new TreeCommand();
+            case "watch" -> new WatchCommand();
+            case "cp" -> new CpCommand();
+            case "mv" -> new MvCommand();
+            case "rm" -> new RmCommand();
+            case "uploads" -> new UploadsCommand();
+            case "stat" -> new StatCommand();
+            case "versions" -> new VersionsCommand();
+            case "restore" -> new RestoreCommand();
+            case "conflicts" -> new ConflictsCommand();
+            case "lock" -> new LockCommand();
+            case "gc" -> new GcCommand();
+            case "status" -> new StatusCommand();
+            case "repair" -> new RepairCommand();
+            case "scrub" -> new ScrubCommand();
+            case "compression" -> new CompressionCommand();
+            case "owners" -> new OwnersCommand();
+            case "drain" -> new DrainCommand();
+            case "shrink" -> new ShrinkCommand();
+            case "evict" -> new EvictCommand();
+            case "force-view" -> new ForceViewCommand();
+            case "upgrade" -> new UpgradeCommand();
+            case "mb" -> new MbCommand();
+            case "rb" -> new RbCommand();
+            case "buckets" -> new BucketsCommand();
+            case "access" -> new AccessCommand();
+            case "profile" -> new ProfileCommand();
+            case "link" -> new LinkCommand();
+            case "keys" -> new KeysCommand();
+            case "import" -> new ImportCommand();
+            case "rewrap" -> new RewrapCommand();
+            case "mirror" -> new MirrorCommand();
+            case "webhook" -> new WebhookCommand();
+            case "backup" -> new BackupCommand();
+            case "rebuild" -> new RebuildCommand();
+            case "bench" -> new BenchCommand();
+            case "prepare" -> new PrepareCommand(environment, Kepler::commands);
+            case "completion" -> new CompletionCommand(environment);
+            default -> throw new IllegalArgumentException("no command " + name);
+        };
     }
 
     private static CommandLine commands(CommandEnvironment environment, Stream<?> subcommands) {
