@@ -239,8 +239,8 @@
               <include>kepler-examples/*/src/*/java/**/*.java</include>
               <include>.ci/**/*.java</include>
             </includes>
+            <!-- It also removes unused imports. -->
             <palantirJavaFormat><version>${palantir.format.version}</version></palantirJavaFormat>
-            <removeUnusedImports/>
             <trimTrailingWhitespace/>
             <endWithNewline/>
           </java>
@@ -269,19 +269,12 @@
       </properties>
     </profile>
     <profile>
-      <!-- Error Prone, NullAway, and the checks of format and Javadoc. .ci/analysis runs them. -->
+      <!-- A part of .ci/analysis. It checks Javadoc, and writes the arguments with which that script runs Error Prone and NullAway. -->
       <id>analysis</id>
       <build>
         <plugins>
           <plugin>
-            <groupId>com.diffplug.spotless</groupId>
-            <artifactId>spotless-maven-plugin</artifactId>
-            <executions>
-              <execution><id>format</id><phase>test-compile</phase><goals><goal>check</goal></goals></execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <!-- Static analysis is a second compilation, with a class path and an output folder of its own. -->
+            <!-- Static analysis is a second compilation, which ends before it writes classes. -->
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-antrun-plugin</artifactId>
             <dependencies>
@@ -294,45 +287,36 @@
                 <phase>test-compile</phase>
                 <goals><goal>run</goal></goals>
                 <configuration>
-                  <target>
-                    <macrodef name="analyse">
-                      <attribute name="sources"/>
+                  <target xmlns:if="ant:if">
+                    <property name="analysis" location="${project.build.directory}/analysis"/>
+                    <macrodef name="arguments">
+                      <attribute name="part"/>
                       <attribute name="classpath"/>
                       <attribute name="nullaway"/>
                       <element name="only" implicit="true" optional="true"/>
                       <sequential>
-                        <delete dir="${project.build.directory}/analysis" quiet="true"/>
-                        <mkdir dir="${project.build.directory}/analysis"/>
-                        <javac srcdir="${project.basedir}" includes="@{sources}/**/*.java" excludes="**/module-info.java" sourcepath=""
-                               destdir="${project.build.directory}/analysis" classpathref="@{classpath}" release="${maven.compiler.release}"
-                               encoding="${project.build.sourceEncoding}" createMissingPackageInfoClass="false" includeantruntime="false" fork="true">
-                          <compilerarg value="-Xlint:all,-processing,-serial,-exports,-classfile,-path${lint.extra}"/>
-                          <compilerarg value="-Werror"/>
-                          <compilerarg line="-J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -J-Xms512m"/>
-                          <compilerarg value="-processorpath"/>
-                          <compilerarg pathref="maven.plugin.classpath"/>
-                          <compilerarg value="-XDcompilePolicy=simple"/>
-                          <compilerarg value="--should-stop=ifError=FLOW"/>
-                          <compilerarg value="-Xplugin:ErrorProne -XepAllErrorsAsWarnings -Xep:NullAway:@{nullaway} -Xep:FutureReturnValueIgnored:OFF -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:EqualsGetClass:OFF -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:AnnotatedPackages=io.keplerfs"/>
-                          <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED"/>
-                          <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED"/>
-                          <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED"/>
-                          <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED"/>
-                          <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED"/>
-                          <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED"/>
-                          <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED"/>
-                          <compilerarg value="-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED"/>
-                          <compilerarg value="-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED"/>
-                          <compilerarg value="-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED"/>
-                          <only/>
-                        </javac>
+                        <pathconvert property="sources.@{part}" pathsep=" " setonempty="false">
+                          <fileset dir="${project.basedir}" includes="src/@{part}/java/**/*.java" excludes="**/module-info.java"><only/></fileset>
+                          <globmapper from="*" to="'*'"/>
+                        </pathconvert>
+                        <echo file="${analysis}/@{part}.arguments" if:set="sources.@{part}">
+                          --release ${maven.compiler.release} -encoding ${project.build.sourceEncoding} -d '${analysis}'
+                          -classpath '${toString:@{classpath}}' -sourcepath '${analysis}'
+                          -Xlint:all,-processing,-serial,-exports,-classfile,-path${lint.extra} -Werror
+                          -proc:none -processorpath '${toString:maven.plugin.classpath}'
+                          -XDcompilePolicy=simple --should-stop=ifError=FLOW --should-stop=ifNoError=FLOW
+                          '-Xplugin:ErrorProne -XepAllErrorsAsWarnings -Xep:NullAway:@{nullaway} -Xep:FutureReturnValueIgnored:OFF -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:EqualsGetClass:OFF -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:AnnotatedPackages=io.keplerfs'
+                          ${sources.@{part}}
+                        </echo>
                       </sequential>
                     </macrodef>
-                    <analyse sources="src/main/java" classpath="maven.compile.classpath" nullaway="ERROR"/>
+                    <delete dir="${analysis}" quiet="true"/>
+                    <echo file="${analysis}/tools.path" message="${toString:maven.plugin.classpath}"/>
+                    <arguments part="main" classpath="maven.compile.classpath" nullaway="ERROR"/>
                     <!-- Tests that are older than this check are exempt. .ci/analysis passes a pattern for the others. -->
-                    <analyse sources="src/test/java" classpath="maven.test.classpath" nullaway="OFF">
+                    <arguments part="test" classpath="maven.test.classpath" nullaway="OFF">
                       <filename regex="${analysed.tests}"/>
-                    </analyse>
+                    </arguments>
                   </target>
                 </configuration>
               </execution>

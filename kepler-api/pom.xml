@@ -131,6 +131,7 @@
                       <arg value="-Xdoclint:all,-missing"/>
                       <arg value="-Werror"/>
                       <arg value="-quiet"/>
+                      <arg line="-J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC"/>
                     </javadoc>
                   </target>
                 </configuration>
