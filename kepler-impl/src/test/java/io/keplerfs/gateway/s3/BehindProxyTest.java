@@ -179,8 +179,14 @@ class BehindProxyTest {
         try (RealGateways cluster = behind("127.0.0.1");
                 S3Client.Connection connection = appOf(cluster).connect()) {
             connection
-                    .say("PUT /open HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n"
-                            + "X-Forwarded-For: 192.0.2.6\r\nX-Forwarded-For: 192.0.2.1\r\n\r\n")
+                    .say("""
+                            PUT /open HTTP/1.1\r
+                            Host: localhost\r
+                            Content-Length: 0\r
+                            X-Forwarded-For: 192.0.2.6\r
+                            X-Forwarded-For: 192.0.2.1\r
+                            \r
+                            """)
                     .answer()
                     .hasStatus(403);
 
