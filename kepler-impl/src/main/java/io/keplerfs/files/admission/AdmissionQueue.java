@@ -6,6 +6,8 @@ import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.register.Registers;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -14,9 +16,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -41,6 +45,8 @@ public final class AdmissionQueue implements NodeBudget.Limit {
 
     private static final Duration SWEEP_INTERVAL = Duration.ofMillis(50);
 
+    private static final int STARTS_PER_TASK = 16;
+
     private static final Comparator<Turn> BY_ARRIVAL = Comparator.comparingLong(turn -> turn.number);
 
     private final int leastRunning;
@@ -52,6 +58,7 @@ public final class AdmissionQueue implements NodeBudget.Limit {
 
     // The monitor guards all that follows, with the fields of turns and lanes. No future completes under it.
     private final Set<Turn> running = new LinkedHashSet<>();
+    private final Queue<Turn> starting = new ArrayDeque<>();
     private final Map<Object, Lane> lanes = new HashMap<>();
 
     /** The first kind is served next. No line is empty. */
@@ -61,6 +68,12 @@ public final class AdmissionQueue implements NodeBudget.Limit {
 
     /** Whether a call was refused at once, and none has entered since. The next one is then likely to be refused too. */
     private volatile boolean isRefusing;
+
+    /** Whether the last refusal has met a line that is too long for a flood. */
+    private volatile boolean hasBacklog;
+
+    /** Whether a caller is ending a wait. What follows on that refusal may be refused too, and must not recurse. */
+    private final AtomicBoolean sheds = new AtomicBoolean();
 
     /** No waiting call expires sooner. */
     private long nextExpiryNanos;
@@ -182,7 +195,10 @@ public final class AdmissionQueue implements NodeBudget.Limit {
         return switch (arrival) {
             case RUNS -> run(loop, turn, work);
             case WAITS -> turn.granted.thenCompose(granted -> run(loop, turn, work));
-            case REFUSED -> CompletableFuture.failedFuture(CompletionFailures.wrap(demand.refusalAtOnce()));
+            case REFUSED -> {
+                shedOne(loop, demand, turn.laneKey);
+                yield CompletableFuture.failedFuture(CompletionFailures.wrap(demand.refusalAtOnce()));
+            }
         };
     }
 
@@ -203,29 +219,58 @@ public final class AdmissionQueue implements NodeBudget.Limit {
         Object laneKey = demand.lane();
         long nowNanos = loop.nanoTime();
         synchronized (entrance) {
-            return refuses(loop, demand, laneKey, deadline.leftToWait().toNanos(), nowNanos);
+            if (!refuses(demand, laneKey, deadline.leftToWait().toNanos(), nowNanos)) {
+                return false;
+            }
         }
+        shedOne(loop, demand, laneKey);
+        return true;
     }
 
     private synchronized boolean refuses(
-            Loop loop, Demand demand, @Nullable Object laneKey, long longestWaitNanos, long nowNanos) {
+            Demand demand, @Nullable Object laneKey, long longestWaitNanos, long nowNanos) {
         flood.update(nowNanos);
-        Lane lane = laneKey == null ? null : lanes.get(laneKey);
-        Line line = lane == null || lane.inside < LANE_WIDTH ? lines.get(demand.kind()) : lane.outside;
+        Line line = lineBefore(demand, laneKey);
         if (line == null || !isTooLong(line, longestWaitNanos, nowNanos)) {
             isRefusing = false;
             return false;
         }
         isRefusing = true;
         countRefusal();
-        if (flood.isOn() && line.turns.size() > lengthInAFlood()) {
-            // The line has grown before the flood was known. It shrinks only while the flood lasts, so a single burst
-            // keeps its places.
-            Turn newest = line.turns.last();
-            withdraw(loop, newest);
-            newest.refuse(loop, newest.demand::refusalAtOnce);
-        }
+        hasBacklog = flood.isOn() && line.turns.size() > lengthInAFlood();
         return true;
+    }
+
+    private @Nullable Line lineBefore(Demand demand, @Nullable Object laneKey) {
+        Lane lane = laneKey == null ? null : lanes.get(laneKey);
+        return lane == null || lane.inside < LANE_WIDTH ? lines.get(demand.kind()) : lane.outside;
+    }
+
+    /**
+     * Lets a refused caller end one wait of a line that has grown before the flood was known. So the line shrinks only while the flood
+     * lasts, and a single burst keeps its places. On the loop, thousands of these refusals would hold up the calls that run.
+     */
+    private void shedOne(Loop loop, Demand demand, @Nullable Object laneKey) {
+        if (hasBacklog && sheds.compareAndSet(false, true)) {
+            try {
+                Turn newest = withdrawNewest(loop, demand, laneKey);
+                if (newest != null) {
+                    newest.granted.completeExceptionally(CompletionFailures.wrap(newest.demand.refusalAtOnce()));
+                }
+            } finally {
+                sheds.set(false);
+            }
+        }
+    }
+
+    private synchronized @Nullable Turn withdrawNewest(Loop loop, Demand demand, @Nullable Object laneKey) {
+        Line line = lineBefore(demand, laneKey);
+        if (line == null || line.turns.size() <= lengthInAFlood()) {
+            return null;
+        }
+        Turn newest = line.turns.last();
+        withdraw(loop, newest);
+        return newest;
     }
 
     private void countRefusal() {
@@ -234,7 +279,7 @@ public final class AdmissionQueue implements NodeBudget.Limit {
     }
 
     private synchronized Arrival arrive(Loop loop, Turn turn) {
-        if (refuses(loop, turn.demand, turn.laneKey, turn.expiryNanos - turn.sinceNanos, turn.sinceNanos)) {
+        if (refuses(turn.demand, turn.laneKey, turn.expiryNanos - turn.sinceNanos, turn.sinceNanos)) {
             return Arrival.REFUSED;
         }
         Lane lane = turn.laneKey == null ? null : lanes.get(turn.laneKey);
@@ -360,8 +405,25 @@ public final class AdmissionQueue implements NodeBudget.Limit {
             waiting--;
             next.sinceNanos = nowNanos;
             running.add(next);
-            loop.execute(() -> next.granted.complete(true));
+            if (starting.isEmpty()) {
+                loop.execute(() -> startSome(loop));
+            }
+            starting.add(next);
         }
+    }
+
+    /** Starts granted calls in groups. If hundreds took each step together, the disk would idle while the loop works, and vice versa. */
+    private void startSome(Loop loop) {
+        List<Turn> group = new ArrayList<>();
+        synchronized (this) {
+            while (group.size() < STARTS_PER_TASK && !starting.isEmpty()) {
+                group.add(starting.remove());
+            }
+            if (!starting.isEmpty()) {
+                loop.execute(() -> startSome(loop));
+            }
+        }
+        group.forEach(turn -> turn.granted.complete(true));
     }
 
     private void sweepLater(Loop loop) {

@@ -12,6 +12,7 @@ import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimProcess;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -225,6 +226,43 @@ class AdmissionQueueTest {
         assertThat(queue.load().refused()).isEqualTo(197);
         IntStream.range(0, 3).forEach(i -> end("a" + i));
         assertThat(started).containsOnlyKeys("a0", "a1", "a2");
+    }
+
+    @Test
+    void refusedCallersShedTheBacklogWithoutTheLoopAndWithoutRecursion() {
+        queue = new AdmissionQueue(1, 1, 10);
+        Demand patient = Demand.of(Demand.Kind.GET, Duration.ofHours(1));
+        List<Boolean> retries = new ArrayList<>();
+        IntStream.range(0, 100).forEach(i -> {
+            var waits = call("a" + i, patient);
+            if (!waits.isDone()) {
+                waits.whenComplete((result, failure) -> retries.add(refusesAtOnce(patient)));
+            }
+        });
+        pass(Flood.WINDOW.toMillis());
+
+        assertThat(refusesAtOnce(patient)).isTrue();
+
+        assertThat(retries).containsExactly(true);
+        assertThat(queue.load().waiting()).isEqualTo(9);
+    }
+
+    @Test
+    void theFirstOfManyGrantedCallsGetsAheadOfTheLast() {
+        queue = new AdmissionQueue(100, 100, 100);
+        IntStream.range(0, 100).forEach(i -> call("a" + i, GET));
+        List<String> steps = new ArrayList<>();
+        IntStream.range(0, 100)
+                .forEach(i -> inTurn(GET, () -> {
+                    steps.add("start " + i);
+                    loop.execute(() -> steps.add("commit " + i));
+                    return new CompletableFuture<>();
+                }));
+
+        started.values().forEach(call -> call.complete(true));
+        pass(10);
+
+        assertThat(steps).hasSize(200).containsSubsequence("start 0", "commit 0", "start 99", "commit 99");
     }
 
     @Test

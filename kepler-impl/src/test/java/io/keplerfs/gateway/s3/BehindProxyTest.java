@@ -178,17 +178,14 @@ class BehindProxyTest {
     void theAuditLogHasEveryLineOfForwardedFor() throws Exception {
         try (RealGateways cluster = behind("127.0.0.1");
                 S3Client.Connection connection = appOf(cluster).connect()) {
-            connection
-                    .say("""
+            connection.say("""
                             PUT /open HTTP/1.1\r
                             Host: localhost\r
                             Content-Length: 0\r
                             X-Forwarded-For: 192.0.2.6\r
                             X-Forwarded-For: 192.0.2.1\r
                             \r
-                            """)
-                    .answer()
-                    .hasStatus(403);
+                            """).answer().hasStatus(403);
 
             await().untilAsserted(() -> assertThat(lines.list)
                     .anySatisfy(line -> assertThat(line.getFormattedMessage())
