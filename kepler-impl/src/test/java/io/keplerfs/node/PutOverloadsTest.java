@@ -239,6 +239,7 @@ class PutOverloadsTest {
                     .toList();
             assertThat(puts.stream().filter(CompletableFuture::isDone).count()).isZero();
             assertThat(metric("kepler_limit_waiting", "limit=\"workers\"")).isEqualTo(isRemote ? 0 : 10_000 - 64);
+            assertThat(metric("kepler_admission_waiting", "")).isEqualTo(isRemote ? 0 : 10_000 - 64);
             release.complete(true);
 
             // Requests over HTTP cost much more, and the rest of them would wait in the same queue.

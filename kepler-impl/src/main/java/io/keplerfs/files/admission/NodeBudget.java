@@ -144,22 +144,21 @@ public final class NodeBudget {
                     "kepler_limit_refused_total", "requests that a limit has refused", label, load.refused));
         });
         all.sort(Comparator.comparing(Measure::name));
-        Load first = calls.load();
-        Load second = streams.load();
+        List<Load> entrances = List.of(calls.load(), streams.load(), workers.load());
         all.add(
                 0,
                 Measure.gauge(
                         "kepler_admission_waiting",
                         "calls that wait for their turn",
                         "",
-                        first.waiting + second.waiting));
+                        entrances.stream().mapToInt(Load::waiting).sum()));
         all.add(
                 1,
                 Measure.counter(
                         "kepler_admission_refused_total",
                         "calls that got no turn",
                         "",
-                        first.refused + second.refused));
+                        entrances.stream().mapToLong(Load::refused).sum()));
         return all;
     }
 
