@@ -82,6 +82,14 @@ public final class BucketRules {
         return encryption.get();
     }
 
+    /** For the settings that a restore applies. Without this, it would write plain files into a bucket that its owner has encrypted. */
+    public BucketSettings keepEncryptionIn(BucketSettings next) {
+        String rule = notes.get(S3Notes.ENCRYPTION);
+        return rule != null && encryption().isPresent() && of(next).encryption().isEmpty()
+                ? next.withNote(S3Notes.ENCRYPTION, rule)
+                : next;
+    }
+
     /** See {@link EncryptionRule#isNative}. */
     public boolean hasNativeEncryption() {
         return hasNativeEncryption.get();

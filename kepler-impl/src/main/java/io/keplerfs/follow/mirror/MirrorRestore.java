@@ -143,10 +143,11 @@ record MirrorRestore(
 
     /** Rules come after the files, because they would expire what the restore has yet to replace. */
     private static BucketSettings beforeFiles(BucketSettings backup, BucketSettings now, Optional<String> other) {
-        return SettingsRestore.withNotes(
+        BucketSettings applied = SettingsRestore.withNotes(
                 backup,
                 SettingsRestore.withVersioning(backup, now),
                 note -> !ExpiryNote.hasRules(note) && !(other.isPresent() && note.equals(S3Notes.POLICY)));
+        return BucketRules.of(now).keepEncryptionIn(applied);
     }
 
     /** Also says which settings no option would apply. */
@@ -156,6 +157,9 @@ record MirrorRestore(
                 (setting, why) -> found.computeIfPresent(setting, (same, how) -> how + ". " + why);
         if (hasOtherName) {
             explain.accept(SettingsRestore.nameOf(S3Notes.POLICY), "A bucket with another name never gets the policy");
+        }
+        if (!BucketRules.of(bucket).keepEncryptionIn(original).equals(original)) {
+            explain.accept(SettingsRestore.nameOf(S3Notes.ENCRYPTION), "A restore never turns it off");
         }
         if (options.time().isPresent()) {
             for (String note : List.of(ExpiryNote.RULES, S3Notes.LIFECYCLE)) {

@@ -113,7 +113,7 @@ record BucketRestore(
             Map<String, String> both =
                     new HashMap<>(now.withoutNote(ReservedNotes.RESTORING).notes());
             both.putAll(notes);
-            return new BucketSettings(now.versioning(), now.holds(), both);
+            return BucketRules.of(now).keepEncryptionIn(new BucketSettings(now.versioning(), now.holds(), both));
         };
         BucketSettings present = cluster.bucketInfo(name).settings();
         return (edit.apply(present).equals(present)

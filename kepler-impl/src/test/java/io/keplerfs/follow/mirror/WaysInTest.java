@@ -320,6 +320,21 @@ class WaysInTest {
     }
 
     @Test
+    void theSettingsOfAPlainBackupDoNotTurnEncryptionOff() throws Exception {
+        TwoSites two = new TwoSites(ways.cluster);
+        two.mirror("a");
+        Bucket bucket = newBucket(BucketSettings.DEFAULTS.withEncryption());
+
+        MirrorCopy.Report report = two.restore(
+                bucket.name(),
+                MirrorCopy.RestoreOptions.defaults().withApplySettings(true).withOverwrite(true));
+
+        assertThat(bucket.find("a").orElseThrow().isEncrypted()).isTrue();
+        assertThat(report.appliedSettings()).isEmpty();
+        assertThat(report.differingSettings().get("encryption")).contains("never turns it off");
+    }
+
+    @Test
     void aRepeatedRestoreAddsNoRetainedVersion() throws Exception {
         Bucket bucket = newBucket(RETAINING.withEncryption());
         FileInfo old = bucket.put(
