@@ -141,6 +141,8 @@ class PastFolderTest extends FolderCase {
         moment();
         overwrite("top/file");
         store("top/file.sig");
+        // The overwrite moves an inline version of 64 KiB into a page of the history, in the background.
+        await().until(() -> size < 65_536 || cluster.members().get(0).chunks() > 0);
         long chunks = cluster.members().get(0).chunks();
 
         FolderReport report = past("top/file", old.modifiedAt()).restore(DELETE);
