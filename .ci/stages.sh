@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Runs the stages of .ci/run, which sources this file. A stage is a command with a name, a log and its times.
+# Runs the stages of .ci/run and of its scripts, which source this file. A stage is a command with a name, a log and its times.
 
 logs=target/ci
 declare -A running

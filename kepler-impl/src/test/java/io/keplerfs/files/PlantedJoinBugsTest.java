@@ -138,7 +138,8 @@ class PlantedJoinBugsTest {
     @Test
     void withoutABugTheSameRunnerFindsNothing() {
         Bug any = Bug.values()[0];
-        PatchedCode unchanged = Patch.replacing(any.file, any.right, any.right).plant();
+        PatchedCode unchanged =
+                Patch.replacing(any.file, any.right, any.right).plant().inPlace();
         for (String test :
                 Stream.of(Bug.values()).map(bug -> bug.test).distinct().toList()) {
             assertThat(PlantedSource.failureOf(test, unchanged)).as(test).isEmpty();
