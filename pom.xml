@@ -374,6 +374,8 @@
               <doclint>all,-missing</doclint>
               <detectOfflineLinks>false</detectOfflineLinks>
               <quiet>true</quiet>
+              <!-- Javadoc 17 reads package-info.java in the encoding of the locale, whatever -encoding says. -->
+              <additionalJOption>-J-Dfile.encoding=UTF-8</additionalJOption>
             </configuration>
             <executions>
               <execution><id>javadoc</id><goals><goal>jar</goal></goals></execution>

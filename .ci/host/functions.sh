@@ -1,4 +1,4 @@
-# Shared by the scripts user-projects and footprint, which source it in the root of the clone.
+# Shared by the scripts that build with Maven, which source it in the root of the clone.
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -7,6 +7,10 @@ cp .ci/host/pom.xml "$work"
 fail() {
   echo "FAILED: $*" >&2
   exit 1
+}
+
+step() {
+  echo "[$SECONDS s] $*"
 }
 
 # The first value of this element in the root pom.

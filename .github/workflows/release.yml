@@ -12,6 +12,9 @@ jobs:
   all:
     uses: ./.github/workflows/run.yml
     with: { groups: all }
+  rehearsal:
+    uses: ./.github/workflows/run.yml
+    with: { groups: release recipes }
   check:
     runs-on: ubuntu-latest
     timeout-minutes: 20
@@ -27,7 +30,7 @@ jobs:
           [[ "$GITHUB_REF_NAME" != *-SNAPSHOT ]] || fail "a snapshot is no release"
           [ "$(value url)" = "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" ] || fail "pom.xml names $(value url), which is not this repository"
   central:
-    needs: [scan, all, check]
+    needs: [scan, all, rehearsal, check]
     runs-on: ubuntu-latest
     timeout-minutes: 45
     environment: central
@@ -48,7 +51,7 @@ jobs:
           CENTRAL_PASSWORD: ${{ secrets.CENTRAL_PASSWORD }}
           MAVEN_GPG_PASSPHRASE: ${{ secrets.GPG_PASSPHRASE }}
   draft:
-    needs: [scan, all, check]
+    needs: [scan, all, rehearsal, check]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     permissions: { contents: write, id-token: write, attestations: write }

@@ -56,7 +56,7 @@
   </build>
 
   <profiles>
-    <!-- Rolls the manifests of KeplerFS through, as root on Linux. A copy of the album needs neither this nor that test. -->
+    <!-- Runs the manifests of KeplerFS, for .ci/recipes/kubernetes. A copy of the album needs neither this nor that test. -->
     <profile>
       <id>kubernetes</id>
       <build>

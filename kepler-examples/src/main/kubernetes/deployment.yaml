@@ -1,6 +1,5 @@
 # The photo album, on disks that end with their pods. docs/operating/deploying.md has the steps.
 # Files are lost if two pods are lost at the same time. Use statefulset.yaml for files that you cannot make again.
-# KubernetesIT in the album rolls this file through.
 apiVersion: v1
 kind: Service
 metadata:

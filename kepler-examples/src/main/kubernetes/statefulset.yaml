@@ -1,5 +1,4 @@
 # The photo album, with a disk for each pod. docs/operating/deploying.md has the steps.
-# KubernetesIT in the album rolls this file through.
 apiVersion: v1
 kind: Service
 metadata:

@@ -19,11 +19,16 @@ record Manifest(@Nullable Object value) {
 
     /** Follows a path such as {@code spec.replicas}. */
     Manifest at(String path) {
-        Object found = value;
+        Manifest found = this;
         for (String key : path.split("\\.")) {
-            found = found instanceof Map<?, ?> map ? map.get(key) : null;
+            found = found.field(key);
         }
-        return new Manifest(found);
+        return found;
+    }
+
+    /** Takes one key, which may have dots. */
+    Manifest field(String key) {
+        return new Manifest(value instanceof Map<?, ?> map ? map.get(key) : null);
     }
 
     Stream<Manifest> items() {

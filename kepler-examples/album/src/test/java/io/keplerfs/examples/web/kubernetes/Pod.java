@@ -1,13 +1,14 @@
 package io.keplerfs.examples.web.kubernetes;
 
-import io.keplerfs.examples.web.AlbumClient;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.keplerfs.examples.web.kubernetes.PodNetwork.Namespace;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,20 +17,28 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs the album as the kubelet would run its container: in its own network, with its own hosts file, and with the environment,
- * volumes, probes, hook and grace period of the manifest. What would make the kubelet kill it is a {@link #fault}.
+ * Runs the album or the daemon as the kubelet would run its container: in its own network, with its own hosts file, and with the
+ * environment, volumes, probes, hook and grace period of the pod. What would make the kubelet kill it is a {@link #fault}.
  */
 final class Pod {
-    private static final Path JAR = Path.of("target", "album.jar").toAbsolutePath();
-    private static final Path JAVA = Path.of(System.getProperty("java.home"), "bin", "java");
-    private static final String SECRET = "mfrggzdfmztwq2lknnwg23tpobyxe43u";
+    private static final Path JAVA_BIN = Path.of(System.getProperty("java.home"), "bin");
+    private static final Path ALBUM = Path.of("target", "album.jar").toAbsolutePath();
+    private static final Path KEPLER = Path.of("..", "target", "kepler").toAbsolutePath();
+
+    /** Many pods share two cores. */
+    private static final String JVM_OPTIONS = "-Xmx256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC";
+
+    interface Secrets {
+        String value(String name, String key);
+    }
 
     final String name;
     final Namespace namespace;
-    final int revision;
 
-    private final Manifest workload;
+    private final Manifest spec;
     private final Manifest container;
+    private final Map<String, Path> claims;
+    private final Secrets secrets;
     private final Path home;
     private final Path root;
     private final Probe startup;
@@ -40,62 +49,92 @@ final class Pod {
     private volatile boolean terminating;
     private volatile String fault = "";
 
-    /** @param home folder for the files and logs of all pods */
-    Pod(String name, int revision, Manifest workload, Namespace namespace, Path home) throws IOException {
-        this.name = name;
-        this.revision = revision;
-        this.workload = workload;
+    /**
+     * @param claims the folder of each volume that outlasts the pod
+     * @param home folder for the files and logs of all pods
+     */
+    Pod(Manifest object, Namespace namespace, Map<String, Path> claims, Secrets secrets, Path home) throws IOException {
         this.namespace = namespace;
+        this.claims = claims;
+        this.secrets = secrets;
         this.home = home;
-        container =
-                workload.at("spec.template.spec.containers").items().findFirst().orElseThrow();
+        name = object.at("metadata.name").text();
+        spec = object.at("spec");
+        container = spec.at("containers").items().findFirst().orElseThrow();
         root = Files.createDirectories(home.resolve(namespace.name()));
+        Files.createSymbolicLink(root.resolve("kepler.jar"), KEPLER.resolve("lib/kepler.jar"));
         startup = new Probe(container, "startupProbe", namespace.address());
         liveness = new Probe(container, "livenessProbe", namespace.address());
         readiness = new Probe(container, "readinessProbe", namespace.address());
         knowHosts("");
-        process = exec(List.of(
-                JAVA.toString(), "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-jar", JAR.toString()));
+        process = exec(
+                image().startsWith("album:") ? List.of("java", "-jar", ALBUM.toString()) : List.of("kepler", "node"));
         kubelet.scheduleWithFixedDelay(() -> guarded(this::probe), 0, 100, TimeUnit.MILLISECONDS);
     }
 
+    String image() {
+        return container.at("image").text();
+    }
+
+    Map<String, Path> claims() {
+        return claims;
+    }
+
+    /** Runs a command as {@code kubectl exec} does, requires its success, and returns what it has printed. */
+    String run(String command) throws IOException, InterruptedException {
+        Process running = inPod(List.of(command.split(" "))).start();
+        String output = new String(running.getInputStream().readAllBytes(), UTF_8);
+        assertThat(running.waitFor()).as("%s%n%s", command, output).isZero();
+        return output;
+    }
+
     private Process exec(List<String> command) throws IOException {
+        return inPod(command).redirectOutput(Redirect.appendTo(log().toFile())).start();
+    }
+
+    private ProcessBuilder inPod(List<String> command) {
         List<String> line = new ArrayList<>(List.of("ip", "netns", "exec", namespace.name()));
         line.addAll(List.of("sh", "-c", "mount --bind hosts /etc/hosts && exec \"$@\"", "sh"));
         line.addAll(command);
         ProcessBuilder builder =
                 new ProcessBuilder(line).directory(root.toFile()).redirectErrorStream(true);
         Map<String, String> environment = builder.environment();
-        environment.keySet().retainAll(List.of("PATH"));
+        environment.clear();
+        environment.put("PATH", JAVA_BIN + ":" + KEPLER.resolve("bin") + ":" + System.getenv("PATH"));
+        environment.put("JAVA_TOOL_OPTIONS", JVM_OPTIONS);
         environment.put("HOSTNAME", name);
         container
                 .at("env")
                 .items()
                 .forEach(variable -> environment.put(variable.at("name").text(), value(variable)));
-        return builder.redirectOutput(Redirect.appendTo(log().toFile())).start();
+        return builder;
     }
 
     private String value(Manifest variable) {
+        Manifest secret = variable.at("valueFrom.secretKeyRef");
         if (variable.at("value").exists()) {
-            String value = variable.at("value").text();
-            return value.startsWith("/") ? onThisMachine(value).toString() : value;
-        } else if (variable.at("valueFrom.secretKeyRef").exists()) {
-            return SECRET;
+            return onThisMachine(variable.at("value").text());
+        } else if (secret.exists()) {
+            return secrets.value(secret.at("name").text(), secret.at("key").text());
         }
         return Map.of("metadata.name", name, "status.podIP", namespace.address())
                 .get(variable.at("valueFrom.fieldRef.fieldPath").text());
     }
 
-    /** Only a path on a claimed volume is the same for the next pod of this name. */
-    private Path onThisMachine(String path) {
-        Manifest claims = workload.at("spec.volumeClaimTemplates");
-        boolean isClaimed = container
+    /** Moves an absolute path into the folder of its claim, or else of this pod. Other text stays. */
+    private String onThisMachine(String text) {
+        if (!text.startsWith("/")) {
+            return text;
+        }
+        return container
                 .at("volumeMounts")
                 .items()
-                .filter(mount -> Path.of(path).startsWith(mount.at("mountPath").text()))
-                .anyMatch(mount ->
-                        claims.item("metadata.name", mount.at("name").text()).exists());
-        return (isClaimed ? home.resolve("claim-" + name) : root).resolve(path.substring(1));
+                .filter(mount -> Path.of(text).startsWith(mount.at("mountPath").text()))
+                .map(mount -> claims.getOrDefault(mount.at("name").text(), root))
+                .findFirst()
+                .orElse(root)
+                .resolve(text.substring(1))
+                .toString();
     }
 
     /** Writes over the file and pads it, because the pod has mounted it and may be reading it. */
@@ -125,13 +164,12 @@ final class Pod {
     /** Begins to stop the pod, and returns at once. */
     void delete() {
         terminating = true;
-        int graceSeconds =
-                workload.at("spec.template.spec.terminationGracePeriodSeconds").number(30);
+        int graceSeconds = spec.at("terminationGracePeriodSeconds").number(30);
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(graceSeconds);
         List<String> hook = container
                 .at("lifecycle.preStop.exec.command")
                 .items()
-                .map(Manifest::text)
+                .map(word -> onThisMachine(word.text()))
                 .toList();
         kubelet.execute(() -> guarded(() -> {
             if (!hook.isEmpty()
@@ -167,10 +205,6 @@ final class Pod {
     /** Empty while all is well. */
     String fault() {
         return fault;
-    }
-
-    AlbumClient client(Manifest port, Duration timeout) {
-        return new AlbumClient(namespace.address(), Probe.port(container, port), timeout);
     }
 
     Path log() {

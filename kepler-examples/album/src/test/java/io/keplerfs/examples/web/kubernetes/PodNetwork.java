@@ -25,16 +25,6 @@ final class PodNetwork implements AutoCloseable {
         ip("address add " + SUBNET + "1/24 dev " + BRIDGE);
     }
 
-    static boolean isAvailable() {
-        try {
-            tryIp("netns delete kp-check");
-            return tryIp("netns add kp-check").isEmpty()
-                    && tryIp("netns delete kp-check").isEmpty();
-        } catch (UncheckedIOException notInstalled) {
-            return false;
-        }
-    }
-
     Namespace add() {
         lastHost++;
         Namespace added = new Namespace("kp" + lastHost, SUBNET + lastHost);

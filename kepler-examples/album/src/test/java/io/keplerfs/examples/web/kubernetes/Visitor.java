@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.examples.web.AlbumClient;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,19 +15,20 @@ import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /** Adds a picture and looks at an earlier one, again and again, through any ready pod. It repeats a request until it succeeds. */
 final class Visitor implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(200);
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private record Added(String path, byte[] content) {}
 
     private interface Request {
-        HttpResponse<byte[]> send(AlbumClient pod) throws IOException, InterruptedException;
+        HttpResponse<byte[]> send(InetSocketAddress pod) throws IOException, InterruptedException;
     }
 
-    private final Controller controller;
+    private final Supplier<List<InetSocketAddress>> endpoints;
+    private final Site site;
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
     private final Random random = new Random(46);
     private final List<Added> added = new ArrayList<>();
@@ -37,8 +39,9 @@ final class Visitor implements AutoCloseable {
     private boolean failing;
     private boolean reads;
 
-    Visitor(Controller controller) {
-        this.controller = controller;
+    Visitor(Supplier<List<InetSocketAddress>> endpoints, Site site) {
+        this.endpoints = endpoints;
+        this.site = site;
         thread.scheduleWithFixedDelay(this::visit, 0, PAUSE.toMillis(), TimeUnit.MILLISECONDS);
     }
 
@@ -56,15 +59,14 @@ final class Visitor implements AutoCloseable {
     /** Pictures of up to 64 KiB are stored in their manifests, and larger ones in chunks. Both kinds occur. */
     private boolean write() throws IOException, InterruptedException {
         byte[] content = AlbumClient.picture("png", 10 + random.nextInt(290), random.nextLong());
-        Optional<HttpResponse<byte[]>> answer = send(pod -> pod.upload("noise.png", content));
-        answer.ifPresent(created ->
-                added.add(new Added(created.headers().firstValue("Location").orElseThrow(), content)));
+        Optional<HttpResponse<byte[]>> answer = send(pod -> site.upload(pod, content));
+        answer.ifPresent(created -> added.add(new Added(site.path(created), content)));
         return answer.isPresent();
     }
 
     private boolean read() throws InterruptedException {
         Added picture = added.get(random.nextInt(added.size()));
-        Optional<HttpResponse<byte[]>> answer = send(pod -> pod.get(picture.path()));
+        Optional<HttpResponse<byte[]>> answer = send(pod -> site.get(pod, picture.path()));
         answer.filter(served -> !Arrays.equals(served.body(), picture.content()))
                 .ifPresent(served -> wrongAnswers.add(served + " has other bytes"));
         return answer.isPresent();
@@ -72,7 +74,7 @@ final class Visitor implements AutoCloseable {
 
     /** Returns the answer, or nothing if the request has failed in a way that may pass. */
     private Optional<HttpResponse<byte[]>> send(Request request) throws InterruptedException {
-        List<AlbumClient> pods = controller.endpoints(TIMEOUT);
+        List<InetSocketAddress> pods = endpoints.get();
         if (pods.isEmpty()) {
             failures.add("no pod is ready");
             return Optional.empty();
@@ -92,7 +94,7 @@ final class Visitor implements AutoCloseable {
     /** Stops, prints the figures, and returns the longest time from the first attempt of a request to its success. */
     Duration stop() throws InterruptedException {
         thread.shutdown();
-        assertThat(thread.awaitTermination(2 * TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+        assertThat(thread.awaitTermination(2 * Site.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                 .isTrue();
         Duration gap = Duration.ofNanos(longestGapNanos);
         System.out.printf(
@@ -108,10 +110,10 @@ final class Visitor implements AutoCloseable {
 
     /** Call it after {@link #stop}. */
     void assertThatEveryPictureIsThere() throws IOException, InterruptedException {
-        List<AlbumClient> pods = controller.endpoints(TIMEOUT);
+        List<InetSocketAddress> pods = endpoints.get();
         for (int i = 0; i < added.size(); i++) {
             HttpResponse<byte[]> served =
-                    pods.get(i % pods.size()).get(added.get(i).path());
+                    site.get(pods.get(i % pods.size()), added.get(i).path());
             assertThat(Arrays.equals(served.body(), added.get(i).content()))
                     .as("%s has its bytes", served)
                     .isTrue();

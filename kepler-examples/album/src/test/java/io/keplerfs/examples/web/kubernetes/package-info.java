@@ -1,6 +1,6 @@
 /**
- * Runs the manifests of the album without Kubernetes. {@code Manifest} reads one, {@code Controller} starts and replaces its {@code
- * Pod}s on a {@code PodNetwork}, and {@code Visitor} uses the album meanwhile.
+ * Runs the manifests of KeplerFS without containers. A {@code Workload} applies one to the real {@code ControlPlane}, {@code Kubelet}
+ * runs its {@code Pod}s as processes on a {@code PodNetwork}, and a {@code Visitor} stores and reads pictures meanwhile.
  */
 @NullMarked
 package io.keplerfs.examples.web.kubernetes;
