@@ -46,6 +46,11 @@ class ForcedViewTest {
     }
 
     @Test
+    void lostFetchesOfValuesDoNotHoldUpTheMove() {
+        assertThat(new Story(51_842_800_257L).wrongAnswers()).isEmpty();
+    }
+
+    @Test
     void withoutTheBridgeItIsNot() {
         String bug = "FORCES_WITHOUT_BRIDGE";
         Patch.named(bug).plant().run(() -> Seeds.hunt(bug, 4, SEEDS * 8L, seed -> new Story(seed).wrongAnswers()));

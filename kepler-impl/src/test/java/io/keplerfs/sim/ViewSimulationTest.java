@@ -70,7 +70,7 @@ class ViewSimulationTest {
         "MERGES_FROM_ONE, 57, linearizable",
         "SETTLES_AT_ONCE, 3, linearizable",
         "EVICTS_BELOW_N, 52, fewer owners than copies",
-        "MINORITY_DECIDES, 111, ', others '"
+        "MINORITY_DECIDES, 117, ', others '"
     })
     void aBugOfTheProtocolIsFound(String bug, long knownSeed, String symptom) {
         Patch.named(bug)

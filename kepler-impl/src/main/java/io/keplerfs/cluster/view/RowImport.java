@@ -10,6 +10,7 @@ import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.spi.Lane;
+import io.keplerfs.spi.Message;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
@@ -32,8 +33,6 @@ final class RowImport {
     /** A fetch ends with the value that reaches this size. At the lowest bandwidth limit that takes five seconds. */
     static final int FETCH_BYTES = 512 << 10;
 
-    private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(30);
-
     /** How often a fetch looks whether its owner can still respond. */
     private static final Duration LOOK_AT_OWNER = Duration.ofSeconds(1);
 
@@ -43,6 +42,7 @@ final class RowImport {
     private final Views views;
     private final TransferPace pace;
     private final long stage;
+    private final FetchTimeouts timeouts = new FetchTimeouts();
 
     /** The registers whose values are on their way. A future completes when its fetch has ended in any way. */
     private final Map<RegisterKey, CompletableFuture<Void>> fetching = new HashMap<>();
@@ -109,6 +109,13 @@ final class RowImport {
                 });
     }
 
+    private CompletableFuture<Message> ask(NodeId old, Message request) {
+        long startNanos = loop.nanoTime();
+        // On a thin link, votes must not queue behind content.
+        return rpc.call(old, Lane.BULK, request, timeouts.of(old))
+                .whenComplete((answer, failure) -> timeouts.ended(old, Duration.ofNanos(loop.nanoTime() - startNanos)));
+    }
+
     /** Fails early if the owner dies, because the pages of the other owners wait for this response. */
     private <T> CompletableFuture<T> whileReachable(NodeId old, CompletableFuture<T> response) {
         CompletableFuture<T> result = response.copy();
@@ -135,8 +142,7 @@ final class RowImport {
         WireWriter request = MessageKind.SYNC_VALUES.request().int64(stage).list(keys, WireWriter::register);
         return pace.room(bytes)
                 .thenCompose(room -> pace.turn(old, bytes))
-                // On a thin link, votes must not queue behind content.
-                .thenCompose(turn -> whileReachable(old, rpc.call(old, Lane.BULK, request.toMessage(), FETCH_TIMEOUT)))
+                .thenCompose(turn -> whileReachable(old, ask(old, request.toMessage())))
                 .thenApply(answer -> MovedRow.Page.read(new WireReader(answer.head()))
                         .orElseThrow(this::stageEnded)
                         .rows())
