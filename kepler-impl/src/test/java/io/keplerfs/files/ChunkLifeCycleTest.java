@@ -47,6 +47,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -57,6 +58,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("long")
 @Tag("busy")
+@Isolated
 class ChunkLifeCycleTest {
     @Test
     void aCommittedUploadsReferencesAreConfirmedAtOnce() {
@@ -428,7 +430,7 @@ class ChunkLifeCycleTest {
     }
 
     private static void assertFailsWith(String bug, PatchedCode.Scenario scenario) {
-        PatchedCode patched = Patch.named(bug).plant();
+        PatchedCode patched = Patch.named(bug).plant().inPlace();
 
         assertThatThrownBy(() -> patched.run(scenario)).as(bug).isInstanceOf(AssertionError.class);
     }

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("long")
 @Tag("busy")
+@Isolated
 class SharedDirectoryModelTest {
     private static final List<AutoCloseable> STARTED = new ArrayList<>();
     private static final List<KeplerCluster> ONE = new ArrayList<>();
@@ -91,7 +93,7 @@ class SharedDirectoryModelTest {
     @ParameterizedTest
     @MethodSource("bugs")
     void aPlantedBugIsFound(String bug, String model, long recordedSeed) {
-        PatchedCode patched = Patch.named(bug).plant();
+        PatchedCode patched = Patch.named(bug).plant().inPlace();
 
         Seeds.hunt(bug, recordedSeed, 60, seed -> patched.call(() -> violationsOnNewNode(model, seed)));
     }

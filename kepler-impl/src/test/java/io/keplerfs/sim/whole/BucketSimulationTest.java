@@ -8,12 +8,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs some seeds of {@link BucketSimulation}. {@code -Dseed=4711} replays one seed. */
 @Tag("busy")
 @Tag("long")
+@Isolated
 class BucketSimulationTest {
     private static final long SEEDS_TO_FIND_A_BUG = 40;
 
@@ -33,6 +35,7 @@ class BucketSimulationTest {
     void aPlantedBugIsFound(String file, String right, String wrong, long knownSeed, String violation) {
         Patch.replacing(file, right, wrong)
                 .plant()
+                .inPlace()
                 .run(() -> Seeds.hunt(
                         wrong,
                         knownSeed,

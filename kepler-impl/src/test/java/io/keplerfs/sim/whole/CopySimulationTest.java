@@ -12,12 +12,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs {@link WholeSimulation} with many restored nodes and twins among its faults. {@code -Dseed=4711} replays one seed. */
 @Tag("long")
 @Tag("busy")
+@Isolated
 class CopySimulationTest {
     private static final long SEEDS = Seeds.count(3);
     private static final long SEEDS_TO_FIND_A_BUG = 10;
@@ -49,6 +51,7 @@ class CopySimulationTest {
     void aRestoreThatIsNotNoticedIsFound(String bug, long knownSeed) {
         Patch.named(bug)
                 .plant()
+                .inPlace()
                 .run(() -> Seeds.hunt(bug, knownSeed, SEEDS_TO_FIND_A_BUG, seed -> run(seed, new TreeMap<>())));
     }
 }

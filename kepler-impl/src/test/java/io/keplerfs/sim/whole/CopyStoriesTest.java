@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Starts copies of the disks of three simulated nodes: in their place, beside them, and while they are away. */
 @Tag("long")
 @Tag("busy")
+@Isolated
 class CopyStoriesTest {
     private static final String LARGE = "content in chunks ".repeat(200);
     private static final Duration MOMENT = Duration.ofSeconds(5);
@@ -158,7 +160,7 @@ class CopyStoriesTest {
     @ParameterizedTest
     @ValueSource(strings = {"restore-is-not-noticed", "votes-before-comparing", "marks-are-not-remembered"})
     void aPlantedBugLosesTheWrite(String bug) {
-        PatchedCode patched = Patch.named(bug).plant();
+        PatchedCode patched = Patch.named(bug).plant().inPlace();
 
         assertThat(patched.<String>call(() -> new CopyStoriesTest().readAfterRestore()))
                 .isEqualTo(MISSING);
@@ -372,6 +374,7 @@ class CopyStoriesTest {
     void aPlantedBugLetsTheTwinOfAStalledOriginalIn() {
         assertThat(Patch.named("stall-counts-as-absent")
                         .plant()
+                        .inPlace()
                         .<Boolean>call(() -> new CopyStoriesTest().twinGoesOnWhileItsOriginalIsPaused(4)))
                 .isTrue();
     }

@@ -12,12 +12,14 @@ import java.util.Comparator;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Drains nodes with good replicas while the replicas that stay are damaged. */
 @Tag("long")
 @Tag("busy")
+@Isolated
 class LastReplicaStoriesTest {
     private static MoveStory withDamageOnFirstNode(int size) {
         MoveStory story = new MoveStory(size);
@@ -47,7 +49,7 @@ class LastReplicaStoriesTest {
     @ParameterizedTest
     @ValueSource(strings = {"DRAIN_TRUSTS_CHUNKS", "DRAIN_TRUSTS_REGISTERS", "NO_REPAIR_FROM_DRAINING_NODES"})
     void eachPartOfTheCheckIsNeeded(String bug) {
-        var patched = Patch.named(bug).plant();
+        var patched = Patch.named(bug).plant().inPlace();
         assertThatThrownBy(() -> patched.run(() -> shrinkToDamagedNode(2))).isInstanceOf(AssertionError.class);
     }
 

@@ -25,10 +25,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** A member without data misses a change that nobody has waited for, and must still follow it. */
 @Tag("long")
 @Tag("busy")
+@Isolated
 class NonOwnerCacheTest {
     private final ClustersApart world = new ClustersApart(1, List.of(3));
     private final List<WholeNode> owners = List.copyOf(world.nodes);
@@ -192,7 +194,8 @@ class NonOwnerCacheTest {
 
     @Test
     void aMemberThatTrustsItsCacheIsFound() {
-        PatchedCode patched = Patch.named("NON_OWNER_TRUSTS_CACHED_BUCKET").plant();
+        PatchedCode patched =
+                Patch.named("NON_OWNER_TRUSTS_CACHED_BUCKET").plant().inPlace();
         List<PatchedCode.Scenario> stories = List.of(
                 () -> new NonOwnerCacheTest().aGetFindsTheFileOfARecreatedBucket(),
                 () -> new NonOwnerCacheTest().aDeletedBucketIsMissingAndNotEmpty(),
@@ -205,7 +208,7 @@ class NonOwnerCacheTest {
 
     @Test
     void aMemberThatKeepsFormerKeysIsFound() {
-        PatchedCode patched = Patch.named("KEYS_OUTLIVE_THEIR_CLUSTER").plant();
+        PatchedCode patched = Patch.named("KEYS_OUTLIVE_THEIR_CLUSTER").plant().inPlace();
         assertThatThrownBy(
                         () -> patched.run(() -> new NonOwnerCacheTest().theKeysOfItsFormerClusterEndWithThatCluster()))
                 .isInstanceOf(AssertionError.class);

@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Tag("long")
 @Tag("busy")
+@Isolated
 class PlantedNodeBugsTest {
     private static final long MOST_SEEDS = 20;
     private static final String NOT_DURABLE = "acknowledged with";
@@ -82,7 +84,7 @@ class PlantedNodeBugsTest {
     @Test
     void aRecordedSeedFindsThatTheAnswerOfAChainIsNoAck() {
         String bug = "CHAIN_ANSWER_COUNTS";
-        PatchedCode planted = Patch.named(bug).plant();
+        PatchedCode planted = Patch.named(bug).plant().inPlace();
 
         long seed = Seeds.hunt(bug, 0, MOST_SEEDS, tried -> planted.call(() -> violationsWithBrokenChains(tried)));
 

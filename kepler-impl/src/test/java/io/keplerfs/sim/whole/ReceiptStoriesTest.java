@@ -37,6 +37,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -45,6 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Writes and reads of chunks whose owners change in the middle of the call, in virtual time. */
 @Tag("long")
 @Tag("busy")
+@Isolated
 class ReceiptStoriesTest {
     private static final String KEY = "file";
     private static final PutOptions PATIENT = PutOptions.defaults().withTimeout(Duration.ofMinutes(5));
@@ -331,7 +333,7 @@ class ReceiptStoriesTest {
     }
 
     private static void assertFound(String patch, String symptom, PatchedCode.Scenario story) {
-        PatchedCode planted = Patch.named(patch).plant();
+        PatchedCode planted = Patch.named(patch).plant().inPlace();
         assertThatThrownBy(() -> planted.run(story))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining(symptom);

@@ -20,6 +20,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -28,6 +29,7 @@ import org.slf4j.LoggerFactory;
  */
 @Tag("long")
 @Tag("busy")
+@Isolated
 class RecoveryAdviceTest {
     private static final Duration UNTIL_DEAD = Duration.ofSeconds(30);
 
@@ -114,7 +116,8 @@ class RecoveryAdviceTest {
     void nodesThatWerePutBackServeAgainWithOrWithoutTheirNewerDirectories() {
         putBackTwoOfThree(true);
         putBackTwoOfThree(false);
-        PatchedCode patched = Patch.named("ADVISES_NEWEST_DIRECTORIES_ALONE").plant();
+        PatchedCode patched =
+                Patch.named("ADVISES_NEWEST_DIRECTORIES_ALONE").plant().inPlace();
         assertThatThrownBy(() -> patched.run(() -> putBackTwoOfThree(true))).isInstanceOf(AssertionError.class);
     }
 

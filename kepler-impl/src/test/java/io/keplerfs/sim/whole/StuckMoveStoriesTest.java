@@ -12,10 +12,12 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Moves data onto disks that are too small or damaged. Each order is refused, or ends without a forced view. */
 @Tag("long")
 @Tag("busy")
+@Isolated
 class StuckMoveStoriesTest {
     /** Room for a few writes above the limit for new files, and for a small part of the files of a story. */
     private static final long LITTLE_ROOM = (128 << 20) + (6 << 20);
@@ -34,7 +36,7 @@ class StuckMoveStoriesTest {
     }
 
     private static void assertFindsBug(String name, PatchedCode.Scenario story) {
-        PatchedCode patched = Patch.named(name).plant();
+        PatchedCode patched = Patch.named(name).plant().inPlace();
         assertThatThrownBy(() -> patched.run(story)).isInstanceOf(AssertionError.class);
     }
 

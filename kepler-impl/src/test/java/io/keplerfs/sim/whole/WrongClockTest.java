@@ -31,10 +31,12 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** One of three nodes has a wrong wall clock. Nothing may go early, and all must still go in its time. */
 @Tag("long")
 @Tag("busy")
+@Isolated
 class WrongClockTest {
     private static final Duration AGE = Duration.ofMinutes(30);
     private static final Duration FAR = Duration.ofDays(40);
@@ -169,7 +171,7 @@ class WrongClockTest {
     }
 
     private static void assertFound(String bug, PatchedCode.Scenario... stories) {
-        PatchedCode patched = Patch.named(bug).plant();
+        PatchedCode patched = Patch.named(bug).plant().inPlace();
         assertThat(stories)
                 .allSatisfy(
                         story -> assertThatThrownBy(() -> patched.run(story)).isInstanceOf(AssertionError.class));
