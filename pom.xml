@@ -150,6 +150,8 @@
             <arg>-Xlint:all,-processing,-serial,-requires-automatic,-requires-transitive-automatic,-exports,-classfile${lint.extra}</arg>
             <arg>-Werror</arg>
             <arg>-parameters</arg>
+            <!-- With invokedynamic, the JVM would generate code for each kind of concatenation while a node starts. -->
+            <arg>-XDstringConcat=inline</arg>
           </compilerArgs>
         </configuration>
       </plugin>

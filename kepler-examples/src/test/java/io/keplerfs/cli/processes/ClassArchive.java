@@ -1,27 +1,25 @@
 package io.keplerfs.cli.processes;
 
-import static org.awaitility.Awaitility.await;
-
-import io.keplerfs.Bucket;
-import io.keplerfs.KeplerCluster;
-import io.keplerfs.cli.daemon.FreePorts;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
+import java.util.Set;
 
 /**
- * Archives the classes that a node and a command load, once for each jar. The tests start hundreds of processes, and the archive saves
+ * Archives the classes and lambdas that busy nodes and commands load, once for each jar. The tests start hundreds of processes, and the archive saves
  * 40 % of each start.
  */
 final class ClassArchive {
+    /** A JVM with this option lists its classes, and runs without the archive. */
+    static final String RECORD = "-XX:DumpLoadedClassList=";
+
     private static final Path DIRECTORY = Daemon.JAR.resolveSibling("class-archive");
 
     private ClassArchive() {}
@@ -44,50 +42,36 @@ final class ClassArchive {
     }
 
     private static List<String> loadedClasses(Path home) throws IOException {
-        Daemon node = new Daemon("archive", home, FreePorts.next(), FreePorts.next(), FreePorts.next());
-        Process running = record(home, "node.txt", node.settings(), "node", "--exit-with-stdin");
-        try {
-            await().atMost(Daemons.PATIENCE)
-                    .failFast(() -> !running.isAlive())
-                    .until(() -> record(home, "command.txt", Map.of(), "mb", "files", "--url", node.url())
-                                    .waitFor()
-                            == 0);
-            useFiles(node);
-        } finally {
-            running.destroy();
-            running.onExit().join();
+        Daemons nodes = Daemons.prepare(home, 2, Map.of());
+        nodes.all().forEach(node -> node.withJvmOptions(List.of(RECORD + home.resolve(node.label() + ".txt"))));
+        try (S3Daemons cluster = S3Daemons.start(nodes);
+                EveryWrite writes = EveryWrite.create(cluster)) {
+            writes.round(0, nodes.a(), nodes.b(), true);
+            writes.round(1, nodes.b(), nodes.a(), true);
+            writes.verify(nodes.a());
+            record(home, "status", "--url", nodes.a().url());
+            record(home, "ls", "files", "--url", nodes.a().url());
         }
-        // The numbers of the classes in two lists would collide.
-        return Stream.concat(
-                        Files.readAllLines(home.resolve("node.txt")).stream(),
-                        Files.readAllLines(home.resolve("command.txt")).stream())
-                .map(line -> line.replaceFirst(" id: .*", ""))
-                .distinct()
-                .toList();
+        Set<String> classes = new LinkedHashSet<>();
+        for (String list : List.of("node-a", "node-b", "status", "ls")) {
+            // The numbers of the classes in two lists would collide.
+            Files.readAllLines(home.resolve(list + ".txt"))
+                    .forEach(line -> classes.add(line.replaceFirst(" id: .*", "")));
+        }
+        return List.copyOf(classes);
     }
 
-    /** Lets the node load the classes that most tests need. */
-    private static void useFiles(Daemon node) throws IOException {
-        try (KeplerCluster cluster = node.connect()) {
-            Bucket bucket = cluster.bucket("files");
-            for (int sizeBytes : List.of(1, 300_000)) {
-                bucket.put("file", new byte[sizeBytes]);
-                try (InputStream content = bucket.open("file")) {
-                    content.readAllBytes();
-                }
-            }
-            bucket.list("").forEach(file -> {});
-            bucket.delete("file");
-            cluster.status();
-        }
-    }
-
-    private static Process record(Path home, String list, Map<String, String> settings, String... arguments)
-            throws IOException {
-        List<String> command = new ArrayList<>(
-                List.of("-XX:DumpLoadedClassList=" + home.resolve(list), "-jar", Daemon.JAR.toString()));
+    private static void record(Path home, String... arguments) throws IOException {
+        List<String> command =
+                new ArrayList<>(List.of(RECORD + home.resolve(arguments[0] + ".txt"), "-jar", Daemon.JAR.toString()));
         command.addAll(List.of(arguments));
-        return Daemon.java(command, settings, home.resolve("log"));
+        run(command, home);
+    }
+
+    private static void run(List<String> command, Path home) throws IOException {
+        if (Daemon.java(command, Map.of(), home.resolve("log")).onExit().join().exitValue() != 0) {
+            throw new IOException("the classes cannot be archived. See " + home.resolve("log"));
+        }
     }
 
     private static Path dump(List<String> classes, Path home) throws IOException {
@@ -99,9 +83,7 @@ final class ClassArchive {
                 "-XX:SharedArchiveFile=" + archive,
                 "-cp",
                 Daemon.JAR.toString());
-        if (Daemon.java(command, Map.of(), home.resolve("log")).onExit().join().exitValue() != 0) {
-            throw new IOException("the classes cannot be archived. See " + home.resolve("log"));
-        }
+        run(command, home);
         return archive;
     }
 }

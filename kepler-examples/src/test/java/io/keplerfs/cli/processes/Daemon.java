@@ -27,6 +27,9 @@ final class Daemon implements AutoCloseable {
     /** Most of these processes live for seconds, so the second compiler would cost more than it gains. */
     static final String FIRST_COMPILER_ONLY = "-XX:TieredStopAtLevel=1";
 
+    /** Compiling is a quarter of what such a process costs. */
+    private static final List<String> LITTLE_INLINING = List.of("-XX:C1MaxInlineSize=10", "-XX:C1MaxInlineLevel=2");
+
     /** Lets the second compiler work on hashes and ciphers alone. It needs no profiles for them. */
     private static final List<String> FAST_CRYPTO = List.of(
             "-XX:TieredStopAtLevel=4",
@@ -66,7 +69,11 @@ final class Daemon implements AutoCloseable {
 
     /** Halves the cost of large files, but makes the start and small requests dearer. */
     Daemon withFastCrypto() {
-        jvmOptions = FAST_CRYPTO;
+        return withJvmOptions(FAST_CRYPTO);
+    }
+
+    Daemon withJvmOptions(List<String> options) {
+        jvmOptions = options;
         return this;
     }
 
@@ -221,7 +228,7 @@ final class Daemon implements AutoCloseable {
     private static List<String> jarArguments(Path jar, List<String> jvmOptions, List<String> arguments)
             throws IOException {
         List<String> command = new ArrayList<>(jvmOptions);
-        if (jar.equals(JAR)) {
+        if (jar.equals(JAR) && jvmOptions.stream().noneMatch(option -> option.startsWith(ClassArchive.RECORD))) {
             command.addAll(List.of(ClassArchive.option(), "-Xlog:cds*=off"));
         }
         command.addAll(List.of("-jar", jar.toString()));
@@ -237,6 +244,7 @@ final class Daemon implements AutoCloseable {
     private static List<String> javaCommand(List<String> arguments) {
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         List<String> command = new ArrayList<>(List.of(java, "-Xmx256m", FIRST_COMPILER_ONLY, "-XX:+UseSerialGC"));
+        command.addAll(LITTLE_INLINING);
         command.addAll(arguments);
         return command;
     }
