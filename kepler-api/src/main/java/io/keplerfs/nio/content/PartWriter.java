@@ -27,8 +27,8 @@ import java.util.function.Supplier;
 
 /** Sends the parts of one upload in their order. A step waits for a cluster that is unavailable. Not thread-safe. */
 final class PartWriter {
-    /** The second part travels while a node waits for the last fsync of the first. */
-    private static final int MOST_IN_FLIGHT = 2;
+    /** Six chunks, as many as the put of a stream has on their way. */
+    private static final int MOST_IN_FLIGHT = 3;
 
     private final PartUpload upload;
     private final String name;
