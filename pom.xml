@@ -99,6 +99,7 @@
     <surefire.includes>**/*Test.java</surefire.includes>
     <surefire.excludes>**/*Figures.java</surefire.excludes>
     <surefire.forks>4</surefire.forks>
+    <failsafe.forks>2</failsafe.forks>
     <!-- All modules share the settings of JUnit and Logback, which the test-jar leaves out. -->
     <test.configuration>${maven.multiModuleProjectDirectory}/kepler-api/target/test-classes</test.configuration>
     <!-- Tests with these tags. docs/internals/testing.md explains them. -->
@@ -180,8 +181,8 @@
           <skipITs>${skipTests}</skipITs>
           <additionalClasspathElements>${test.configuration}</additionalClasspathElements>
           <groups>${test.groups}</groups>
-          <forkCount>2</forkCount>
-          <!-- UpgradeIT takes by far the longest. It starts early, so that the other fork has work until the end. -->
+          <forkCount>${failsafe.forks}</forkCount>
+          <!-- UpgradeIT takes by far the longest. It starts early, so that the other forks have work until the end. -->
           <runOrder>reversealphabetical</runOrder>
           <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dtest.log=target/it-${surefire.forkNumber}.log ${surefire.jvm.extra}</argLine>
         </configuration>
