@@ -50,8 +50,9 @@ public record ViewStatus(
                 .filter(id -> id.toString().equals(name))
                 .findFirst()
                 .orElseThrow(() -> new NotFoundException("'" + name + "' matches " + found.size() + " members of view "
-                        + epoch
-                        + (found.isEmpty() ? ". A node that owns no data is in no view, and can simply be stopped" : "")
+                        + epoch + ", which has "
+                        + members.stream().map(Member::label).toList()
+                        + (found.isEmpty() ? ". A node without data is in no view, and needs no drain" : "")
                         + (departed.isEmpty()
                                 ? ""
                                 : ". Removed nodes are found by their id, as in 'kepler drain ID --cancel', which takes one back: "

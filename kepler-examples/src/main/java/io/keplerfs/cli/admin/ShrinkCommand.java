@@ -45,6 +45,7 @@ public final class ShrinkCommand extends ViewCommand {
         } catch (InterruptedException interrupted) {
             throw interruption();
         }
+        output().note("the other nodes have handed over all data, and can be stopped");
     }
 
     private void showProgress(long left) {

@@ -530,7 +530,15 @@ class ClientCommandsTest {
     void aShrinkShowsItsProgress() {
         Result shrunk = terminal.run("shrink", "--keep", "node-a");
         assertThat(shrunk.exitCode()).isZero();
-        assertThat(shrunk.err()).contains("12 chunks and manifests to hand over and verify");
+        assertThat(shrunk.err())
+                .containsSubsequence("12 chunks and manifests to hand over and verify", "can be stopped");
+    }
+
+    @Test
+    void aMisspelledNodeIsRefusedWithTheNamesOfTheMembers() {
+        Result refused = terminal.run("shrink", "--keep", "node-aa");
+        assertThat(refused.exitCode()).isEqualTo(3);
+        assertThat(refused.err()).contains("[node-a, node-b]");
     }
 
     @Test
