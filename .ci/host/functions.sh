@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Shared by the scripts that build with Maven, which source it in the root of the clone.
 
 work=$(mktemp -d)
