@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Measures {@code kepler put -r} against {@code rclone copy} to the S3 port of the same node, of three processes. The runs alternate,
  * and include the start of each program. Each run gets other bytes, because the nodes would not store the same ones again.
- * docs/performance.md has the command.
+ * docs/internals/scale.md has the command.
  */
 class FolderFigures {
     private static final int ROUNDS = Integer.getInteger("rounds", 3);
