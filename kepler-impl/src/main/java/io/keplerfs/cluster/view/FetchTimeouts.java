@@ -1,5 +1,6 @@
 package io.keplerfs.cluster.view;
 
+import io.keplerfs.base.async.Times;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.Map;
@@ -17,8 +18,8 @@ final class FetchTimeouts {
 
     /** Twice as long as the last fetch has taken, whether it has succeeded or not. */
     Duration of(NodeId old) {
-        long nanos = 2 * lastFetch.getOrDefault(old, Duration.ZERO).toNanos();
-        return Duration.ofNanos(Math.max(SHORTEST.toNanos(), Math.min(LONGEST.toNanos(), nanos)));
+        Duration twice = lastFetch.getOrDefault(old, Duration.ZERO).multipliedBy(2);
+        return Times.max(SHORTEST, Times.min(LONGEST, twice));
     }
 
     void ended(NodeId old, Duration took) {
