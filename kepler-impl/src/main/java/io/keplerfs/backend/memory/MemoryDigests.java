@@ -1,7 +1,7 @@
 package io.keplerfs.backend.memory;
 
+import io.keplerfs.backend.memory.MemoryTables.CellId;
 import io.keplerfs.backend.memory.MemoryTables.ReferenceId;
-import io.keplerfs.spi.AcceptedBallot;
 import io.keplerfs.spi.Digest;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.DigestKind;
@@ -15,7 +15,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Computes digests from the tables, each time anew, because tables in memory are small. */
+/** Sums the items of the partitions in question, each time anew, because tables in memory are small. */
 final class MemoryDigests {
     private MemoryDigests() {}
 
@@ -37,10 +37,8 @@ final class MemoryDigests {
 
     private static Stream<Map.Entry<DigestCell, Digest>> items(MemoryTables tables, DigestKind kind, int from, int to) {
         return kind == DigestKind.REGISTERS
-                ? registers(tables)
-                        .map(item -> Map.entry(DigestCell.of(item.key()), item.digest()))
-                        .filter(item -> item.getKey().partition() >= from
-                                && item.getKey().partition() < to)
+                ? registers(tables, from * DigestCell.PER_PARTITION, to * DigestCell.PER_PARTITION)
+                        .map(item -> Map.entry(DigestCell.at(kind, item.getKey().cell()), item.getValue()))
                 : references(tables, from * DigestCell.PER_PARTITION, to * DigestCell.PER_PARTITION)
                         .map(reference -> Map.entry(
                                 DigestCell.of(reference.chunk()),
@@ -50,10 +48,13 @@ final class MemoryDigests {
                                         isLive(tables, reference.chunk()))));
     }
 
-    static Stream<AcceptedBallot> registers(MemoryTables tables) {
-        return tables.registers.values().stream()
-                .filter(DigestCell::counts)
-                .map(row -> new AcceptedBallot(row.key(), row.accepted()));
+    /** The digests of the registers in the cells of these indexes. */
+    static Stream<Map.Entry<CellId, Digest>> registers(MemoryTables tables, int fromCell, int toCell) {
+        return tables
+                .byCell
+                .subMap(CellId.firstOf(fromCell), CellId.firstOf(Math.max(fromCell, toCell)))
+                .entrySet()
+                .stream();
     }
 
     /** Live references in the cells of these indexes. Cells follow each other as chunk ids do. */

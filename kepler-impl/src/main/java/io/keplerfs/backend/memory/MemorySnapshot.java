@@ -361,8 +361,9 @@ public class MemorySnapshot implements Store.Snapshot {
 
     @Override
     public final List<AcceptedBallot> registersIn(DigestCell cell) {
-        return MemoryDigests.registers(tables())
-                .filter(item -> DigestCell.of(item.key()).equals(cell))
+        return MemoryDigests.registers(tables(), cell.index(), cell.index() + 1)
+                .map(item -> register(item.getKey().key()))
+                .map(row -> new AcceptedBallot(row.key(), row.accepted()))
                 .toList();
     }
 

@@ -1,6 +1,8 @@
 package io.keplerfs.backend.memory;
 
 import io.keplerfs.spi.ChunkRow;
+import io.keplerfs.spi.Digest;
+import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.QueueRow;
@@ -26,6 +28,7 @@ final class MemoryTables {
     final NavigableMap<RegisterKey, RegisterRow> registers = new TreeMap<>();
     final NavigableMap<RegisterKey, Long> stamps = new TreeMap<>();
     final NavigableMap<StampId, RegisterKey> byStamp = new TreeMap<>();
+    final NavigableMap<CellId, Digest> byCell = new TreeMap<>();
     final NavigableMap<ChunkId, StoredBytes> chunks = new TreeMap<>();
     final ReferenceIndex references = new ReferenceIndex();
     final QueueIndex queue = new QueueIndex();
@@ -90,6 +93,24 @@ final class MemoryTables {
         @Override
         public int compareTo(StampId other) {
             return ORDER.compare(this, other);
+        }
+    }
+
+    /** Sorts the registers that digests count by the index of their cell. */
+    record CellId(int cell, RegisterKey key) implements Comparable<CellId> {
+        private static final RegisterKey LOWEST = new RegisterKey("", 0, "");
+
+        static CellId of(RegisterKey key) {
+            return new CellId(DigestCell.of(key).index(), key);
+        }
+
+        static CellId firstOf(int cell) {
+            return new CellId(cell, LOWEST);
+        }
+
+        @Override
+        public int compareTo(CellId other) {
+            return cell != other.cell ? Integer.compare(cell, other.cell) : key.compareTo(other.key);
         }
     }
 

@@ -1,10 +1,12 @@
 package io.keplerfs.backend.memory;
 
+import io.keplerfs.backend.memory.MemoryTables.CellId;
 import io.keplerfs.backend.memory.MemoryTables.PendingWriteId;
 import io.keplerfs.backend.memory.MemoryTables.ReferenceId;
 import io.keplerfs.backend.memory.MemoryTables.StampId;
 import io.keplerfs.backend.memory.MemoryTables.StoredBytes;
 import io.keplerfs.backend.memory.MemoryTables.TaskId;
+import io.keplerfs.spi.Digest;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.PendingWriteRow;
@@ -73,9 +75,18 @@ class MemoryTransaction extends MemorySnapshot implements Store.Transaction {
             NavigableSet<StampId> stamps = stampsAbove(key.bucket(), 0);
             long highest = stamps.isEmpty() ? 0 : stamps.last().stamp();
             restamp(key, Math.max(highest + 1, StampedRegister.stampAt(nowMillis)));
+            digest(row);
         }
         count(register(key), row);
         put(tables().registers, key, row);
+    }
+
+    private void digest(RegisterRow next) {
+        if (DigestCell.counts(next)) {
+            put(tables().byCell, CellId.of(next.key()), Digest.of(next.key(), next.accepted()));
+        } else if (DigestCell.counts(register(next.key()))) {
+            remove(tables().byCell, CellId.of(next.key()));
+        }
     }
 
     private void count(RegisterRow before, RegisterRow after) {
@@ -102,6 +113,7 @@ class MemoryTransaction extends MemorySnapshot implements Store.Transaction {
     @Override
     public void removeRegister(RegisterKey key) {
         restamp(key, 0);
+        digest(RegisterRow.untouched(key));
         count(register(key), RegisterRow.untouched(key));
         remove(tables().registers, key);
     }
