@@ -301,8 +301,12 @@ public final class ReplicationQueue {
                     anySucceeded(tasks.stream().map(this::deliver).toList());
             // Clients may wait for this node's own tasks, such as their fast writes.
             if (tasks.size() == SMALL_BATCH && !target.equals(rpc.self())) {
-                batch = batch.thenCompose(any ->
-                        pace.after(Duration.ofMillis(rows.nowMillis() - now)).thenApply(paused -> any));
+                batch = batch.thenCompose(any -> {
+                    if (any && tasks.stream().anyMatch(task -> !optional.contains(task.kind()))) {
+                        pace.delivered(target, counts.waiting());
+                    }
+                    return pace.after(Duration.ofMillis(rows.nowMillis() - now)).thenApply(paused -> any);
+                });
             }
             afterBatch(batch, target, busyWithSmall, this::serveSmall);
         });

@@ -559,4 +559,37 @@ class ReplicationQueueTest {
 
         assertThat(queue.batchesBegun(target)).isEqualTo(batches);
     }
+
+    @ParameterizedTest
+    @CsvSource({"false, 1000, 100", "true, 999, 100", "true, 1000, 300"})
+    void aLongScanYieldsAsMuch(boolean callsAreRunning, int rows, int millis) {
+        SimProcess loop = new SimProcess(world, 0);
+        CatchUpPace pace = new CatchUpPace(loop);
+        pace.yieldWhile(() -> callsAreRunning);
+
+        CompletableFuture<Integer> scanned =
+                pace.scan(() -> loop.elapsed(Duration.ofMillis(100)).thenApply(read -> rows), count -> count);
+
+        pass(Duration.ofMillis(millis - 5));
+        assertThat(scanned).isNotDone();
+        pass(Duration.ofMillis(10));
+        assertThat(scanned).isCompletedWithValue(rows);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"40, false, true", "10, false, false", "40, true, false"})
+    void onlyALongBacklogOfNeededTasksFlows(int batches, boolean isOptional, boolean flows) {
+        SimProcess loop = new SimProcess(world, 0);
+        ReplicationQueue queue = new ReplicationQueue(loop, rpc(loop), store, () -> Set.of(OTHER), Long.MAX_VALUE);
+        queue.handle("copy", task -> loop.elapsed(Duration.ofMillis(100)).thenRun(() -> {}));
+        if (isOptional) {
+            queue.markOptional("copy");
+        }
+        enqueue(batches * ReplicationQueue.SMALL_BATCH, OTHER, Priority.SMALL);
+
+        queue.start();
+        pass(Duration.ofMillis(750));
+
+        assertThat(queue.pace().hintsFlowTo(OTHER)).isEqualTo(flows);
+    }
 }

@@ -14,6 +14,7 @@ import io.keplerfs.cluster.replication.ReplicationQueue;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
+import io.keplerfs.spi.DigestKind;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
@@ -48,7 +49,8 @@ import org.slf4j.LoggerFactory;
  *   <li>It gives the references of partitions that this node does not own to their owners. A draining node also gives registers.
  * </ul>
  *
- * <p>It runs one {@link DigestComparison} at a time, and none while ownership is moving.
+ * <p>It runs one {@link DigestComparison} at a time, and none while ownership is moving. Registers are not compared with a node to which
+ * many {@linkplain io.keplerfs.cluster.replication.CatchUpPace#hintsFlowTo hints flow}.
  */
 public final class AntiEntropy implements PausableJob {
     static final Duration PERIOD = Duration.ofMinutes(10);
@@ -213,6 +215,9 @@ public final class AntiEntropy implements PausableJob {
 
     /** A pause must not stop the healing of the cluster, a drain or the collector. */
     private boolean mayRun(Pairing pairing) {
+        if (pairing.topic.kind == DigestKind.REGISTERS && node.queue().pace().hintsFlowTo(pairing.peer)) {
+            return false;
+        }
         return !paused || (pairing.topic != Topic.TAKE_REGISTERS && (!pairing.compared || pairing.demanded));
     }
 

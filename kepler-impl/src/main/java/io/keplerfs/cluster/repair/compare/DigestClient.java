@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Requests digests and rows from one other node. Thread-safe.
  *
- * <p>A request fails with {@link ComparisonStoppedException} if that node is in another stage.
+ * <p>A request fails with {@link ComparisonStoppedException} if that node is in another stage, or wants its hints to arrive first.
  */
 public final class DigestClient {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -140,7 +140,7 @@ public final class DigestClient {
             bytes.addAndGet(message.head().remaining());
             WireReader in = new WireReader(message.head());
             if (in.u8() == DigestMessages.OTHER_STAGE) {
-                throw new ComparisonStoppedException(peer + " is not in stage " + stage);
+                throw new ComparisonStoppedException(peer + " does not compare in stage " + stage + " now");
             }
             informedEpochs.add(in.int64());
             T read = answer.apply(in);

@@ -13,6 +13,7 @@ import io.keplerfs.cluster.repair.compare.DigestMessages.ReferenceEntry;
 import io.keplerfs.cluster.repair.compare.DigestMessages.RegisterEntry;
 import io.keplerfs.cluster.repair.compare.RegisterRepair.ImportResult;
 import io.keplerfs.cluster.repair.context.RepairContext;
+import io.keplerfs.cluster.replication.CatchUpPace;
 import io.keplerfs.cluster.replication.ChunkHandoff;
 import io.keplerfs.spi.AcceptedBallot;
 import io.keplerfs.spi.Digest;
@@ -74,6 +75,7 @@ public final class DigestComparison {
     private final Loop loop;
     private final Store store;
     private final ChunkHandoff handoff;
+    private final CatchUpPace pace;
     private final DigestClient client;
     private final RegisterRepair registers;
     private final ReferenceRepair references;
@@ -85,7 +87,7 @@ public final class DigestComparison {
     private final Multiset<Integer> lacking = ConcurrentHashMultiset.create();
     private final Set<Integer> recounted = ConcurrentHashMap.newKeySet();
 
-    /** @param goesOn whether the stage is still current and the job is not paused */
+    /** @param goesOn whether the stage is still current and the comparison need not wait */
     DigestComparison(
             RepairContext node,
             DigestClient client,
@@ -96,6 +98,7 @@ public final class DigestComparison {
         this.loop = node.loop();
         this.store = node.store();
         this.handoff = node.handoff();
+        this.pace = node.queue().pace();
         this.client = client;
         this.registers = registers;
         this.references = references;
@@ -146,10 +149,7 @@ public final class DigestComparison {
     private CompletableFuture<Void> reconcile(List<DigestCell> cells) {
         return loop.forEach(
                         Lists.partition(cells, CHECKED_CELLS),
-                        some -> store.read(tables -> {
-                            some.forEach(cell -> checkCell(tables, cell));
-                            return true;
-                        }))
+                        some -> pace.scan(() -> store.read(tables -> checkCells(tables, some)), rows -> rows))
                 .thenCompose(checked -> topic.kind == DigestKind.CHUNKS
                         ? sendReferences(cells)
                         : compareItems(cells, new Item(cells.get(0), Digest.ZERO)));
@@ -165,8 +165,13 @@ public final class DigestComparison {
         return indexes.stream().map(index -> DigestCell.at(topic.kind, index)).toList();
     }
 
+    /** Returns the number of rows that it has read. */
+    private int checkCells(Store.Snapshot tables, List<DigestCell> cells) {
+        return cells.stream().mapToInt(cell -> checkCell(tables, cell)).sum();
+    }
+
     /** Leaves out the cells of content that very many files share. */
-    private void checkCell(Store.Snapshot tables, DigestCell cell) {
+    private int checkCell(Store.Snapshot tables, DigestCell cell) {
         List<Digest> items = cell.kind() == DigestKind.REGISTERS
                 ? Lists.transform(tables.registersIn(cell), AcceptedBallot::digest)
                 : tables.referencesIn(cell, null, DigestMessages.MAX_ITEMS).stream()
@@ -178,6 +183,7 @@ public final class DigestComparison {
                     items,
                     tables.digestCells(cell.kind(), cell.partition()).get(cell.number()));
         }
+        return items.size();
     }
 
     /** Recounts the partition if a digest is not the sum of its parts. It would differ from that of the peer for ever. */
@@ -229,7 +235,8 @@ public final class DigestComparison {
 
     private CompletableFuture<Void> compareItems(List<DigestCell> cells, Item after) {
         return client.items(cells, after)
-                .thenCompose(theirs -> store.read(tables -> DigestServer.items(tables, cells, after))
+                .thenCompose(theirs -> pace.scan(
+                                () -> store.read(tables -> DigestServer.items(tables, cells, after)), List::size)
                         .thenCompose(mine ->
                                 topic.gives ? sendMissing(cells, mine, theirs) : sendMissing(cells, theirs, mine)));
     }
@@ -304,7 +311,7 @@ public final class DigestComparison {
 
     private void requireGoingOn() {
         if (!goesOn.getAsBoolean()) {
-            throw new ComparisonStoppedException("stage " + client.stage() + " has ended, or the job was paused");
+            throw new ComparisonStoppedException("stage " + client.stage() + " has ended, or the comparison must wait");
         }
     }
 }

@@ -65,6 +65,9 @@ public record DigestServer(
 
     /** One case for each method of {@link DigestClient}. */
     private CompletableFuture<Void> answer(NodeId from, Request request) {
+        if (request.kind == DigestKind.REGISTERS && pace.hintsFlowTo(from)) {
+            return CompletableFuture.failedFuture(new ComparisonStoppedException("hints go first"));
+        }
         WireReader in = request.in;
         return switch (request.question) {
             case ROOTS -> answerRoots(request, DigestMessages.readPartitions(in));
@@ -86,7 +89,8 @@ public record DigestServer(
     }
 
     private CompletableFuture<Void> answerItems(Request request, List<DigestCell> cells, Item after) {
-        return readList(request, tables -> items(tables, cells, after), Item::write);
+        return pace.scan(() -> read(request, tables -> items(tables, cells, after)), List::size)
+                .thenAccept(items -> request.out.list(items, (out, each) -> each.write(out)));
     }
 
     private CompletableFuture<Void> answerRegisters(Request request, List<Item> wanted) {
@@ -125,14 +129,17 @@ public record DigestServer(
 
     private <T> CompletableFuture<Void> read(
             Request request, Function<Store.Snapshot, T> query, BiConsumer<WireWriter, T> write) {
+        return read(request, query).thenAccept(result -> write.accept(request.out, result));
+    }
+
+    private <T> CompletableFuture<T> read(Request request, Function<Store.Snapshot, T> query) {
         request.in.end();
         return store.read(tables -> {
-                    if (request.kind == DigestKind.REGISTERS) {
-                        requireStage(request.stage, tables);
-                    }
-                    return query.apply(tables);
-                })
-                .thenAccept(result -> write.accept(request.out, result));
+            if (request.kind == DigestKind.REGISTERS) {
+                requireStage(request.stage, tables);
+            }
+            return query.apply(tables);
+        });
     }
 
     private boolean requireStage(long stage, Store.Snapshot tables) {
