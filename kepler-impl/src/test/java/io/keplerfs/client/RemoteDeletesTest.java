@@ -6,8 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.Deletion;
 import io.keplerfs.IndeterminateException;
+import java.time.Duration;
 import java.util.List;
+import mockwebserver3.Dispatcher;
 import mockwebserver3.MockResponse;
+import mockwebserver3.RecordedRequest;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -20,12 +23,18 @@ class RemoteDeletesTest {
         gateways.close();
     }
 
+    /** Each response uses up the time of the call, so that no further attempt waits for a real timeout. */
     private void answer(String results) {
-        gateways.a()
-                .enqueue(new MockResponse.Builder()
+        gateways.a().setDispatcher(new Dispatcher() {
+            @Override
+            public MockResponse dispatch(RecordedRequest request) {
+                gateways.nanos.addAndGet(Duration.ofMinutes(1).toNanos());
+                return new MockResponse.Builder()
                         .addHeader("Content-Type", "application/json")
                         .body("{\"results\":[" + results + "]}")
-                        .build());
+                        .build();
+            }
+        });
     }
 
     @Test

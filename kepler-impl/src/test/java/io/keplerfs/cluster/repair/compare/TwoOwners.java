@@ -71,7 +71,7 @@ final class TwoOwners implements AutoCloseable {
         Rpc port = owners.rpc(store.nodeId());
         Views views = new Views(loop, port, store, Release.THIS, true);
         ReplicationQueue queue = new ReplicationQueue(loop, port, store, Set::of, Long.MAX_VALUE);
-        Bandwidth bandwidth = new Bandwidth(loop, Bandwidth.LEAST);
+        Bandwidth bandwidth = new Bandwidth(loop, Bandwidth.MOST);
         return new RepairContext(
                 loop,
                 port,
