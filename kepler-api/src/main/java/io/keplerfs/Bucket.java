@@ -158,6 +158,26 @@ public interface Bucket {
     }
 
     /**
+     * Adds bytes to the end of a file in one atomic write, or creates the file. Any number of callers can append at once, and the bytes of
+     * each call stay together. The stream is read to its end and not closed. Outcomes are those of {@link #put(String, byte[], PutOptions)}.
+     *
+     * <p>The new version keeps the content type, metadata, notes and encryption of the old one, and the options add to these. It keeps
+     * neither the tag, nor the hold, nor a checksum. A condition is about the version that the bytes would follow. For example, {@link
+     * PutOptions#withIfPresent()} creates no file.
+     *
+     * <p>A node runs the call, and neither reads nor copies the old bytes (docs/reference/nio.md#cost). For a node that lacks the call, the
+     * client {@linkplain #join joins} the version and the bytes.
+     *
+     * @return the new version. If a {@linkplain PutOptions#retryOf repetition} finds that version replaced, only the id is its own
+     * @throws IndeterminateException if the bytes may still appear. Only {@link PutOptions#retryOf} sends them again without doubling them
+     * @throws InvalidRequestException for {@link Durability#FAST}, and for stored bytes
+     * @throws IOException if reading the stream fails. Then the file is unchanged
+     */
+    default FileInfo append(String key, InputStream content, PutOptions options) throws IOException {
+        return new JoinedAppend(this, key, content, options).run();
+    }
+
+    /**
      * Copies a file within this bucket. Unless the file is small enough to lie in its manifest, no byte moves, and the copy takes no
      * room. This is a {@link #join} of one whole piece, which
      * also copies between buckets.

@@ -2,15 +2,16 @@ package io.keplerfs.nio;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerException;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
-import io.keplerfs.nio.content.Appends;
 import io.keplerfs.nio.content.Draft;
 import io.keplerfs.nio.protocol.FileLocks;
 import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.nio.protocol.MoveClaim;
 import io.keplerfs.nio.protocol.Repeats;
+import io.keplerfs.text.MoveNote;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -78,29 +79,44 @@ record NextVersion(
         return conflict;
     }
 
-    /** Stores the draft after whichever version the file has. */
+    /** Stores the draft after whichever version the file has. It looks the file up only if the node finds it in a move. */
     FileInfo append(Draft draft) throws IOException {
+        PutOptions noted = description.withNotes(FileNotes.with(Notes.NONE, newAttributes));
+        PutOptions options = request.creates() ? noted : noted.withIfPresent();
+        PutOptions outsideMoves = options.withIfNotTag(MoveNote.IN_MOVE_TAG);
         synchronized (path.getFileSystem().appendTurn(path)) {
-            return repeats().untilWon(path, () -> tryAppend(draft));
+            Optional<FileInfo> first = tryAppend(draft, outsideMoves);
+            return first.isPresent()
+                    ? first.get()
+                    : repeats()
+                            .untilWon(
+                                    path,
+                                    () -> tryAppend(
+                                            draft,
+                                            FileTree.findFileToChange(path)
+                                                    .filter(file -> MoveNote.in(
+                                                                    file.notes().pairs())
+                                                            .isPresent())
+                                                    .map(settled -> MoveClaim.ifUnchanged(options, settled))
+                                                    .orElse(outsideMoves)));
         }
     }
 
-    private Optional<FileInfo> tryAppend(Draft draft) throws IOException {
-        Optional<FileInfo> current = FileTree.findFileToChange(path);
-        PutOptions options = optionsAfter(current);
-        if (current.isPresent()) {
-            return write(() -> new Appends(path.bucket(), repeats())
-                    .tryAppend(current.get(), draft, MoveClaim.ifUnchanged(options, current.get())));
-        } else if (!request.creates()) {
-            throw new NoSuchFileException(
+    private Optional<FileInfo> tryAppend(Draft draft, PutOptions options) throws IOException {
+        try {
+            return Optional.of(write(() -> draft.appendTo(path.key(), options)));
+        } catch (PreconditionFailedException inMove) {
+            return Optional.empty();
+        } catch (NotFoundException missing) {
+            if (request.creates()) {
+                throw missing;
+            }
+            IOException gone = new NoSuchFileException(
                     path.toString(),
                     null,
                     "it was moved or deleted, so nothing was appended. With CREATE, it is made anew");
-        }
-        try {
-            return Optional.of(write(() -> draft.store(path.key(), options.withIfAbsent())));
-        } catch (PreconditionFailedException created) {
-            return Optional.empty();
+            gone.initCause(missing);
+            throw gone;
         }
     }
 

@@ -12,6 +12,17 @@ public final class AttributeNotes {
         return name.startsWith("nio-") || name.equals(MODIFIED_AT);
     }
 
+    /**
+     * Whether a file keeps a note when a part of it changes. It loses those that tell of the old content, or of its origin. The old data
+     * key stays, because it tells the node how to encrypt.
+     */
+    public static boolean outlivesChange(String name) {
+        return !name.startsWith("folder-")
+                && !name.startsWith("kepler.")
+                && !name.equals(MoveNote.NAME)
+                && (name.equals(S3Notes.ENCRYPTION) || !S3Notes.OF_STORED_BYTES.contains(name));
+    }
+
     /** Whether the writer of a file has chosen this tag, as the S3 endpoint does for the ETag. */
     public static boolean isTagOfWriter(String tag) {
         return !tag.isEmpty() && !MoveNote.isTagOfClaim(tag);

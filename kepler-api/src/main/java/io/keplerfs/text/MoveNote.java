@@ -21,6 +21,9 @@ import java.util.regex.Pattern;
 public record MoveNote(boolean isOpen, String sourceKey, String source, String targetKey, String replaced, String id) {
     public static final String NAME = "nio-move";
 
+    /** The tag that the condition of an append finds on the source and on the target of a move. Its caller knows no ETag yet. */
+    public static final String IN_MOVE_TAG = "nio-in-move";
+
     private static final Pattern FORMAT =
             Pattern.compile("1 (open|released) (\\S+) ([0-9a-f]{32}) (\\S+) ([0-9a-f]{32}) ([0-9a-f]{32})");
 
@@ -68,6 +71,17 @@ public record MoveNote(boolean isOpen, String sourceKey, String source, String t
                         .isPresent()
                 ? claimedTag(etag)
                 : unclaimedTag(etag);
+    }
+
+    /** Whether an append that must not find this tag is refused by a version with these notes. */
+    public static boolean refusesAppend(Optional<String> ifNotTag, Map<String, String> notes) {
+        return ifNotTag.equals(Optional.of(IN_MOVE_TAG))
+                && in(notes).filter(MoveNote::isOpen).isPresent();
+    }
+
+    /** The tag that the commit of such an append must not find, once it knows the version. */
+    public static String forCommit(String ifNotTag, String etag) {
+        return ifNotTag.equals(IN_MOVE_TAG) ? claimedTag(etag) : ifNotTag;
     }
 
     /** Whether a claim has put this tag into the notes, of this version or of its original. */

@@ -38,6 +38,8 @@ import io.keplerfs.base.expiry.ExpiryDryRun;
 import io.keplerfs.json.FileJson;
 import io.keplerfs.text.FileKinds;
 import io.keplerfs.work.Batches;
+import io.keplerfs.work.StreamPair;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -56,6 +58,9 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
         implements Bucket, Waiting.Direct<Bucket> {
     /** Sending a smaller file again costs less than the round trips of parts. */
     private static final long PARTS_ABOVE_BYTES = 64 << 20;
+
+    /** A shorter append is read first. It then needs no consent of the gateway, and can go to another one. */
+    private static final int STREAMED_APPEND_BYTES = UploadBody.SLICE_BYTES + 1;
 
     @Override
     public Bucket direct() {
@@ -104,6 +109,32 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
             return UploadBody.isShort(content.length) ? client.async(deadline, options, put) : client.async(put);
         }
         return client.asyncUpload(() -> put(key, content, options));
+    }
+
+    @Override
+    public FileInfo append(String key, InputStream content, PutOptions options) throws IOException {
+        byte[] first = content.readNBytes(STREAMED_APPEND_BYTES);
+        InputStream all =
+                first.length < STREAMED_APPEND_BYTES ? new ByteArrayInputStream(first) : StreamPair.of(first, content);
+        UploadBody body = first.length < STREAMED_APPEND_BYTES
+                ? new BytesBody(first, options.progress())
+                : new StreamBody(all, options.progress());
+        try {
+            return client.send(
+                    requests.upload(
+                            "POST",
+                            "append to " + name + "/" + key,
+                            () -> ApiUrls.ofKey("v1/appends/", name, key),
+                            body,
+                            options),
+                    client.deadline(options.timeout()),
+                    as(UNFILTERED.file()));
+        } catch (UnavailableException failure) {
+            if (failure.getCause() instanceof UnsupportedOperationException && body.canSendAgain()) {
+                return Bucket.super.append(key, all, options);
+            }
+            throw failure;
+        }
     }
 
     /** Also empty if the cluster takes no parts now, as during a rolling update. A plain put needs fewer nodes. */

@@ -293,8 +293,15 @@ final class RequestFactory {
     /** A PUT of content. */
     GatewayRequest put(String name, Supplier<HttpUrl> target, UploadBody content, PutOptions options)
             throws InvalidRequestException {
+        return upload("PUT", name, target, content, options);
+    }
+
+    /** A request with content, and with the options of a put. */
+    GatewayRequest upload(String method, String name, Supplier<HttpUrl> target, UploadBody content, PutOptions options)
+            throws InvalidRequestException {
         return BodyWithNotes.isNeeded(options)
                 ? store(
+                        method,
                         name,
                         () -> target.get()
                                 .newBuilder()
@@ -302,7 +309,7 @@ final class RequestFactory {
                                 .build(),
                         new BodyWithNotes(content, options),
                         options)
-                : store(name, target, content, options);
+                : store(method, name, target, content, options);
     }
 
     /** A POST of JSON with the options of a put. Their notes are added to the JSON. */
@@ -311,10 +318,11 @@ final class RequestFactory {
         if (BodyWithNotes.isNeeded(options)) {
             json.add("notes", NotesJson.of(BodyWithNotes.notesOf(options)));
         }
-        return store(name, target, checked(name, what -> body(json)), options);
+        return store("POST", name, target, checked(name, what -> body(json)), options);
     }
 
-    private GatewayRequest store(String name, Supplier<HttpUrl> target, RequestBody body, PutOptions options)
+    private GatewayRequest store(
+            String method, String name, Supplier<HttpUrl> target, RequestBody body, PutOptions options)
             throws InvalidRequestException {
         VersionId version = options.version().orElseGet(this::newVersion);
         return checked(name + " v" + version, what -> {
@@ -339,9 +347,7 @@ final class RequestFactory {
             HttpUrl.Builder url =
                     writeUrl(target.get(), options.durability(), options.onlyIfPresent(), options.ifTag());
             options.ifNotTag().ifPresent(tag -> parameter(url, "ifNotTag", tag));
-            Request request = request(url, headers)
-                    .method(body instanceof UploadBody ? "PUT" : "POST", body)
-                    .build();
+            Request request = request(url, headers).method(method, body).build();
             return GatewayRequest.write(what, request, version, true, options.timeout());
         });
     }

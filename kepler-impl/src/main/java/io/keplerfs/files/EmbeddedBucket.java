@@ -21,6 +21,7 @@ import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
+import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.expiry.ExpiryDryRun;
 import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.context.AsyncCalls;
@@ -39,7 +40,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Serves a bucket from this node. Thread-safe. */
-record EmbeddedBucket(String name, FileServices services, AsyncCalls async) implements Bucket, Waiting.Direct<Bucket> {
+record EmbeddedBucket(String name, FileServices services, AsyncCalls async)
+        implements Bucket, AsyncAppends, Waiting.Direct<Bucket> {
 
     @Override
     public Bucket direct() {
@@ -77,6 +79,23 @@ record EmbeddedBucket(String name, FileServices services, AsyncCalls async) impl
     private CompletableFuture<FileInfo> put(AsyncCalls calls, String key, PutContent content, PutOptions options) {
         Demand demand = services.put.demandOf(name, key, content, options);
         return calls.put(demand, content, call -> services.put.run(name, key, content, options, call));
+    }
+
+    @Override
+    public FileInfo append(String key, InputStream content, PutOptions options) throws IOException {
+        CallerThread caller = new CallerThread();
+        return caller.waitFor(append(async.direct(), key, new PutContent.Stream(content, caller), options, Guard.OPEN));
+    }
+
+    @Override
+    public CompletableFuture<FileInfo> appendAsync(String key, InputStream content, PutOptions options, Guard guard) {
+        return append(async, key, new PutContent.Stream(content, null), options, guard);
+    }
+
+    private CompletableFuture<FileInfo> append(
+            AsyncCalls calls, String key, PutContent content, PutOptions options, Guard guard) {
+        Demand demand = Demand.of(Demand.Kind.STREAM, options).named("put", name, key);
+        return calls.put(demand, content, call -> services.appender.run(name, key, content, options, guard, call));
     }
 
     @Override

@@ -44,6 +44,7 @@ import io.keplerfs.files.usage.UsageCounter;
 import io.keplerfs.files.usage.UsageReports;
 import io.keplerfs.files.usage.UsageStore;
 import io.keplerfs.files.write.ChunkedPut;
+import io.keplerfs.files.write.FileAppender;
 import io.keplerfs.files.write.FileCommitter;
 import io.keplerfs.files.write.FileJoiner;
 import io.keplerfs.files.write.FilePut;
@@ -84,6 +85,7 @@ public final class FileServices {
     final FileCommitter files;
     final FilePut put;
     final FileJoiner joiner;
+    final FileAppender appender;
     final Lister lister;
     final ChangeFeed changes;
     final PartUploadRecords partUploads;
@@ -171,6 +173,7 @@ public final class FileServices {
         InlineCompression compression = new InlineCompression(limits.compressFromBytes(), views::level, hashing);
         put = new FilePut(node, inline, compression, room, chunked, files, quotas, encryption);
         joiner = new FileJoiner(node, versions, buckets, put, partLists);
+        appender = new FileAppender(put, joiner);
         partUploads = new PartUploadRecords(
                 loop, registers, registerReader, limits.longestUpload(), versions, buckets, committer);
         parts = new Parts(loop, registerReader, partUploads, put, joiner, lister);

@@ -63,6 +63,7 @@ final class HttpCalls {
                         node -> "/v1/files/history/key?version=" + node.oldVersion(),
                         "",
                         200),
+                route("POST /v1/appends/{bucket}/{key}", node -> "/v1/appends/box/log", "line", 200),
                 route("POST /v1/deletes/{bucket}", node -> "/v1/deletes/box", "{\"files\":[\"missing\"]}", 200),
                 route("GET /v1/versions/{bucket}", node -> "/v1/versions/history?prefix=key&limit=10", "", 200),
                 route("GET /v1/notes/{bucket}/{key}", ""),

@@ -46,6 +46,7 @@ import io.keplerfs.lock.Lease;
 import io.keplerfs.lock.LeaseOptions;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.RepairJob;
+import java.io.ByteArrayInputStream;
 import java.io.OutputStream;
 import java.lang.reflect.Modifier;
 import java.time.Duration;
@@ -191,6 +192,7 @@ final class JavaCalls {
                                         .get(0)
                                         .failure())
                                 .isEmpty()),
+                call("Bucket.append", node -> node.box.append("log", new ByteArrayInputStream(new byte[10]), PUT)),
                 call("Bucket.join", node -> node.box.join("copy", List.of(Piece.of("box", "chunked")), PUT)),
                 prepared("Bucket.move", node -> {
                     String key = node.newFile();

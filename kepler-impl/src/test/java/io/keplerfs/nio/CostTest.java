@@ -76,7 +76,7 @@ class CostTest {
         bucket = node.cluster().createBucket("bucket-" + ++buckets);
         Intercepted counter = (name, arguments, call) -> {
             calls.add(name);
-            if (name.contains("put")) {
+            if (name.contains("put") || name.equals("append")) {
                 byte[] content = arguments[1] instanceof InputStream in ? in.readAllBytes() : (byte[]) arguments[1];
                 arguments[1] = arguments[1] instanceof InputStream ? new ByteArrayInputStream(content) : content;
                 sentBytes += content.length;
@@ -138,9 +138,9 @@ class CostTest {
                     node.cluster().admin().chunks(bucket.name(), "log", 0, 1000).size());
         }
 
-        assertThat(calls).isEqualTo(hundredth).hasSize(7);
-        assertThat(allSentBytes / appends).isLessThan(2L * BLOCK_BYTES);
-        assertThat(mostChunks).isBetween(3, 2 + CHUNK_BYTES / BLOCK_BYTES + 1);
+        assertThat(calls).isEqualTo(hundredth).containsExactly("find", "append");
+        assertThat(allSentBytes).isEqualTo(content.length);
+        assertThat(mostChunks).isBetween(3, 3 + 201);
         assertThat(Arrays.mismatch(bucket.get("log"), content)).isEqualTo(-1);
     }
 

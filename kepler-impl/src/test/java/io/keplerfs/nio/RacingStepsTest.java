@@ -81,7 +81,7 @@ class RacingStepsTest {
     void anAppendDoesNotLandOnTheCopiedSourceOfAFileWithATag() throws IOException {
         INSTANCES.begin(Instances.Setup.REMOTE);
         put("a", "of-s3");
-        Path appender = INSTANCES.before("put", () -> crashInMove("delete", "a", "b"));
+        Path appender = INSTANCES.before("append", () -> crashInMove("delete", "a", "b"));
 
         Files.writeString(appender.resolve("a"), "!", CREATE, APPEND);
 

@@ -21,6 +21,9 @@ final class Assembly {
     private final Repeats repeats;
     private final List<Step> steps = new ArrayList<>();
 
+    /** Only a multipart upload keeps the data key. A join would encrypt all bytes anew. */
+    private boolean isEncrypted;
+
     private sealed interface Step permits Kept, Sent {}
 
     private record Kept(Piece range) implements Step {}
@@ -32,9 +35,12 @@ final class Assembly {
         this.repeats = repeats;
     }
 
-    void keep(FileInfo file, long from, long to) {
-        if (from < to) {
-            steps.add(new Kept(Piece.of(file).withRange(from, to - from)));
+    void keep(FileInfo file, long from, long to, KeptParts parts) {
+        isEncrypted |= parts.isEncrypted();
+        for (long start = from; start < to; ) {
+            long end = Math.min(to, parts.endOfPartFrom(start));
+            steps.add(new Kept(Piece.of(file).withRange(start, end - start)));
+            start = end;
         }
     }
 
@@ -48,7 +54,7 @@ final class Assembly {
     FileInfo store(String key, PutOptions options) throws IOException {
         Step only =
                 steps.isEmpty() ? new Sent(0, InputStream::nullInputStream) : steps.size() == 1 ? steps.get(0) : null;
-        if (only instanceof Kept kept) {
+        if (only instanceof Kept kept && !isEncrypted) {
             return repeats.untilKnown(options, attempt -> bucket.join(key, List.of(kept.range), attempt));
         } else if (only instanceof Sent sent && sent.length <= PartBuffer.MEMORY_BYTES) {
             ChannelMemory.Share loan = repeats.environment().memory().borrow((int) sent.length);

@@ -12,6 +12,7 @@ import io.keplerfs.nio.memory.RangeStream;
 import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.nio.protocol.Repeats;
 import io.keplerfs.work.PartBuffer;
+import io.keplerfs.work.TailBlocks;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -322,13 +323,26 @@ public final class Draft implements Closeable {
         }
         Assembly assembly = new Assembly(bucket, repeats);
         long end = 0;
-        for (Range kept : keptRanges()) {
+        List<Range> ranges = keptRanges();
+        // The copy of a whole file keeps its data key by itself.
+        boolean isCopy =
+                base != null && base.sizeBytes() == sizeBytes && ranges.equals(List.of(new Range(0, sizeBytes)));
+        KeptParts borders =
+                ranges.isEmpty() || isCopy || hidden != null || !baseReader().mayBeEncrypted()
+                        ? KeptParts.NONE
+                        : KeptParts.of(bucket, Objects.requireNonNull(base));
+        for (Range kept : ranges) {
             send(assembly, end, kept.from);
-            assembly.keep(Objects.requireNonNull(base), kept.from, kept.to);
+            assembly.keep(Objects.requireNonNull(base), kept.from, kept.to, borders);
             end = kept.to;
         }
         send(assembly, end, sizeBytes);
         return assembly.store(targetKey, options);
+    }
+
+    /** Adds the content to the end of a file in one atomic write. The draft must hold all its parts. */
+    public FileInfo appendTo(String targetKey, PutOptions options) throws IOException {
+        return repeats.untilKnown(options, attempt -> bucket.append(targetKey, stream(0, sizeBytes), attempt));
     }
 
     private void send(Assembly assembly, long from, long to) {
@@ -340,7 +354,7 @@ public final class Draft implements Closeable {
         if (sizeBytes <= MOST_REWRITTEN_BYTES) {
             return List.of();
         }
-        long end = sizeBytes > baseBytes ? Appends.resendFrom(baseBytes, sizeBytes) : baseBytes;
+        long end = sizeBytes > baseBytes ? TailBlocks.resendFrom(baseBytes, sizeBytes) : baseBytes;
         List<Range> unchanged = new ArrayList<>();
         long from = 0;
         for (long start = 0; start < end; start += BLOCK_BYTES) {

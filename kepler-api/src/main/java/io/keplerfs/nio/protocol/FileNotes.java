@@ -70,15 +70,10 @@ public final class FileNotes {
 
     /**
      * What a file keeps when a part of it changes: all but the notes that tell of the old content, or of its origin. The old data key
-     * only tells the node under which key to wrap a new one, so the write needs {@link PutOptions#withInheritance}.
+     * tells the node how to encrypt, so the write needs {@link PutOptions#withInheritance}.
      */
     public static Notes afterChange(Notes old) {
-        return ofNewContent(only(
-                old,
-                name -> !name.startsWith("folder-")
-                        && !name.startsWith("kepler.")
-                        && !name.equals(MoveClaim.NOTE)
-                        && (name.equals(S3Notes.ENCRYPTION) || !S3Notes.OF_STORED_BYTES.contains(name))));
+        return ofNewContent(only(old, AttributeNotes::outlivesChange));
     }
 
     /** Replaces all attributes, and keeps the other notes. */

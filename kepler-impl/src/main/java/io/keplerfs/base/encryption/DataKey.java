@@ -7,12 +7,13 @@ import com.google.common.hash.Hashing;
 import java.security.GeneralSecurityException;
 import java.security.InvalidKeyException;
 import java.security.Key;
+import java.security.MessageDigest;
 import java.util.Optional;
 import javax.crypto.Cipher;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 
-/** The random key of one object. It encrypts nothing itself: each use derives a key from it with HMAC-SHA256. Immutable. */
+/** The random key of one object, which its copies, appends and patches keep. It encrypts nothing itself: each use derives a key from it with HMAC-SHA256. Immutable. */
 public final class DataKey {
     static final int BYTES = 32;
 
@@ -59,6 +60,10 @@ public final class DataKey {
                 bytes != null,
                 "the provider of the wrapping key does not give out the data keys that it unwraps. Give the node a key in memory");
         return Hashing.hmacSha256(bytes).hashString(purpose, UTF_8).asBytes();
+    }
+
+    public boolean isSameAs(DataKey other) {
+        return MessageDigest.isEqual(derive("identity"), other.derive("identity"));
     }
 
     /** Returns AES-256-CTR under the key for this purpose. */

@@ -10,13 +10,15 @@ import java.time.Duration;
  *
  * <pre>
  * bytes of: text release | uint oldest level | uint newest level | uint level of the cluster | long milliseconds run | hold
+ *           | bool knows shared uploads
  * </pre>
  *
  * @param clusterLevel the level of the newest view of the node, 0 if it knows none
  * @param ran see {@link ReleaseRecord#ran}
+ * @param knowsSharedUploads whether it keeps the chunks of an upload that several versions share. Releases up to c786ab62 end before it
  */
-record Announcement(Release release, int clusterLevel, Duration ran, LevelHold hold) {
-    private static final Announcement NONE = new Announcement(Release.FIRST, 0, Duration.ZERO, LevelHold.NONE);
+record Announcement(Release release, int clusterLevel, Duration ran, LevelHold hold, boolean knowsSharedUploads) {
+    private static final Announcement NONE = new Announcement(Release.FIRST, 0, Duration.ZERO, LevelHold.NONE, false);
 
     static Announcement read(WireReader offer) {
         if (offer.remaining() == 0) {
@@ -27,13 +29,14 @@ record Announcement(Release release, int clusterLevel, Duration ran, LevelHold h
                 in.value(() -> new Release(in.text(), in.uint(), in.uint())),
                 in.uint(),
                 Duration.ofMillis(in.int64()),
-                LevelHold.read(in));
+                LevelHold.read(in),
+                in.remaining() > 0 && in.bool());
     }
 
     void write(WireWriter offer) {
         WireWriter out = new WireWriter().text(release.name());
         out.uint(release.oldestLevel()).uint(release.newestLevel());
         out.uint(clusterLevel).int64(ran.toMillis());
-        offer.bytes(hold.write(out).toBytes());
+        offer.bytes(hold.write(out).bool(knowsSharedUploads).toBytes());
     }
 }

@@ -1,5 +1,6 @@
 package io.keplerfs.cluster.view;
 
+import com.google.common.collect.Sets;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
@@ -9,6 +10,7 @@ import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,6 +28,9 @@ public final class Releases {
     private static final Duration STRANGERS_KEPT = Duration.ofHours(1);
 
     private static final Duration ANSWER_WITHIN = Duration.ofSeconds(2);
+    /** A member may have gone back to an older release, and a node of a large cluster seldom hears from it. */
+    private static final Duration ASKED_EVERY = Duration.ofSeconds(30);
+
     private static final Logger log = LoggerFactory.getLogger(Releases.class);
 
     private final Loop loop;
@@ -37,6 +42,9 @@ public final class Releases {
 
     /** The level of the cluster of this node if its release does not know it, else 0. */
     private volatile int unknownLevel;
+
+    /** When {@link #allKnowSharedUploads} may next ask members. */
+    private volatile OptionalLong nextAskNanos = OptionalLong.empty();
 
     /** @param refused whether the log has told that the node is refused */
     private record Heard(Announcement announcement, long atNanos, boolean refused) {}
@@ -69,6 +77,32 @@ public final class Releases {
                 : Optional.ofNullable(heard.get(node)).map(Heard::announcement);
     }
 
+    /**
+     * Whether every member has announced that it knows shared uploads. It does not wait. It asks the members that have not been heard
+     * for a while, so that a later call knows more.
+     */
+    public boolean allKnowSharedUploads() {
+        Set<NodeId> others = views.ownership()
+                .<Set<NodeId>>map(known -> Sets.difference(known.allMembers(), Set.of(rpc.self())))
+                .orElse(Set.of());
+        long now = loop.nanoTime();
+        if (nextAskNanos.orElse(now) - now <= 0) {
+            nextAskNanos = OptionalLong.of(now + ANSWER_WITHIN.toNanos());
+            loop.execute(() -> others.stream()
+                    .filter(rpc::reachable)
+                    .filter(node -> Optional.ofNullable(heard.get(node))
+                            .map(last -> isOlder(last, ASKED_EVERY))
+                            .orElse(true))
+                    .forEach(this::ask));
+        }
+        return views.ownership().isPresent()
+                && own.equals(Release.THIS)
+                && others.stream()
+                        .allMatch(node -> announced(node)
+                                .filter(Announcement::knowsSharedUploads)
+                                .isPresent());
+    }
+
     /** Whether an operator keeps the level from rising by itself. */
     public boolean isHeld() {
         return record.hold().keeps(views.level());
@@ -76,7 +110,7 @@ public final class Releases {
 
     Announcement announcement() {
         int level = views.known().map(known -> known.newest().level().number()).orElse(0);
-        return new Announcement(own, level, record.ran(), record.hold());
+        return new Announcement(own, level, record.ran(), record.hold(), own.equals(Release.THIS));
     }
 
     /** Takes the announcement of another node. Call it on the loop. */

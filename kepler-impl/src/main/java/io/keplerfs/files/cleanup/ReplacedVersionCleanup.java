@@ -16,6 +16,7 @@ import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.files.content.ChunkOwners;
 import io.keplerfs.files.content.ReleaseTask;
+import io.keplerfs.files.content.UploadIdGenerator;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.fast.ConflictStore;
 import io.keplerfs.files.lookup.BucketCatalog;
@@ -133,8 +134,10 @@ public record ReplacedVersionCleanup(Rpc rpc, Views views, ReplicationQueue queu
         private CompletableFuture<Void> release(ReleaseTask task, Set<NodeId> holders) {
             // This must be asked last. A version is kept as a conflict before it is replaced. So a version that is not
             // kept now was not kept when the register was read.
-            return conflicts
-                    .keepsUpload(task.file(), task.version(), task.upload())
+            // The conflict of a shared upload may be another version than the one that this owner has replaced.
+            return (UploadIdGenerator.isShared(task.upload())
+                            ? conflicts.keepsUpload(task.file(), task.upload())
+                            : conflicts.keepsUpload(task.file(), task.version(), task.upload()))
                     .thenCompose(kept ->
                             kept ? completedFuture(null) : node.chunkHandoff().release(task.upload(), holders));
         }

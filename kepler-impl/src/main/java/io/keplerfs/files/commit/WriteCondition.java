@@ -1,10 +1,12 @@
 package io.keplerfs.files.commit;
 
+import com.google.common.hash.Hashing;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.format.Manifest;
@@ -13,6 +15,7 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.text.MoveNote;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 
 /**
  * The condition of a put or delete about the current version.
@@ -31,6 +34,21 @@ public record WriteCondition(
         boolean onlyIfPresent,
         Optional<String> ifTag,
         Optional<String> ifNotTag) {
+    private static final String STATE = "state-";
+
+    /**
+     * The tag that a version has for as long as it keeps its upload and its notes. Its id alone does not tell, because a restore or a merge
+     * brings an id back under another upload. A node up to c786ab62 finds this tag on no version.
+     */
+    public static String stateTag(Manifest manifest) {
+        WireWriter state = new WireWriter()
+                .version(manifest.upload())
+                .text(manifest.notes().tag());
+        new TreeMap<>(manifest.notes().pairs())
+                .forEach((name, value) -> state.text(name).text(value));
+        return STATE + Hashing.sha256().hashBytes(state.toBytes()).toString().substring(0, 32);
+    }
+
     public static WriteCondition of(PutOptions options) {
         return new WriteCondition(
                 options.ifMatch(),
@@ -91,7 +109,7 @@ public record WriteCondition(
             throw new NotFoundException(ManifestCommitter.name(key) + " does not exist");
         }
         Optional<String> violation = file.isPresent()
-                ? violatedBy(file.get().info(key))
+                ? violatedBy(file.get().info(key), file.get().manifest())
                 : ifMatch.map(etag -> "it does not exist, so its etag cannot be " + etag);
         violation = violation.or(() -> violatedBy(Manifest.tokenOf(current)));
         if (violation.isPresent()) {
@@ -99,13 +117,15 @@ public record WriteCondition(
         }
     }
 
-    private Optional<String> violatedBy(FileInfo file) {
+    private Optional<String> violatedBy(FileInfo file, Manifest manifest) {
         if (onlyIfAbsent) {
             return Optional.of("it exists, with etag " + file.etag());
         }
         return ifMatch.filter(etag -> !etag.equals("*") && !etag.equals(file.etag()))
                 .map(etag -> "its etag is " + file.etag() + ", not " + etag)
-                .or(() -> ifTag.filter(tag -> !hasTag(file, tag)).map(tag -> "its tag is not " + tag))
+                .or(() -> ifTag.filter(
+                                tag -> !hasTag(file, tag) && !(tag.startsWith(STATE) && tag.equals(stateTag(manifest))))
+                        .map(tag -> "its tag is not " + tag))
                 .or(() -> ifNotTag.filter(tag -> hasTag(file, tag)).map(tag -> "its tag is " + tag));
     }
 

@@ -83,16 +83,31 @@ public final class FileEncryption {
      */
     public <T> CompletableFuture<T> forNew(
             String name, BucketRecord bucket, PutOptions options, Function<Write, CompletableFuture<T>> write) {
+        return forChange(name, bucket, options, Optional.empty(), write);
+    }
+
+    /**
+     * As {@link #forNew}, for a version that shares encrypted parts with another one. The data key is wrapped anew, so that a rewrap
+     * which has passed the file misses nothing.
+     *
+     * @param kept the data key to use, if the write is encrypted. All new bytes then need a fresh salt
+     */
+    public <T> CompletableFuture<T> forChange(
+            String name,
+            BucketRecord bucket,
+            PutOptions options,
+            Optional<DataKey> kept,
+            Function<Write, CompletableFuture<T>> write) {
         if (options.storedBytes()) {
             return storing(name, options, () -> write.apply(new Write(options, Optional.empty())));
         }
         if (options.inherits() && hasKey(options.notes())) {
-            return withNewKey(options, () -> inherited(name, bucket, options.notes()), write);
+            return withKey(options, kept, () -> inherited(name, bucket, options.notes()), write);
         }
         Optional<EncryptionRule> rule = ruleOf(bucket);
         return rule.isEmpty()
                 ? write.apply(new Write(changeNotes(options, FileEncryption::withoutKey), Optional.empty()))
-                : withNewKey(options, () -> choose(name, rule.get()), write);
+                : withKey(options, kept, () -> choose(name, rule.get()), write);
     }
 
     /** The current key of the name that the replaced version has. A version under the default key follows its bucket, as a new file does. */
@@ -109,11 +124,12 @@ public final class FileEncryption {
         return choose(name, isNamed ? own : ruleOf(bucket).orElse(own));
     }
 
-    private <T> CompletableFuture<T> withNewKey(
+    private <T> CompletableFuture<T> withKey(
             PutOptions options,
+            Optional<DataKey> kept,
             Supplier<CompletableFuture<WrappingKey>> choice,
             Function<Write, CompletableFuture<T>> write) {
-        return CompletableFuture.supplyAsync(keys::newDataKey, workers)
+        return CompletableFuture.supplyAsync(() -> kept.orElseGet(keys::newDataKey), workers)
                 .thenCompose(dataKey -> members.known(needsOthers(options))
                         .thenCompose(known -> choice.get())
                         .thenCompose(wrapping -> {
@@ -185,13 +201,18 @@ public final class FileEncryption {
                 : requireShared(bucket, notes, options);
     }
 
-    /** Begins an upload in parts, with the options that it is given. */
+    /** Begins an upload in parts, with the options that it is given. One that inherits keeps the data key, because each part gets a salt. */
     public <T> CompletableFuture<T> forUpload(
             String name, BucketRecord bucket, PutOptions options, Function<PutOptions, CompletableFuture<T>> begin) {
-        return forNew(
+        Optional<DataKey> kept = WrappedKey.in(options.notes())
+                .filter(any -> options.inherits())
+                .flatMap(keys::find)
+                .map(FileKey::key);
+        return forChange(
                 name,
                 bucket,
                 options,
+                kept,
                 write -> begin.apply(
                         write.key.isEmpty()
                                 ? write.options

@@ -21,7 +21,7 @@ import java.util.List;
  * <p>The ids of earlier releases end after the version.
  *
  * @param notBeforeMillis the earliest time of the cluster at which it may run. The queue may try it sooner
- * @param partitions see {@link ChunkOwners#partitionsOf}
+ * @param partitions see {@link ChunkOwners#partitionsOf}. Empty for a shared upload, which may have chunks that this version lacks
  */
 public record ReleaseTask(
         RegisterKey file, VersionId upload, VersionId version, long notBeforeMillis, List<Integer> partitions) {
@@ -52,7 +52,11 @@ public record ReleaseTask(
                 .version(manifest.upload())
                 .version(version)
                 .int64(notBeforeMillis)
-                .list(ChunkOwners.partitionsOf(manifest), WireWriter::uint)
+                .list(
+                        UploadIdGenerator.isShared(manifest.upload())
+                                ? List.<Integer>of()
+                                : ChunkOwners.partitionsOf(manifest),
+                        WireWriter::uint)
                 .toBytes();
     }
 

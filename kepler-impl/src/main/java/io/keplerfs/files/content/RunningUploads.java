@@ -28,11 +28,23 @@ public final class RunningUploads {
 
     /** Begins an upload for this register. The caller must {@linkplain UploadCommit#end end} it. */
     public CompletableFuture<UploadCommit> begin(RegisterKey register, PutOptions options) {
-        return nextId().thenApply(id -> {
-            running.add(id);
-            Upload upload = new Upload(node, new Pin(id, register.bucket(), register.key()), options);
-            return new UploadCommit(node, this, register, upload);
-        });
+        return nextId().thenApply(id -> begin(id, register, options));
+    }
+
+    /** As {@link #begin}, for an upload that later versions of the file may {@linkplain #extend extend}. */
+    public CompletableFuture<UploadCommit> beginShared(RegisterKey register, PutOptions options) {
+        return nextId().thenApply(id -> begin(UploadIdGenerator.asShared(id), register, options));
+    }
+
+    private UploadCommit begin(VersionId id, RegisterKey register, PutOptions options) {
+        running.add(id);
+        Upload upload = new Upload(node, new Pin(id, register.bucket(), register.key()), options);
+        return new UploadCommit(node, this, register, upload, false);
+    }
+
+    /** Adds chunks to the upload of the current version. The commit must have the condition that this version still has that upload. */
+    public UploadCommit extend(RegisterKey register, Pin pin, PutOptions options) {
+        return new UploadCommit(node, this, register, new Upload(node, pin, options), true);
     }
 
     public CompletableFuture<VersionId> nextId() {

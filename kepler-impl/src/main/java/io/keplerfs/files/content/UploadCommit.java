@@ -23,9 +23,17 @@ public final class UploadCommit {
     private final RunningUploads uploads;
     private final RegisterKey register;
     private final Upload upload;
+
+    /**
+     * Whether a committed version has the upload already. Its references then end with the last version that has it, whatever becomes of
+     * this commit. The new ones stay intents for a day, because a confirmation would rewrite all of them.
+     */
+    private final boolean isExtended;
+
     private volatile boolean mayAppear;
 
-    UploadCommit(NodeContext node, RunningUploads uploads, RegisterKey register, Upload upload) {
+    UploadCommit(NodeContext node, RunningUploads uploads, RegisterKey register, Upload upload, boolean isExtended) {
+        this.isExtended = isExtended;
         this.node = node;
         this.uploads = uploads;
         this.register = register;
@@ -49,8 +57,12 @@ public final class UploadCommit {
             Function<T, ChangeResult.Done> doneOf) {
         mayAppear = true;
         upload.hintLacking();
-        return commit.apply(UploadIdGenerator.commitBallots(
-                        manifest.upload(), node.limits().longestUpload()))
+        // An extended upload needs no time limit. The condition of its commit proves that it was not released.
+        return commit.apply(
+                        isExtended
+                                ? BallotWindow.ANY
+                                : UploadIdGenerator.commitBallots(
+                                        manifest.upload(), node.limits().longestUpload()))
                 .exceptionallyCompose(
                         failure -> failedFuture(outcome(version, manifest, CompletionFailures.unwrap(failure))))
                 .thenCompose(done ->
@@ -62,6 +74,9 @@ public final class UploadCommit {
                                 CompletionFailures.unwrap(failure))))
                         .thenApplyAsync(hinted -> done, node.loop()::execute))
                 .whenComplete((committed, failure) -> {
+                    if (isExtended) {
+                        return;
+                    }
                     ChangeResult.Done done = committed == null ? null : doneOf.apply(committed);
                     if (done != null && Manifest.isOf(done.value(), manifest.upload())) {
                         node.chunkHandoff().references().confirm(manifest.upload(), upload.owners());
@@ -112,8 +127,11 @@ public final class UploadCommit {
         mayAppear = true;
     }
 
-    /** Called once, whether the upload was committed or not. */
+    /** Called after each attempt, whether the upload was committed or not. */
     public void end() {
+        if (isExtended) {
+            return;
+        }
         uploads.end(upload);
         if (!mayAppear) {
             upload.abandon();

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
  *
  * <pre>
  * long stamp    hybrid clock of the coordinator at the beginning
- * long random
+ * long random   ends with the 24 bits a99e4d if several versions of the file may share the upload
  * </pre>
  *
  * <p>A coordinator commits an upload only under ballots below the stamp plus the longest time of an upload. A node that takes
@@ -25,7 +25,21 @@ public final class UploadIdGenerator {
     /** A stamp farther ahead is none: the ids of the first release were random throughout. */
     private static final long MOST_AHEAD_MILLIS = Duration.ofDays(1).toMillis();
 
+    private static final long MARK_MASK = 0xff_ffff;
+    private static final long SHARED_MARK = 0xa9_9e4d;
+
     private UploadIdGenerator() {}
+
+    static VersionId asShared(VersionId upload) {
+        UUID id = upload.uuid();
+        return new VersionId(
+                new UUID(id.getMostSignificantBits(), (id.getLeastSignificantBits() & ~MARK_MASK) | SHARED_MARK));
+    }
+
+    /** Whether appends may extend the upload. An id that has the mark by chance does no harm, because all rules follow the mark. */
+    public static boolean isShared(VersionId upload) {
+        return (upload.uuid().getLeastSignificantBits() & MARK_MASK) == SHARED_MARK;
+    }
 
     /** An id for an upload that begins now. Fails as unavailable. Thread-safe. */
     public static CompletableFuture<VersionId> next(Loop loop, HybridClock clock) {

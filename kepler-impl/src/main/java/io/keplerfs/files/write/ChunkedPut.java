@@ -82,16 +82,37 @@ public record ChunkedPut(
         return checkConditionEarly(put)
                 .thenCompose(holds -> registers.chosenOrNewVersion(put.options().version()))
                 .thenCompose(version -> uploads.begin(put.register(), put.options())
-                        .thenCompose(commit -> {
-                            put.call().deadline.suspend();
-                            return completedFuture(commit.upload())
-                                    .thenCompose(chunker)
-                                    .thenCompose(manifest -> addNotesAtEnd(manifest, put.options()))
-                                    .thenCompose(manifest -> reachOwners(put, manifest, commit.upload())
-                                            .thenCompose(reached ->
-                                                    commit(reached, version, manifest, commit, checkKey, gate)))
-                                    .whenComplete((file, failure) -> commit.end());
-                        }));
+                        .thenCompose(commit -> storeAndCommit(put, version, commit, chunker, checkKey, gate)));
+    }
+
+    /** The same for an append, which has checked its condition, and has chosen its id and its upload. */
+    CompletableFuture<FileInfo> runAs(
+            PutTarget put, UploadCommit commit, Function<Upload, CompletableFuture<Manifest>> chunker) {
+        var checkKey =
+                encryption.beforeCommit(BucketNames.bucketOf(put.register().bucket()), put.options());
+        CommitGate sameBucket = (version, manifest) -> committer
+                .requireBucketFromBefore(
+                        put.call(),
+                        BucketNames.bucketOf(put.register().bucket()),
+                        put.options().durability())
+                .thenApply(same -> BallotWindow.ANY);
+        return storeAndCommit(put, put.options().version().orElseThrow(), commit, chunker, checkKey, sameBucket);
+    }
+
+    private CompletableFuture<FileInfo> storeAndCommit(
+            PutTarget put,
+            VersionId version,
+            UploadCommit commit,
+            Function<Upload, CompletableFuture<Manifest>> chunker,
+            Function<Notes, CompletableFuture<?>> checkKey,
+            CommitGate gate) {
+        put.call().deadline.suspend();
+        return completedFuture(commit.upload())
+                .thenCompose(chunker)
+                .thenCompose(manifest -> addNotesAtEnd(manifest, put.options()))
+                .thenCompose(manifest -> reachOwners(put, manifest, commit.upload())
+                        .thenCompose(reached -> commit(reached, version, manifest, commit, checkKey, gate)))
+                .whenComplete((file, failure) -> commit.end());
     }
 
     /** Stores the chunks of a stream, as long as the quota of the bucket has room for them. */

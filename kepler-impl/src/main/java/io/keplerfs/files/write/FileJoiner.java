@@ -152,6 +152,10 @@ public final class FileJoiner {
                 }));
     }
 
+    PieceReader reader() {
+        return reader;
+    }
+
     Recoding recoding(Join join, Optional<Keystream> target, PutOptions given) {
         return new Recoding(reader, join, target, given);
     }
@@ -310,7 +314,7 @@ public final class FileJoiner {
     }
 
     /** The first attempt may have found other versions of the sources than this one. */
-    private CompletableFuture<FileInfo> asStored(FileInfo file, Duration timeout) {
+    CompletableFuture<FileInfo> asStored(FileInfo file, Duration timeout) {
         return find(Piece.of(file), timeout)
                 .thenApply(stored -> stored.manifest()
                         .info(stored.register(), file.version(), file.versioned())

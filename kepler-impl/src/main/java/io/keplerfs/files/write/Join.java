@@ -29,7 +29,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the content of one file out of stored bytes. Each call must wait for the future of the one before.
@@ -70,6 +72,14 @@ public final class Join {
     private int chunksInSegments;
     private long sizeBytes;
 
+    /** The chunks that the upload has pinned for earlier attempts of an append. Null for any other join. */
+    private @Nullable Set<ChunkRef> pinnedBefore;
+
+    /** The page that was read last. The parts of an encrypted file are added one by one, and many are in one page. */
+    private @Nullable ReadPage lastPage;
+
+    private record ReadPage(Manifest file, long offset, CompletableFuture<List<ChunkRef>> chunks) {}
+
     /** The version that a chunk comes from, without its manifest. */
     private record Origin(RegisterKey register, VersionId version, Pin pin) {
         Origin(StoredRange source) {
@@ -83,6 +93,22 @@ public final class Join {
         this.versions = versions;
         this.upload = upload;
         this.timeout = upload.options().timeout();
+    }
+
+    /**
+     * Begins with all of a joined file whose chunks the upload has pinned already.
+     *
+     * @param tail the segments of its manifest, or of its last index chunk
+     * @param pinned further chunks that the upload has pinned. The join adds those that it pins
+     */
+    void resume(Manifest file, List<Segment> tail, Set<ChunkRef> pinned) {
+        if (file.content() instanceof Manifest.JoinedTree tree) {
+            indexes.addAll(tree.indexes().subList(0, tree.indexes().size() - 1));
+        }
+        segments.addAll(tail);
+        chunksInSegments = Segment.chunksOf(tail).size();
+        sizeBytes = file.sizeBytes();
+        pinnedBefore = pinned;
     }
 
     /** Makes the manifest out of one range. A whole file shares even its index chunks. */
@@ -112,9 +138,17 @@ public final class Join {
         return storeLoose()
                 .thenCompose(stored -> loop.forEach(
                         pages,
-                        page -> unlessGone(new Origin(source), offsets.chunksOf(page))
+                        page -> unlessGone(new Origin(source), chunksOf(source, offsets, page))
                                 .thenCompose(chunks -> take(source, page.offset(), chunks))
                                 .thenCompose(taken -> append(part, tag, taken))));
+    }
+
+    @SuppressWarnings("ReferenceEquality") // comparing two manifests may cost more than the read
+    private CompletableFuture<List<ChunkRef>> chunksOf(StoredRange source, ChunkOffsets offsets, ChunkPage page) {
+        if (lastPage == null || lastPage.file != source.manifest() || lastPage.offset != page.offset()) {
+            lastPage = new ReadPage(source.manifest(), page.offset(), offsets.chunksOf(page));
+        }
+        return lastPage.chunks;
     }
 
     /** Appends bytes that are in no chunk. Neighbours share one, because a chunk costs far more than its bytes. */
@@ -127,13 +161,15 @@ public final class Join {
 
     /** As {@link #addLoose}, for up to a whole chunk. */
     CompletableFuture<Void> addOwn(byte[] bytes) {
-        if (bytes.length <= MOST_LOOSE_BYTES) {
-            return addLoose(bytes);
-        }
+        return bytes.length <= MOST_LOOSE_BYTES ? addLoose(bytes) : addChunk(1, "", bytes);
+    }
+
+    /** Appends bytes as a chunk of their own. */
+    CompletableFuture<Void> addChunk(int part, String tag, byte[] bytes) {
         sizeBytes += bytes.length;
         return storeLoose()
                 .thenCompose(stored -> upload.store(ByteBuffer.wrap(bytes)))
-                .thenCompose(chunk -> append(1, "", List.of(chunk)));
+                .thenCompose(chunk -> append(part, tag, List.of(chunk)));
     }
 
     private CompletableFuture<Void> storeLoose() {
@@ -168,7 +204,9 @@ public final class Join {
     }
 
     private CompletableFuture<Void> share(List<ChunkRef> chunks, Origin origin) {
-        chunks.forEach(chunk -> unpinned.put(chunk, origin));
+        chunks.stream()
+                .filter(chunk -> pinnedBefore == null || !pinnedBefore.contains(chunk))
+                .forEach(chunk -> unpinned.put(chunk, origin));
         return unpinned.size() < StoredChunkPins.MOST_CHUNKS ? completedFuture(null) : pinWaiting();
     }
 
@@ -176,7 +214,12 @@ public final class Join {
         return loop.forEach(
                         Lists.partition(List.copyOf(unpinned.keySet()), StoredChunkPins.MOST_CHUNKS),
                         some -> upload.pinStored(some).thenCompose(this::sendAgain))
-                .thenRun(unpinned::clear);
+                .thenRun(() -> {
+                    if (pinnedBefore != null) {
+                        pinnedBefore.addAll(unpinned.keySet());
+                    }
+                    unpinned.clear();
+                });
     }
 
     private CompletableFuture<Void> sendAgain(List<ChunkRef> tooFewCopies) {

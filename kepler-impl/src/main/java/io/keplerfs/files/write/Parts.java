@@ -22,8 +22,11 @@ import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.encryption.CopyMac;
+import io.keplerfs.base.encryption.DataKey;
+import io.keplerfs.base.encryption.FileKey;
 import io.keplerfs.base.encryption.Keystream;
 import io.keplerfs.base.encryption.SaltedTag;
+import io.keplerfs.base.encryption.WrappedKey;
 import io.keplerfs.cluster.register.value.ListResult;
 import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.content.Upload;
@@ -67,10 +70,10 @@ public record Parts(
     private record PartCipher(Optional<Keystream> keystream, String salt, UnaryOperator<String> answers) {
         static final PartCipher NONE = new PartCipher(Optional.empty(), "", UnaryOperator.identity());
 
-        String tag(String plainTag) {
+        String tag(String plainTag, String usedSalt) {
             return keystream.isEmpty()
                     ? plainTag
-                    : SaltedTag.of(answers.apply(plainTag), salt).toString();
+                    : SaltedTag.of(answers.apply(plainTag), usedSalt).toString();
         }
     }
 
@@ -90,7 +93,8 @@ public record Parts(
                     Function<Upload, CompletableFuture<Manifest>> store = upload -> put.chunked()
                             .store(part, upload, source)
                             .thenCompose(manifest -> tagOf(given, sha256)
-                                    .thenCompose(tag -> tagged(record, number, manifest, cipher.tag(tag))));
+                                    .thenCompose(
+                                            tag -> tagged(record, number, manifest, cipher.tag(tag, cipher.salt))));
                     return put.chunked().run(part, store, CommitGate.OPEN);
                 }));
     }
@@ -131,14 +135,48 @@ public record Parts(
                                     new QuotaCredit(spareBytes, isKept ? source.length() : 0));
                             Supplier<String> range =
                                     () -> shortHash(source.version() + " " + source.offset() + " " + source.end());
-                            Function<Join, CompletableFuture<Manifest>> copy = join -> joiner.recoding(
-                                            join, cipher.keystream, given)
-                                    .copy(source)
-                                    .thenCompose(manifest -> tagOf(given, range)
-                                            .thenCompose(tag -> tagged(record, number, manifest, cipher.tag(tag))))
-                                    .thenApply(manifest -> isKept ? asKept(manifest) : manifest);
+                            Function<Join, CompletableFuture<Manifest>> copy =
+                                    join -> keptSalt(record, source, cipher, call)
+                                            .thenCompose(kept -> (kept.isPresent()
+                                                            ? join.copy(source)
+                                                            : joiner.recoding(join, cipher.keystream, given)
+                                                                    .copy(source))
+                                                    .thenCompose(manifest -> tagOf(given, range)
+                                                            .thenCompose(tag -> tagged(
+                                                                    record,
+                                                                    number,
+                                                                    manifest,
+                                                                    cipher.tag(tag, kept.orElse(cipher.salt))))))
+                                            .thenApply(manifest -> isKept ? asKept(manifest) : manifest);
                             return joiner.write(part, copy, CommitGate.OPEN);
                         })));
+    }
+
+    /** The salt under which a range needs no new encryption: it is the start of a part that has the data key of the upload. */
+    private CompletableFuture<Optional<String>> keptSalt(
+            PartUploadRecord record, StoredRange source, PartCipher cipher, CallContext call) {
+        Function<Notes, Optional<DataKey>> keyIn = notes ->
+                WrappedKey.in(notes).flatMap(put.node().wrappingKeys()::find).map(FileKey::key);
+        if (cipher.keystream.isEmpty()
+                || keyIn.apply(record.notes())
+                        .flatMap(own -> keyIn.apply(source.manifest().notes()).filter(own::isSameAs))
+                        .isEmpty()) {
+            return completedFuture(Optional.empty());
+        }
+        return joiner.reader()
+                .partLists()
+                .of(source.manifest(), source.pin(), Instant.EPOCH, call.left())
+                .thenApply(parts -> {
+                    long start = 0;
+                    for (PartInfo part : parts) {
+                        if (start == source.offset() && source.length() <= part.sizeBytes()) {
+                            return Optional.of(SaltedTag.parse(part.tag()).salt())
+                                    .filter(salt -> !salt.isEmpty());
+                        }
+                        start += part.sizeBytes();
+                    }
+                    return Optional.empty();
+                });
     }
 
     private static Manifest asKept(Manifest part) {

@@ -68,7 +68,7 @@ record Recoding(PieceReader reader, Join join, Optional<Keystream> target, PutOp
                                         node.workers().hashing()));
     }
 
-    private static byte[] apply(Optional<Keystream> cipher, byte[] bytes) {
+    static byte[] apply(Optional<Keystream> cipher, byte[] bytes) {
         return cipher.map(present -> present.apply(bytes)).orElse(bytes);
     }
 }

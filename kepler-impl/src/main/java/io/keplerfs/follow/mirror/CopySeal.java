@@ -67,7 +67,7 @@ final class CopySeal {
         return origin.fingerprint().substring(0, VERSION_DIGITS) + digest.substring(0, CopyNotes.HALF - VERSION_DIGITS);
     }
 
-    /** Whether a copy that looks like a file is of its very version. A data key belongs to one content, so a MAC needs no id. */
+    /** Whether a copy that looks like a file is of its very version. Versions with one data key differ in their date, so a MAC needs no id. */
     static boolean isOfVersion(Origin origin, FileInfo file) {
         boolean hasItsDate =
                 origin.writtenAt().toEpochMilli() == file.modifiedAt().toEpochMilli();

@@ -61,13 +61,32 @@ class LevelFormatsTest {
                 .int64(5)
                 .int64(6)
                 .uint(7)
+                .bool(true)
                 .text("more");
         WireReader offer =
                 new WireReader(new WireWriter().bytes(fields.toBytes()).toBytes());
 
         assertThat(Announcement.read(offer))
-                .isEqualTo(new Announcement(new Release("9.0", 8, 9), 8, Duration.ofMillis(5), new LevelHold(6, 7)));
+                .isEqualTo(
+                        new Announcement(new Release("9.0", 8, 9), 8, Duration.ofMillis(5), new LevelHold(6, 7), true));
         assertThat(offer.remaining()).isZero();
+    }
+
+    @Test
+    void anAnnouncementOfC786ab62KnowsNoSharedUploads() {
+        WireWriter fields = new WireWriter()
+                .text("c786ab62")
+                .uint(1)
+                .uint(4)
+                .uint(4)
+                .int64(5)
+                .int64(0)
+                .uint(0);
+
+        assertThat(Announcement.read(new WireReader(
+                                new WireWriter().bytes(fields.toBytes()).toBytes()))
+                        .knowsSharedUploads())
+                .isFalse();
     }
 
     @Test

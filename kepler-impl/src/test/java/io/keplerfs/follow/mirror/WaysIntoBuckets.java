@@ -163,6 +163,10 @@ final class WaysIntoBuckets implements AutoCloseable {
                 call("`put` of a channel", bucket -> bucket.put(KEY, Channels.newChannel(stream()), PLAIN)),
                 call("`put` of a local file", bucket -> bucket.put(KEY, folder.resolve(KEY))),
                 call("`write`", bucket -> bucket.write(KEY, out -> out.write(CONTENT))),
+                call("`append` that creates the file", bucket -> {
+                    bucket.delete(KEY);
+                    bucket.append(KEY, stream(), PLAIN);
+                }),
                 call("`copy`", bucket -> bucket.copy(SOURCE, KEY, PLAIN)),
                 call("`move`", bucket -> bucket.move(SOURCE, KEY)),
                 call("`copyBatch`", WaysIntoBuckets::copyBatch),

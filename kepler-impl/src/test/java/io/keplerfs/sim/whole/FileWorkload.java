@@ -689,33 +689,34 @@ final class FileWorkload implements Workload {
         histories.forEach(this::erase);
     }
 
-    /** Removes a file with all its versions and conflicts. That must work for a damaged one too. */
     private void erase(KeyHistory file) {
-        DeleteOptions options = DeleteOptions.defaults();
-        insist(
-                "a file cannot be deleted: " + file.key,
-                () -> on(
-                        world.someNode(),
-                        bucket -> bucket.deleteAsync(file.key, options)
-                                .thenCompose(deleted ->
-                                        bucket.versions().listPageAsync(ListOptions.prefix(file.key), Optional.empty()))
-                                .thenCompose(page -> collect(
-                                        page.versions(),
-                                        version -> bucket.versions()
-                                                .deleteAsync(
-                                                        file.key, version.file().version(), options)))
-                                .thenCompose(removed -> bucket.conflicts().listPageAsync(ListOptions.prefix(file.key)))
-                                .thenCompose(page -> collect(
-                                        page.conflicts(),
-                                        conflict -> bucket.conflicts()
-                                                .dropAsync(
-                                                        file.key,
-                                                        conflict.loser().version())))));
+        erase(file.key);
         file.calls.forEach(call -> call.chunks = List.of());
     }
 
+    /** Removes a file with all its versions and conflicts. That must work for a damaged one too. */
+    void erase(String key) {
+        DeleteOptions options = DeleteOptions.defaults();
+        insist(
+                "a file cannot be deleted: " + key,
+                () -> on(
+                        world.someNode(),
+                        bucket -> bucket.deleteAsync(key, options)
+                                .thenCompose(deleted ->
+                                        bucket.versions().listPageAsync(ListOptions.prefix(key), Optional.empty()))
+                                .thenCompose(page -> collect(
+                                        page.versions(),
+                                        version -> bucket.versions()
+                                                .deleteAsync(key, version.file().version(), options)))
+                                .thenCompose(removed -> bucket.conflicts().listPageAsync(ListOptions.prefix(key)))
+                                .thenCompose(page -> collect(
+                                        page.conflicts(),
+                                        conflict -> bucket.conflicts()
+                                                .dropAsync(key, conflict.loser().version())))));
+    }
+
     /** A call may be unavailable while a replica is being repaired, but not for minutes. */
-    private <T> T insist(String otherwise, Supplier<? extends CompletableFuture<? extends T>> call) {
+    <T> T insist(String otherwise, Supplier<? extends CompletableFuture<? extends T>> call) {
         for (int seconds = 1; ; seconds *= 2) {
             CompletableFuture<? extends T> answer = call.get();
             Optional<Throwable> failure = world.failureOf(answer);

@@ -30,11 +30,8 @@ public final class InheritedNotes {
             if (!options.inherits()) {
                 write.accept(options);
                 return;
-            } else if (exchange.uploadLink != null || !exchange.caller.rights().allows(Right.READ, bucket)) {
-                throw new RefusedRequestException(Problem.forbidden(
-                        "changing a part of a file needs an access key with the rights read and write for bucket '"
-                                + bucket + "'"));
             }
+            requireRead(exchange, bucket);
             if (BodyMeaning.of(exchange.headers()) != BodyMeaning.CONTENT) {
                 // Stored bytes would get a data key with which nobody has encrypted them.
                 throw RefusedRequestException.invalid(
@@ -55,13 +52,25 @@ public final class InheritedNotes {
         });
     }
 
+    public static void requireRead(Exchange exchange, String bucket) throws RefusedRequestException {
+        if (exchange.uploadLink != null || !exchange.caller.rights().allows(Right.READ, bucket)) {
+            throw new RefusedRequestException(Problem.forbidden(
+                    "changing a part of a file needs an access key with the rights read and write for bucket '" + bucket
+                            + "'"));
+        }
+    }
+
+    /** To keep a public grant would let any writer publish content, and to drop it would close the file to its readers. */
+    public static void requireMayChange(NoteRights rights, FileInfo file) throws RefusedRequestException {
+        if (S3Notes.grantsIn(file.notes().pairs()).stream().anyMatch(grant -> grant.contains("*"))) {
+            rights.requireAll("changing a part of '" + file.key() + "', which its ACL makes public,");
+        }
+    }
+
     private static PutOptions add(NoteRights rights, FileInfo replaced, PutOptions options)
             throws RefusedRequestException {
+        requireMayChange(rights, replaced);
         Map<String, String> old = replaced.notes().pairs();
-        // To keep the grant would let this key publish any content, and to drop it would close the file to its readers.
-        if (S3Notes.grantsIn(old).stream().anyMatch(grant -> grant.contains("*"))) {
-            rights.requireAll("changing a part of '" + replaced.key() + "', which its ACL makes public,");
-        }
         Map<String, String> kept = Maps.filterKeys(
                 old,
                 name -> S3Notes.isOfS3(name)

@@ -1,0 +1,448 @@
+package io.keplerfs.files.write;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import com.google.common.base.Throwables;
+import com.google.common.primitives.Bytes;
+import io.keplerfs.CorruptFileException;
+import io.keplerfs.FileInfo;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
+import io.keplerfs.PartInfo;
+import io.keplerfs.PartUpload;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.AsyncAppends;
+import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.base.async.Deadline;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.encryption.DataKey;
+import io.keplerfs.base.encryption.Keystream;
+import io.keplerfs.base.wire.BucketNames;
+import io.keplerfs.cluster.register.value.BallotWindow;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.WriteFateResult;
+import io.keplerfs.cluster.replication.ChunkRef;
+import io.keplerfs.cluster.replication.UploadReleasedException;
+import io.keplerfs.files.content.FileEncryption;
+import io.keplerfs.files.content.Upload;
+import io.keplerfs.files.content.UploadCommit;
+import io.keplerfs.files.content.UploadIdGenerator;
+import io.keplerfs.files.context.CallContext;
+import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.files.context.PutTarget;
+import io.keplerfs.files.context.UploadSource;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.NameRules;
+import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.text.S3Notes;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs one append: a join of the current version and of new bytes, on the condition that this version is still the current one. After a
+ * lost race it joins the same bytes to the winner. Each step waits for the one before. See docs/internals/protocol.md#appends.
+ *
+ * <p>An attempt takes one of three ways:
+ *
+ * <ul>
+ *   <li>A file that still fits into its manifest is put anew.
+ *   <li>A version that an append has written is <i>extended</i>: the new chunks are pinned under its upload, and the old ones are not
+ *       touched.
+ *   <li>Any other version is <i>renewed</i>: all chunks are pinned under a new upload. So is one whose {@link FileTail} is due.
+ * </ul>
+ */
+final class Append {
+    /** A file with more parts is encrypted anew, because a mirror or a restore can send only {@link PartUpload#MAX_PARTS}. */
+    private static final int MOST_PARTS = PartUpload.MAX_PARTS - 2 * KeyedJoin.MOST_NEW_PARTS;
+
+    private final FilePut put;
+    private final FileJoiner joiner;
+    private final NodeContext node;
+    private final ChunkedPut chunked;
+    private final PutTarget target;
+    private final RegisterKey register;
+    private final String bucket;
+    private final CallContext call;
+    private final Duration timeout;
+    private final AsyncAppends.Guard guard;
+
+    /** The new bytes if they fit into a manifest. */
+    private byte[] small = new byte[0];
+
+    /** The new bytes otherwise. They have an upload of their own, so that a stream that breaks off leaves nothing in that of the file. */
+    private @Nullable Staged staged;
+
+    /** The upload that an earlier attempt has extended. */
+    private @Nullable Extended extended;
+
+    /**
+     * Whether all members know shared uploads, and no attempt has been refused for a reason that a new upload would avoid: an owner
+     * has gone back to an older release, or a restore has brought back a version whose upload was released.
+     */
+    private boolean mayExtend;
+
+    private record Staged(Upload upload, KeyedJoin.Source content) {}
+
+    /** @param pinned the staged chunks that it has. So a large append that has lost a race repeats no more than a small one */
+    private record Extended(UploadCommit commit, Set<ChunkRef> pinned) {}
+
+    Append(FilePut put, FileJoiner joiner, PutTarget target, AsyncAppends.Guard guard) {
+        this.put = put;
+        this.joiner = joiner;
+        this.node = put.node();
+        this.chunked = put.chunked();
+        this.target = target;
+        this.register = target.register();
+        this.bucket = BucketNames.bucketOf(register.bucket());
+        this.call = target.call();
+        this.timeout = target.options().timeout();
+        this.guard = guard;
+        this.mayExtend = node.views().releases().allKnowSharedUploads();
+    }
+
+    /** Runs the attempts of an append when no other one of this node does so for the same file. */
+    interface Turn {
+        CompletableFuture<FileInfo> take(Supplier<CompletableFuture<FileInfo>> attempts);
+    }
+
+    /** @param whole all bytes of the source, if they fit into a manifest */
+    CompletableFuture<FileInfo> run(UploadSource source, Optional<byte[]> whole, Turn turn) {
+        return earlierAttempt().thenCompose(earlier -> {
+            if (earlier.isPresent()) {
+                return completedFuture(earlier.get());
+            } else if (whole.isPresent()) {
+                small = whole.get();
+                return commit(turn);
+            }
+            return chunked.uploads()
+                    .begin(register, Parts.plain(target.options()))
+                    .thenCompose(staging -> completedFuture(staging.upload())
+                            .thenCompose(upload -> stage(upload, source))
+                            .thenCompose(stored -> commit(turn))
+                            .whenComplete((file, failure) -> staging.end()));
+        });
+    }
+
+    /** A repetition must not take its own first attempt for a reason to fail, or for the version to extend. */
+    private CompletableFuture<Optional<FileInfo>> earlierAttempt() {
+        if (!target.options().isRetry()) {
+            return completedFuture(Optional.empty());
+        }
+        VersionId id = target.options().version().orElseThrow();
+        IndeterminateException unknown = new IndeterminateException(
+                "an earlier attempt may have appended version " + id + " to " + target.name()
+                        + ". Read the file to see what it holds",
+                id);
+        return node.registers()
+                .resolve(register, id, BallotWindow.ANY, call.left())
+                .exceptionallyCompose(Futures.translate(UnavailableException.class, tooFew -> unknown))
+                .thenCompose(resolved -> chunked.versions()
+                        .find(register, resolved.current(), Optional.of(id))
+                        .thenCompose(found -> {
+                            if (found.isPresent() || resolved.fate() == WriteFateResult.Fate.NEVER) {
+                                return completedFuture(found.map(version -> version.info(register)));
+                            }
+                            return resolved.fate() == WriteFateResult.Fate.PERHAPS
+                                    ? failedFuture(unknown)
+                                    : completedFuture(Optional.of(replaced(id, resolved.current())));
+                        }));
+    }
+
+    /** Nothing is left of a version that has happened but its id. */
+    private FileInfo replaced(VersionId id, RegisterValue current) {
+        return StoredVersion.current(current)
+                .map(StoredVersion::manifest)
+                .orElseGet(() -> Manifest.marker(id, Manifest.writtenOf(current)))
+                .info(register, id, false);
+    }
+
+    /** Stores the stream as the last part of the present version would be stored. */
+    private CompletableFuture<?> stage(Upload upload, UploadSource source) {
+        return read().thenCompose(this::checked).thenCompose(base -> {
+            PutOptions options = AppendOptions.describe(upload.options(), base, register.key(), target.options());
+            source.checkBeforeEachChunk(readBytes -> put.quotas().checkEarly(target, sizeOf(base) + readBytes));
+            return keyOf(base)
+                    .thenCompose(key -> withKey(
+                            options,
+                            key,
+                            write -> put.encryption().newSalt().thenCompose(salt -> {
+                                write.key().ifPresent(its -> source.encryptWith(Keystream.of(its, salt)));
+                                return upload.store(source).thenAccept(stored -> {
+                                    PartInfo only = new PartInfo(
+                                            1,
+                                            stored.sizeBytes(),
+                                            KeyedJoin.tagOf(salt),
+                                            Optional.empty(),
+                                            Instant.EPOCH);
+                                    List<PartInfo> parts = write.key().isPresent() ? List.of(only) : List.of();
+                                    staged =
+                                            new Staged(upload, new KeyedJoin.Source(whole(stored), write.key(), parts));
+                                });
+                            })));
+        });
+    }
+
+    private CompletableFuture<FileInfo> commit(Turn turn) {
+        PutOptions asked = target.options();
+        call.deadline.restart();
+        CompletableFuture<FileInfo> written = (asked.notesAtEnd().isEmpty()
+                        ? completedFuture(asked)
+                        : chunked.withLastNotesOnWorker(asked))
+                .thenCompose(noted -> turn.take(() -> node.registers()
+                        .chosenOrNewVersion(asked.version())
+                        .thenApply(id -> asked.isRetry() ? noted : noted.withVersion(id))
+                        .thenCompose(
+                                named -> read().thenCompose(current -> untilWon(current, named, Optional.empty())))));
+        return asked.isRetry() ? written.thenCompose(file -> joiner.asStored(file, call.left())) : written;
+    }
+
+    /** @param races began with the first one that was lost */
+    private CompletableFuture<FileInfo> untilWon(RegisterValue current, PutOptions asked, Optional<Deadline> races) {
+        if (call.isOver() || races.filter(Deadline::isOver).isPresent()) {
+            return failedFuture(call.demand.refusal("the append to " + target.name()
+                    + " has not had its turn among other writers within " + timeout.toMillis() + " ms"));
+        }
+        return checked(current)
+                .thenCompose(base -> Futures.start(() -> attempt(base, asked)).exceptionallyCompose(failure -> {
+                    if (!mayBeLostRace(CompletionFailures.unwrap(failure))) {
+                        return failedFuture(failure);
+                    }
+                    Deadline since = races.orElseGet(() -> Deadline.after(node.loop(), timeout));
+                    return read().thenComposeAsync(
+                                    now -> !now.id().equals(current.id()) || stopsExtending(failure)
+                                            ? untilWon(now, asked, Optional.of(since))
+                                            : failedFuture(failure),
+                                    node.loop()::execute);
+                }));
+    }
+
+    private boolean stopsExtending(Throwable failure) {
+        boolean stops = mayExtend
+                && (CompletionFailures.unwrap(failure) instanceof PreconditionFailedException
+                        || Throwables.getRootCause(failure) instanceof UploadReleasedException);
+        mayExtend &= !stops;
+        return stops;
+    }
+
+    /** The chunks of a version that was replaced may be gone, and its upload may refuse pins. None of these failures has written. */
+    private static boolean mayBeLostRace(@Nullable Throwable failure) {
+        return failure instanceof PreconditionFailedException
+                || failure instanceof NotFoundException
+                || failure instanceof UnavailableException
+                || failure instanceof CorruptFileException;
+    }
+
+    private CompletableFuture<RegisterValue> read() {
+        return chunked.versions().newest(register, call.left());
+    }
+
+    /** Completes with the version to extend, if the caller may and wants to do that. */
+    private CompletableFuture<Optional<StoredVersion>> checked(RegisterValue current) {
+        return Futures.start(() -> {
+            AppendOptions.check(target, current);
+            Optional<StoredVersion> base = StoredVersion.current(current);
+            if (base.isPresent()) {
+                guard.check(base.get().info(register));
+            }
+            return completedFuture(base);
+        });
+    }
+
+    private CompletableFuture<FileInfo> attempt(Optional<StoredVersion> base, PutOptions asked)
+            throws InvalidRequestException {
+        PutOptions options = AppendOptions.after(base, register.key(), asked, mayExtend);
+        NameRules.checkDescription(options);
+        if (staged == null && put.inline().fits(bucket, sizeOf(base) + small.length, options)) {
+            // A file without parts has no salt, so it needs a new data key.
+            return withKey(
+                    options,
+                    Optional.empty(),
+                    write -> base.map(old -> joiner.reader().content(whole(old), asked))
+                            .orElseGet(() -> completedFuture(new byte[0]))
+                            .thenCompose(old -> put.putInline(
+                                    new PutTarget(register, write.options(), call),
+                                    new Manifest.Inline(write.encrypt(Bytes.concat(old, small))))));
+        }
+        return keyOf(base).thenCompose(oldKey -> {
+            // The smaller of the two is encrypted anew if their keys differ.
+            Optional<DataKey> kept = oldKey.filter(
+                            any -> base.orElseThrow().manifest().hasChunks())
+                    .or(() -> Optional.ofNullable(staged).flatMap(large -> large.content.key()));
+            return withKey(
+                    options, kept, write -> restage(write.key()).thenCompose(fitting -> inChunks(base, oldKey, write)));
+        });
+    }
+
+    private <T> CompletableFuture<T> withKey(
+            PutOptions options, Optional<DataKey> kept, Function<FileEncryption.Write, CompletableFuture<T>> write) {
+        return put.committer()
+                .requireBucketFromBefore(call, bucket, options.durability())
+                .thenCompose(record -> put.encryption().forChange(bucket, record, options, kept, write));
+    }
+
+    /** Encrypts the staged bytes anew if the file has got another data key since they were stored. */
+    private CompletableFuture<Void> restage(Optional<DataKey> key) {
+        Staged before = staged;
+        if (before == null || before.content.hasKey(key)) {
+            return completedFuture(null);
+        }
+        call.deadline.suspend();
+        KeyedJoin join = keyed(new Join(node, chunked.versions(), before.upload), key, 0);
+        return join.rewrite(before.content, 0, before.content.whole().end())
+                .thenCompose(rewritten -> join.finish())
+                .thenCompose(stored -> sourceOf(whole(stored), key))
+                .thenAccept(content -> staged = new Staged(before.upload, content));
+    }
+
+    private CompletableFuture<FileInfo> inChunks(
+            Optional<StoredVersion> base, Optional<DataKey> oldKey, FileEncryption.Write write) {
+        PutOptions options = write.options();
+        PutTarget to = new PutTarget(
+                register,
+                write.key().isEmpty()
+                        ? options
+                        : options.withNotes(options.notes().with(S3Notes.MULTIPART, "")),
+                call);
+        if (base.isEmpty()) {
+            return renew(to, write.key(), join -> completedFuture(null));
+        }
+        StoredRange old = whole(base.get());
+        // What is pinned under the upload of the file stays there, so the quota is asked first.
+        return put.quotas()
+                .checkEarly(
+                        to,
+                        old.end()
+                                + (staged == null
+                                        ? small.length
+                                        : staged.content.whole().end()))
+                .thenCompose(hasRoom -> FileTail.of(node.chunkReader(), old, timeout))
+                .thenCompose(tail -> {
+                    List<FileTail.Run> runs = tail.dueRuns(
+                            node.uploadBuffers().sizeBytes(), node.loop().thresholds());
+                    boolean isExtended = mayExtend
+                            && UploadIdGenerator.isShared(old.manifest().upload())
+                            && oldKey.isPresent() == write.key().isPresent()
+                            && runs.isEmpty()
+                            && !tail.endsUpload()
+                            && tail.lastPart() < MOST_PARTS;
+                    return isExtended
+                            ? extend(to, write.key(), old, tail)
+                            : renew(
+                                    to,
+                                    write.key(),
+                                    join -> sourceOf(old, oldKey).thenCompose(source -> addOld(join, source, runs)));
+                });
+    }
+
+    private CompletableFuture<FileInfo> extend(PutTarget to, Optional<DataKey> key, StoredRange old, FileTail tail) {
+        Extended same = extended != null && extended.commit.upload().pin().equals(old.pin())
+                ? extended
+                : new Extended(
+                        chunked.uploads().extend(register, old.pin(), Parts.plain(to.options())), new HashSet<>());
+        extended = same;
+        return write(to, same.commit, join -> {
+            join.resume(old.manifest(), tail.segments(), same.pinned);
+            return addNew(keyed(join, key, tail.lastPart()));
+        });
+    }
+
+    private CompletableFuture<FileInfo> renew(
+            PutTarget to, Optional<DataKey> key, Function<KeyedJoin, CompletableFuture<Void>> addOld) {
+        return node.limits()
+                .budget()
+                .joins
+                .inTurn(
+                        node.loop(),
+                        call.deadline.leftToWait(),
+                        () -> chunked.uploads()
+                                .beginShared(register, Parts.plain(to.options()))
+                                .thenCompose(commit -> write(to, commit, plain -> {
+                                    KeyedJoin join = keyed(plain, key, 0);
+                                    return addOld.apply(join).thenCompose(added -> addNew(join));
+                                })));
+    }
+
+    private CompletableFuture<FileInfo> write(
+            PutTarget to, UploadCommit commit, Function<Join, CompletableFuture<Manifest>> build) {
+        return chunked.runAs(
+                to,
+                commit,
+                upload -> build.apply(new Join(node, chunked.versions(), upload))
+                        .thenApply(joined -> Manifest.of(
+                                joined.upload(), joined.sizeBytes(), node.loop(), to.options(), joined.content())));
+    }
+
+    /** Adds all of the old version, and merges its runs of short chunks. */
+    private CompletableFuture<Void> addOld(KeyedJoin join, KeyedJoin.Source old, List<FileTail.Run> runs) {
+        long size = old.whole().end();
+        if (old.parts().size() >= MOST_PARTS) {
+            return join.rewrite(old, 0, size);
+        }
+        CompletableFuture<Void> added = completedFuture(null);
+        long end = 0;
+        for (FileTail.Run run : runs) {
+            long from = end;
+            added = added.thenCompose(before -> join.share(old, from, run.from()))
+                    .thenCompose(shared -> join.rewrite(old, run.from(), run.to()));
+            end = run.to();
+        }
+        long rest = end;
+        return added.thenCompose(before -> join.share(old, rest, size));
+    }
+
+    private CompletableFuture<Manifest> addNew(KeyedJoin join) {
+        Staged large = staged;
+        return (large == null
+                        ? join.add(small)
+                        : join.share(large.content, 0, large.content.whole().end()))
+                .thenCompose(added -> join.finish());
+    }
+
+    private KeyedJoin keyed(Join join, Optional<DataKey> key, int lastPart) {
+        return new KeyedJoin(joiner.reader(), join, key, lastPart, timeout);
+    }
+
+    private CompletableFuture<Optional<DataKey>> keyOf(Optional<StoredVersion> base) {
+        return put.encryption()
+                .keyOf(target.name(), base.map(old -> old.manifest().notes()).orElse(Notes.NONE));
+    }
+
+    private CompletableFuture<KeyedJoin.Source> sourceOf(StoredRange file, Optional<DataKey> key) {
+        return (key.isEmpty()
+                        ? completedFuture(List.<PartInfo>of())
+                        : joiner.reader().partLists().of(file.manifest(), file.pin(), Instant.EPOCH, timeout))
+                .thenApply(parts -> new KeyedJoin.Source(file, key, parts));
+    }
+
+    private StoredRange whole(StoredVersion version) {
+        return new StoredRange(
+                register,
+                version.id(),
+                version.manifest(),
+                0,
+                version.manifest().sizeBytes());
+    }
+
+    private StoredRange whole(Manifest ofStaged) {
+        return whole(new StoredVersion(ofStaged.upload(), false, ofStaged));
+    }
+
+    private static long sizeOf(Optional<StoredVersion> base) {
+        return base.map(old -> old.manifest().sizeBytes()).orElse(0L);
+    }
+}

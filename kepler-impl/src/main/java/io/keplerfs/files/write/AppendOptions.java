@@ -1,0 +1,87 @@
+package io.keplerfs.files.write;
+
+import com.google.common.collect.Maps;
+import io.keplerfs.FileInfo;
+import io.keplerfs.KeplerException;
+import io.keplerfs.Notes;
+import io.keplerfs.PutOptions;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.commit.WriteCondition;
+import io.keplerfs.files.context.ManifestCommitter;
+import io.keplerfs.files.context.PutTarget;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.text.AttributeNotes;
+import io.keplerfs.text.MoveNote;
+import io.keplerfs.text.S3Notes;
+import io.keplerfs.values.VersionId;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Says what the version of an append keeps of the one that it extends, and under which condition it is committed. */
+final class AppendOptions {
+    private AppendOptions() {}
+
+    /** Throws the outcome of the append if the condition of its caller does not hold. */
+    static void check(PutTarget asked, RegisterValue current) throws KeplerException {
+        Optional<StoredVersion> file = StoredVersion.current(current);
+        WriteCondition.of(asked.options()).check(asked.register(), current, file);
+        if (file.isPresent()) {
+            FileInfo info = file.get().info(asked.register());
+            if (MoveNote.refusesAppend(asked.options().ifNotTag(), info.notes().pairs())) {
+                throw ManifestCommitter.refusal(asked.register(), "it is the source or the target of a move", current);
+            }
+        }
+    }
+
+    /**
+     * The options of one attempt.
+     *
+     * @param asked with the id of the write, and with its last notes
+     * @param knowsStates whether all members know {@link WriteCondition#stateTag}
+     */
+    static PutOptions after(Optional<StoredVersion> base, String key, PutOptions asked, boolean knowsStates) {
+        VersionId id = asked.version().orElseThrow();
+        PutOptions options = Parts.plain(asked);
+        options = asked.isRetry() ? options.retryOf(id) : options.withVersion(id);
+        if (asked.fencingToken().isPresent()) {
+            options = options.withFencingToken(asked.fencingToken().getAsLong());
+        }
+        return describe(
+                base.isEmpty() ? options.withIfAbsent() : ifStill(base.get(), options, asked, knowsStates),
+                base,
+                key,
+                asked);
+    }
+
+    private static PutOptions ifStill(StoredVersion base, PutOptions options, PutOptions asked, boolean knowsStates) {
+        String etag = base.id().toString();
+        PutOptions same = options.withIfMatch(etag);
+        if (knowsStates) {
+            return same.withIfTag(WriteCondition.stateTag(base.manifest()));
+        }
+        PutOptions tagged = asked.ifTag().map(same::withIfTag).orElse(same);
+        return asked.ifNotTag()
+                .map(tag -> tagged.withIfNotTag(MoveNote.forCommit(tag, etag)))
+                .orElse(tagged);
+    }
+
+    /** The result has the old data key in its notes, which tells {@link FileEncryption} how to encrypt. */
+    static PutOptions describe(PutOptions options, Optional<StoredVersion> base, String key, PutOptions asked) {
+        Optional<Manifest> old = base.map(StoredVersion::manifest);
+        Map<String, String> notes = new HashMap<>(
+                Maps.filterKeys(old.map(Manifest::notes).orElse(Notes.NONE).pairs(), AttributeNotes::outlivesChange));
+        notes.putAll(Maps.filterKeys(asked.notes().pairs(), name -> !S3Notes.OF_STORED_BYTES.contains(name)));
+        PutOptions described = options.withInheritance()
+                .withMetadata(old.map(Manifest::metadata).orElse(Map.of()))
+                .withMetadata(asked.metadata())
+                .withNotes(new Notes(asked.notes().tag(), notes, asked.notes().hold()));
+        return Stream.concat(Stream.of(asked.contentType()), old.map(Manifest::contentType).stream())
+                .filter(type -> !type.equals(FileInfo.DEFAULT_CONTENT_TYPE))
+                .findFirst()
+                .map(described::withContentType)
+                .orElseGet(() -> described.withContentTypeOf(key));
+    }
+}

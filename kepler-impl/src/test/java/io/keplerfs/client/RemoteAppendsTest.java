@@ -1,0 +1,41 @@
+package io.keplerfs.client;
+
+import static io.keplerfs.client.GatewaysOnLoopback.problem;
+import static io.keplerfs.client.GatewaysOnLoopback.request;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.PutOptions;
+import java.io.ByteArrayInputStream;
+import mockwebserver3.RecordedRequest;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What an append sends to a gateway of an earlier release. */
+class RemoteAppendsTest {
+    private final GatewaysOnLoopback gateways = new GatewaysOnLoopback(1);
+
+    @AfterEach
+    void close() {
+        gateways.close();
+    }
+
+    @Test
+    void aGatewayWithoutTheRouteGetsALookupAndAConditionalPutWithAllBytes() throws Exception {
+        gateways.a().enqueue(problem(404, "no-such-route", "there is no route").build());
+        gateways.a().enqueue(problem(404, "not-found", "").body("").build());
+        gateways.a().enqueue(problem(403, "forbidden", "the end of the test").build());
+
+        assertThatThrownBy(() -> gateways.reports()
+                        .append("log", new ByteArrayInputStream("line".getBytes(UTF_8)), PutOptions.defaults()))
+                .isInstanceOf(ForbiddenException.class);
+
+        assertThat(request(gateways.a()).getUrl().encodedPath()).isEqualTo("/v1/appends/reports/log");
+        assertThat(request(gateways.a()).getUrl().encodedPath()).isEqualTo("/v1/files/reports/log");
+        RecordedRequest put = request(gateways.a());
+        assertThat(put.getHeaders().get("If-None-Match")).isEqualTo("*");
+        assertThat(put.getBodySize()).isEqualTo(4);
+    }
+}
