@@ -39,7 +39,7 @@ public final class Authenticator {
 
     private volatile Supplier<KnownBuckets> buckets = () -> new KnownBuckets() {};
 
-    private record Derived(Credentials root, HashFunction linkKey) {}
+    private record Derived(Credentials root, HashFunction linkKey, HashFunction handleKey) {}
 
     private interface Signing {
         String signature(HashFunction hmac, String secretOfMaker);
@@ -58,7 +58,7 @@ public final class Authenticator {
     /** Accepts the root keys and links of these cluster secrets from now on, and of no others. The first one signs. */
     public void useSecrets(List<String> secrets) {
         derived = secrets.stream()
-                .map(secret -> new Derived(Credentials.root(secret), linkKey(secret)))
+                .map(secret -> new Derived(Credentials.root(secret), linkKey(secret), handleKey(secret)))
                 .toList();
     }
 
@@ -196,6 +196,15 @@ public final class Authenticator {
         return linkKeys.map(linkKey -> signing.signature(linkKey, secretOfMaker));
     }
 
+    /** Seals the snapshots of one file for one caller. On an open gateway, all callers may read the same. */
+    public SnapshotSeal sealOf(Caller reader, String bucket, String key) {
+        List<Derived> now = derived;
+        Stream<HashFunction> handleKeys = now.isEmpty()
+                ? clusterId.get().stream().map(id -> handleKey(id.toString()))
+                : now.stream().map(Derived::handleKey);
+        return new SnapshotSeal(handleKeys.toList(), open ? "" : reader.id(), bucket, key);
+    }
+
     private Optional<Caller> caller(String id) {
         if (!StoredKey.isId(id)) {
             return Stream.of(Caller.ROOT, Caller.ADMIN, withoutKey())
@@ -218,6 +227,11 @@ public final class Authenticator {
 
     private static HashFunction linkKey(String secret) {
         return Hashing.hmacSha256(Secrets.derive(secret, "keplerfs link key 1").getBytes(UTF_8));
+    }
+
+    private static HashFunction handleKey(String secret) {
+        return Hashing.hmacSha256(
+                Secrets.derive(secret, "keplerfs handle key 1").getBytes(UTF_8));
     }
 
     private static boolean isEqual(String shown, String right) {

@@ -89,6 +89,10 @@ final class ApiUrls {
         return ofKey("v1/files/", bucket, key);
     }
 
+    static HttpUrl snapshot(String bucket, String key) {
+        return ofKey("v1/snapshots/", bucket, key);
+    }
+
     static HttpUrl upload(String bucket, String key) {
         return ofKey("v1/uploads/", bucket, key);
     }

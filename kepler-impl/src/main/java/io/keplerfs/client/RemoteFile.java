@@ -3,35 +3,42 @@ package io.keplerfs.client;
 import static io.keplerfs.client.ResponseJson.as;
 import static io.keplerfs.json.FileJson.UNFILTERED;
 
+import com.google.gson.JsonObject;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.FileStream;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.GetOptions;
 import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PartInfo;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.wire.BytesHeader;
+import io.keplerfs.base.wire.Codec;
 import io.keplerfs.json.FileJson;
+import io.keplerfs.json.SnapshotJson;
 import io.keplerfs.text.ContentHeaders;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import okhttp3.HttpUrl;
 import okhttp3.Request;
+import okhttp3.RequestBody;
 import okhttp3.Response;
 
 /**
  * Reads the file at one URL: a current version, an older one, or the loser of a conflict. Thread-safe.
  *
  * @param location throws IllegalArgumentException for an invalid name
+ * @param handle serves the version when the location no longer does
  */
 record RemoteFile(
         String bucket,
@@ -39,9 +46,55 @@ record RemoteFile(
         Supplier<HttpUrl> location,
         GetOptions options,
         RequestFactory requests,
-        GatewayClient client) {
+        GatewayClient client,
+        Optional<Handle> handle) {
     /** How often a file with long notes may be replaced between the two requests that open it. */
     private static final int MAX_OPENINGS = 10;
+
+    private static final Codec<SnapshotJson> SNAPSHOT = SnapshotJson.codec(UNFILTERED);
+
+    /** The text with which any node serves a version that its bucket no longer has. Thread-safe. */
+    static final class Handle {
+        private final String text;
+        private volatile boolean isNeeded;
+
+        Handle(String text) {
+            this.text = text;
+        }
+
+        /** Until the version is gone, requests name it by its id. They are shorter, and nodes of c786ab62 serve them too. */
+        boolean isNeeded() {
+            return isNeeded;
+        }
+
+        void versionIsGone() {
+            isNeeded = true;
+        }
+
+        JsonObject toBody() {
+            JsonObject body = new JsonObject();
+            body.addProperty(SnapshotJson.HANDLE, text);
+            return body;
+        }
+    }
+
+    private interface Sender<T> {
+        T send(GatewayRequest request) throws IOException;
+    }
+
+    RemoteFile(
+            String bucket,
+            String key,
+            Supplier<HttpUrl> location,
+            GetOptions options,
+            RequestFactory requests,
+            GatewayClient client) {
+        this(bucket, key, location, options, requests, client, Optional.empty());
+    }
+
+    private RemoteFile withHandle(Optional<String> text) {
+        return new RemoteFile(bucket, key, location, options, requests, client, text.map(Handle::new));
+    }
 
     /** The same file, at a URL that serves only this version. */
     RemoteFile at(VersionId version) {
@@ -51,7 +104,7 @@ record RemoteFile(
 
     CompletableFuture<FileInfo> headAsync() {
         Deadline deadline = client.deadline(options.timeout());
-        return client.async(deadline, () -> snapshot(deadline).info());
+        return client.async(deadline, () -> head(deadline).info());
     }
 
     CompletableFuture<FileSnapshot> snapshotAsync() {
@@ -60,6 +113,22 @@ record RemoteFile(
     }
 
     private FileSnapshot snapshot(Deadline deadline) throws IOException {
+        SnapshotJson found;
+        try {
+            found = show("snapshot", deadline, as(SNAPSHOT));
+        } catch (InvalidRequestException olderNode) {
+            // Nodes up to c786ab62 give no handles. A request that is invalid for another reason is refused again.
+            return head(deadline);
+        }
+        RemoteFile source = ordinary().at(found.file().version()).withHandle(found.handle());
+        return new RemoteFileSnapshot(found.file(), found.headers(), found.encrypted(), source, found.content());
+    }
+
+    private RemoteFile ordinary() {
+        return new RemoteFile(bucket, key, location, options, requests, client.ordinary());
+    }
+
+    private FileSnapshot head(Deadline deadline) throws IOException {
         Map.Entry<FileInfo, Response> head = client.send(
                 request(location, Request.Builder::head),
                 deadline,
@@ -70,17 +139,16 @@ record RemoteFile(
         Map<String, String> headers = new HashMap<>(
                 file.version().equals(head.getKey().version()) ? FileHeaders.ofContent(head.getValue()) : Map.of());
         headers.putAll(ContentHeaders.inNotes(file.notes().pairs()));
-        RemoteFile ordinary = new RemoteFile(bucket, key, location, options, requests, client.ordinary());
         boolean isEncrypted = file.isEncrypted() || head.getValue().header(BytesHeader.NAME) != null;
-        return new RemoteFileSnapshot(file, headers, isEncrypted, ordinary.at(file.version()));
+        return new RemoteFileSnapshot(file, headers, isEncrypted, ordinary().at(file.version()), Optional.empty());
     }
 
-    /** Opens the file with one GET. Only notes that are too long for a header cost a second one. */
+    /** Opens the file with one GET. Only notes or a handle that are too long for a header cost a second one. */
     FileStream open() throws IOException {
         Deadline deadline = client.deadline(options.timeout());
         for (int opening = 1; opening <= MAX_OPENINGS; opening++) {
             Map.Entry<FileInfo, Response> opened = client.open(
-                    request(location, Request.Builder::get),
+                    request(location, get -> get.header(SnapshotJson.HEADER, SnapshotJson.WANTED)),
                     deadline,
                     response -> Map.entry(FileHeaders.read(bucket, key, response), response));
             try {
@@ -101,7 +169,19 @@ record RemoteFile(
         FileInfo file =
                 FileHeaders.omitNotes(response) ? version.show("info", deadline, as(UNFILTERED.file())) : headers;
         checkDecrypted(file, response);
-        return new FileStream(file, new RemoteStream(file, version, response));
+        RemoteFile source = version.withHandle(version.handleIn(response, deadline));
+        return new FileStream(file, new RemoteStream(file, source, response));
+    }
+
+    private Optional<String> handleIn(Response response, Deadline deadline) throws IOException {
+        String text = response.header(SnapshotJson.HEADER);
+        try {
+            return SnapshotJson.OMITTED.equals(text)
+                    ? show("snapshot", deadline, as(SNAPSHOT)).handle()
+                    : Optional.ofNullable(text);
+        } catch (KeplerException withoutHandle) {
+            return Optional.empty(); // The response that has begun needs none.
+        }
     }
 
     /** A gateway of ded580ac sends the stored bytes, whatever is asked. */
@@ -120,21 +200,35 @@ record RemoteFile(
         return show("parts", client.deadline(options.timeout()), as(FileJson.PARTS_OF_FILE));
     }
 
-    /** The request for the bytes {@code first} to {@code last}. */
-    GatewayRequest range(long first, long last) throws InvalidRequestException {
-        return request(location, request -> request.header("Range", "bytes=" + first + "-" + last));
+    /** Requests the bytes {@code first} to {@code last}, and leaves the response open. */
+    <T> T range(long first, long last, GatewayClient.ResponseReader<T> reader) throws IOException {
+        return read(
+                UnaryOperator.identity(),
+                request -> request.header("Range", "bytes=" + first + "-" + last),
+                request -> client.open(request, reader));
     }
 
     private <T> T show(String what, Deadline deadline, GatewayClient.ResponseReader<T> reader) throws IOException {
-        return client.send(
-                request(
-                        () -> location.get()
-                                .newBuilder()
-                                .addQueryParameter("show", what)
-                                .build(),
-                        Request.Builder::get),
-                deadline,
-                reader);
+        return read(
+                url -> url.newBuilder().addQueryParameter("show", what).build(),
+                Request.Builder::get,
+                request -> client.send(request, deadline, reader));
+    }
+
+    /** Asks at the location, or with the handle once the version is gone from there. */
+    private <T> T read(UnaryOperator<HttpUrl> query, UnaryOperator<Request.Builder> finish, Sender<T> sender)
+            throws IOException {
+        if (handle.filter(Handle::isNeeded).isEmpty()) {
+            try {
+                return sender.send(request(() -> query.apply(location.get()), finish));
+            } catch (NotFoundException gone) {
+                handle.orElseThrow(() -> gone).versionIsGone();
+            }
+        }
+        RequestBody body = RequestFactory.body(handle.orElseThrow().toBody());
+        return sender.send(request(
+                () -> query.apply(ApiUrls.snapshot(bucket, key)),
+                request -> finish.apply(request).post(body)));
     }
 
     private GatewayRequest request(Supplier<HttpUrl> url, UnaryOperator<Request.Builder> finish)

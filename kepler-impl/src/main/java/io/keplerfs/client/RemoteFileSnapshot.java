@@ -5,17 +5,25 @@ import io.keplerfs.FileSnapshot;
 import io.keplerfs.PartInfo;
 import io.keplerfs.text.ContentHeaders;
 import io.keplerfs.work.FleetingSnapshot;
+import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * Reads one version of a file over HTTP.
  *
- * <p>Once the bucket no longer has the version, its streams throw UnavailableException when they request more bytes.
+ * <p>It has the content of a small file, and a {@link RemoteFile.Handle} for any other. A node of c786ab62 gives neither. Its streams then
+ * throw UnavailableException if they request more bytes once the bucket no longer has the version.
  */
-record RemoteFileSnapshot(FileInfo info, Map<String, String> contentHeaders, boolean isEncrypted, RemoteFile source)
+record RemoteFileSnapshot(
+        FileInfo info,
+        Map<String, String> contentHeaders,
+        boolean isEncrypted,
+        RemoteFile source,
+        Optional<byte[]> content)
         implements FileSnapshot, FleetingSnapshot, ContentHeaders.Holder {
     @Override
     public InputStream stream(long offset, long length) {
@@ -23,20 +31,28 @@ record RemoteFileSnapshot(FileInfo info, Map<String, String> contentHeaders, boo
             throw new IllegalArgumentException("the range of " + length + " bytes from byte " + offset
                     + " is not within the " + info.sizeBytes() + " bytes of " + info.bucket() + "/" + info.key());
         }
-        return new RemoteStream(info, source, offset, length);
+        return content.isPresent()
+                ? new ByteArrayInputStream(content.get(), (int) offset, (int) length)
+                : new RemoteStream(info, source, offset, length);
+    }
+
+    @Override
+    public boolean endsWithVersion() {
+        return content.isEmpty() && source.handle().isEmpty();
     }
 
     @Override
     public CompletableFuture<List<PartInfo>> partsAsync() {
-        return source.client().async(source::parts);
+        // A file that is stored within its manifest has no parts.
+        return source.client().async(() -> content.isPresent() ? List.of() : source.parts());
     }
 
     @Override
     public CompletableFuture<byte[]> readAsync(long offset, int length) {
-        InputStream content = stream(offset, length);
+        InputStream range = stream(offset, length);
         return source.client().async(() -> {
-            try (content) {
-                return content.readNBytes(length);
+            try (range) {
+                return range.readNBytes(length);
             }
         });
     }

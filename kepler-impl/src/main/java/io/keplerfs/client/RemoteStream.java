@@ -98,8 +98,7 @@ final class RemoteStream extends BlockStream {
 
     private Response request() throws KeplerException {
         try {
-            GatewayRequest request = source.range(position, end - 1);
-            Response open = client.open(request, started -> {
+            Response open = source.range(position, end - 1, started -> {
                 FileHeaders.checkRange(file, position, end - 1, started);
                 return started;
             });

@@ -7,6 +7,7 @@ import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketPage;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.ClusterStatus;
+import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
@@ -19,6 +20,7 @@ import io.keplerfs.Subscription;
 import io.keplerfs.Waiting;
 import io.keplerfs.access.KeyTable;
 import io.keplerfs.access.KnownBuckets;
+import io.keplerfs.access.SavedSnapshots;
 import io.keplerfs.access.SignedLink;
 import io.keplerfs.access.StoredKey;
 import io.keplerfs.admin.AccessKeys;
@@ -77,6 +79,7 @@ public final class EmbeddedCluster
         implements KeplerCluster,
                 ClusterAdmin,
                 KnownBuckets,
+                SavedSnapshots,
                 Waiting.Direct<EmbeddedCluster>,
                 Patience.Follower<EmbeddedCluster> {
 
@@ -327,6 +330,17 @@ public final class EmbeddedCluster
     @Override
     public Optional<BucketInfo> guess(String bucket) {
         return services.buckets.guess(bucket);
+    }
+
+    @Override
+    public byte[] save(FileSnapshot file) {
+        return FileGet.save(file);
+    }
+
+    @Override
+    public CompletableFuture<FileSnapshot> restore(String bucket, String key, byte[] saved, GetOptions options) {
+        Demand demand = Demand.of(Demand.Kind.GET, options.timeout()).named("get", bucket, key);
+        return calls.read(demand, call -> services.get(calls, options, call).restore(bucket, key, saved));
     }
 
     /** Finds the register that holds the manifest of a file. */

@@ -7,18 +7,26 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.base.async.Deadline;
+import io.keplerfs.base.encryption.DecryptedSnapshot;
 import io.keplerfs.base.wire.BucketNames;
+import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.files.content.EmbeddedFileSnapshot;
 import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.content.PartLists;
 import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.files.context.ChunkReader;
+import io.keplerfs.files.format.HistoryFormat;
+import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.lookup.CurrentVersionReader;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -60,6 +68,34 @@ record FileGet(
                 register -> versions.summary(register, options.consistency(), deadline.left())
                         .thenCompose(value -> requireFile(register, Optional.empty(), StoredVersion.listed(value)))
                         .thenApply(version -> version.info(register)));
+    }
+
+    /** The version of a snapshot as bytes. Its metadata is left out, because no read needs it. */
+    static byte[] save(FileSnapshot file) {
+        FileSnapshot stored = file instanceof DecryptedSnapshot decrypted ? decrypted.stored() : file;
+        Manifest manifest = ((EmbeddedFileSnapshot) stored).manifest().withMetadata(Map.of());
+        return HistoryFormat.pageToBytes(
+                List.of(new StoredVersion(file.info().version(), file.info().versioned(), manifest)));
+    }
+
+    /** Opens what {@link #save} has made, without a read of the register. */
+    CompletableFuture<FileSnapshot> restore(String bucket, String key, byte[] saved) throws InvalidRequestException {
+        NameRules.checkFile(bucket, key);
+        StoredVersion version = savedVersion(saved);
+        Supplier<CompletableFuture<?>> recheck = () -> buckets.require(bucket, options.timeout())
+                .thenCompose(record ->
+                        versions.requireKept(record.registerOf(bucket, key), version.id(), options.timeout()));
+        FileInfo info = version.info(new RegisterKey(bucket, 0, key));
+        return encryption.open(
+                new EmbeddedFileSnapshot(chunks, partLists, info, version.manifest(), options, async, recheck));
+    }
+
+    private static StoredVersion savedVersion(byte[] saved) throws InvalidRequestException {
+        try {
+            return HistoryFormat.readPage(ByteBuffer.wrap(saved)).iterator().next();
+        } catch (MalformedMessageException | IllegalArgumentException | NoSuchElementException malformed) {
+            throw new InvalidRequestException("this node cannot read the handle. Open the file again", malformed);
+        }
     }
 
     private <T> CompletableFuture<T> inBucket(

@@ -14,6 +14,7 @@ import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.work.FleetingSnapshot;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -46,7 +47,7 @@ class RemoteStreamTest {
     @Test
     void theStreamOfAnEmptyFileHoldsNoConnection() throws Exception {
         gateways.a().enqueue(file("").build());
-        gateways.a().enqueue(head(0).build());
+        gateways.a().enqueue(found(0, "\"content\":\"\""));
 
         try (InputStream in = gateways.reports().open("q3")) {
             assertThat(gateways.connections.idle()).isEqualTo(1);
@@ -69,6 +70,48 @@ class RemoteStreamTest {
         RecordedRequest get = request(gateways.a());
         assertThat(get.getHeaders().get("Range")).isEqualTo("bytes=5-14");
         assertThat(get.getUrl().queryParameter("version")).isEqualTo(ETAG);
+    }
+
+    @Test
+    void theSnapshotOfASmallFileIsItsOnlyRequest() throws Exception {
+        gateways.a().enqueue(found(3, "\"content\":\"YWJj\""));
+
+        FileSnapshot snapshot = gateways.reports().snapshot("q3", GetOptions.defaults());
+
+        assertThat(text(snapshot.stream(1, 2))).isEqualTo("bc");
+        assertThat(gateways.a().getRequestCount()).isEqualTo(1);
+    }
+
+    @Test
+    void aNodeThatGivesNoHandlesIsAskedWithAHead() throws Exception {
+        gateways.a()
+                .enqueue(problem(400, "invalid-request", "the parameter show must be content, info or parts")
+                        .build());
+        gateways.a().enqueue(head(CONTENT.length()).build());
+        gateways.a().enqueue(range(CONTENT, 5, 14).build());
+
+        FileSnapshot snapshot = gateways.reports().snapshot("q3", GetOptions.defaults());
+
+        assertThat(text(snapshot.stream(5, 10))).isEqualTo("5678901234");
+        assertThat(((FleetingSnapshot) snapshot).endsWithVersion()).isTrue();
+    }
+
+    @Test
+    void aHandleIsSentOnceTheVersionIsGoneAndPassesAnOlderNode() throws Exception {
+        gateways.a().enqueue(found(CONTENT.length(), "\"handle\":\"sealed\""));
+        FileSnapshot snapshot = gateways.reports().snapshot("q3", GetOptions.defaults());
+        gateways.a().enqueue(problem(404, "not-found", "no such version").build());
+        gateways.a().enqueue(problem(404, "no-such-route", "there is no route").build());
+        gateways.b().enqueue(range(CONTENT, 5, 14).build());
+        gateways.b().enqueue(range(CONTENT, 0, 1).build());
+
+        assertThat(text(snapshot.stream(5, 10)) + text(snapshot.stream(0, 2))).isEqualTo("567890123401");
+
+        assertThat(gateways.a().getRequestCount()).isEqualTo(3);
+        request(gateways.b());
+        RecordedRequest second = request(gateways.b());
+        assertThat(second.getUrl().encodedPath()).isEqualTo("/v1/snapshots/reports/q3");
+        assertThat(second.getBody().utf8()).isEqualTo("{\"handle\":\"sealed\"}");
     }
 
     @Test
@@ -221,8 +264,18 @@ class RemoteStreamTest {
     }
 
     private FileSnapshot snapshot() throws IOException {
-        gateways.a().enqueue(head(CONTENT.length()).build());
+        gateways.a().enqueue(found(CONTENT.length(), "\"encrypted\":false"));
         return gateways.reports().snapshot("q3", GetOptions.defaults());
+    }
+
+    /** The answer to {@code ?show=snapshot}. */
+    private static MockResponse found(int sizeBytes, String field) {
+        return new MockResponse.Builder()
+                .body("{\"file\":{\"bucket\":\"reports\",\"key\":\"q3\",\"sizeBytes\":" + sizeBytes + ",\"version\":\""
+                        + ETAG
+                        + "\",\"contentType\":\"text/plain\",\"metadata\":{},\"modifiedAt\":\"2026-01-02T03:04:05.678Z\"},"
+                        + field + "}")
+                .build();
     }
 
     private static String text(InputStream in) throws IOException {

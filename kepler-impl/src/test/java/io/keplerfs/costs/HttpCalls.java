@@ -64,6 +64,12 @@ final class HttpCalls {
                         "",
                         200),
                 route("POST /v1/appends/{bucket}/{key}", node -> "/v1/appends/box/log", "line", 200),
+                prepared("POST /v1/snapshots/{bucket}/{key}", node -> {
+                    String snapshot = node.gateways
+                            .get(0, "/v1/files/box/chunked?show=snapshot", RealGateways.ROOT)
+                            .text();
+                    return request(node, "POST /v1/snapshots", "/v1/snapshots/box/chunked", snapshot, 200);
+                }),
                 route("POST /v1/deletes/{bucket}", node -> "/v1/deletes/box", "{\"files\":[\"missing\"]}", 200),
                 route("GET /v1/versions/{bucket}", node -> "/v1/versions/history?prefix=key&limit=10", "", 200),
                 route("GET /v1/notes/{bucket}/{key}", ""),

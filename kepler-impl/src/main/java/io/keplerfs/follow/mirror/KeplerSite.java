@@ -101,10 +101,24 @@ public final class KeplerSite implements Site {
 
     @Override
     public Optional<Entry> stat(String key, Optional<String> version) throws KeplerException {
-        return find(key, version, STORED).map(FileSnapshot::info).map(file -> {
+        return describe(key, version).map(file -> {
             String note = file.notes().pairs().getOrDefault(ORIGIN, "");
             return new Entry(key, file.sizeBytes(), file.etag(), version, Origin.parse(note.split("\n", 2)[0]));
         });
+    }
+
+    /** The snapshot of a small file would bring its content. */
+    private Optional<FileInfo> describe(String key, Optional<String> version) throws KeplerException {
+        try {
+            return version.isEmpty()
+                    ? Optional.of(bucket.head(key, STORED))
+                    : bucket.versions()
+                            .find(key, version.map(VersionId::parse))
+                            .filter(found -> !found.marker())
+                            .map(FileVersion::file);
+        } catch (NotFoundException absent) {
+            return Optional.empty();
+        }
     }
 
     private Optional<FileSnapshot> find(String key, Optional<String> version, GetOptions options)

@@ -34,7 +34,6 @@ import java.util.function.BiConsumer;
 import mockwebserver3.MockResponse;
 import mockwebserver3.MockWebServer;
 import mockwebserver3.RecordedRequest;
-import okhttp3.Headers;
 import okhttp3.MediaType;
 import okhttp3.RequestBody;
 import org.junit.jupiter.api.Tag;
@@ -252,14 +251,14 @@ class JsonAnswersTest {
         private volatile String body = "";
 
         OtherRelease(GatewayFixture gateway) throws IOException {
-            Headers ofFile = send(gateway, "HEAD /v1/files/box/a").headers();
+            String snapshot = send(gateway, "GET /v1/files/box/a?show=snapshot").text();
             server.setDispatcher(new mockwebserver3.Dispatcher() {
                 @Override
                 public MockResponse dispatch(RecordedRequest request) {
                     // On a used connection, the body would wait 40 ms for the delayed ACK of the headers.
                     MockResponse.Builder response = new MockResponse.Builder().addHeader("Connection", "close");
-                    return (request.getMethod().equals("HEAD") ? response.headers(ofFile) : response.body(body))
-                            .build();
+                    boolean opens = "snapshot".equals(request.getUrl().queryParameter("show"));
+                    return response.body(opens ? snapshot : body).build();
                 }
             });
             server.start(InetAddress.getLoopbackAddress(), 0);

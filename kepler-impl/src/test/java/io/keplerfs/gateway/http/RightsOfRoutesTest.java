@@ -37,6 +37,7 @@ class RightsOfRoutesTest {
                     "/v1/versions/{bucket}",
                     "/v1/changes/{bucket}",
                     "/v1/conflicts/{bucket}",
+                    "/v1/snapshots/{bucket}/{key}",
                     "/v1/owners/{bucket}/{key}",
                     "/v1/file-chunks/{bucket}/{key}",
                     "/v1/file-copies/{bucket}/{key}",

@@ -4,6 +4,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.common.base.CharMatcher;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
 import io.keplerfs.Bucket;
 import io.keplerfs.Conflicts;
 import io.keplerfs.Consistency;
@@ -30,6 +32,7 @@ import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.gateway.web.message.Reply;
 import io.keplerfs.json.FileJson;
 import io.keplerfs.json.NotesJson;
+import io.keplerfs.json.SnapshotJson;
 import io.keplerfs.text.ContentHeaders;
 import io.keplerfs.text.Download;
 import io.keplerfs.text.EntityTag;
@@ -59,9 +62,11 @@ final class FileDownload {
     private static final String KEEP_ENCODED = "X-Kepler-Keep-Encoded";
 
     private final GatewayContext gateway;
+    private final SnapshotHandles handles;
 
     FileDownload(GatewayContext gateway) {
         this.gateway = gateway;
+        this.handles = new SnapshotHandles(gateway);
     }
 
     void serve(Exchange exchange, RequestTarget target) throws RefusedRequestException {
@@ -93,7 +98,7 @@ final class FileDownload {
                         .orElseGet(() -> bucket.snapshotAsync(target.key(), asked)));
         exchange.then(
                 link == null ? found : found.thenCompose(snapshot -> requireBucketOf(link, snapshot)),
-                snapshot -> show(exchange, snapshot));
+                snapshot -> show(exchange, snapshot, options));
     }
 
     /** A link always gives the content. */
@@ -141,15 +146,34 @@ final class FileDownload {
         Conflicts conflicts = gateway.cluster.bucket(target.bucket()).conflicts();
         exchange.then(
                 open(exchange, options, asked -> conflicts.snapshotAsync(target.key(), loser, asked)),
-                snapshot -> show(exchange, snapshot));
+                snapshot -> show(exchange, snapshot, options));
     }
 
-    private void show(Exchange exchange, FileSnapshot snapshot) throws RefusedRequestException {
+    /** Serves the version of a handle, whether or not the bucket still has it. */
+    void serveHandle(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
+        QueryParameters query = target.query();
+        query.allowOnly("verify", SHOW);
+        GetOptions options = OptionsParser.get(exchange.headers(), query);
+        if (!(body.get(SnapshotJson.HANDLE) instanceof JsonPrimitive handle) || !handle.isString()) {
+            throw RefusedRequestException.invalid("the body needs the field handle, as ?show=snapshot has given it");
+        }
+        exchange.then(
+                open(exchange, options, asked -> handles.open(exchange, handle.getAsString(), asked)),
+                snapshot -> show(exchange, snapshot, options));
+    }
+
+    private void show(Exchange exchange, FileSnapshot snapshot, GetOptions options) throws RefusedRequestException {
         switch (exchange.target.query().text(SHOW).orElse("content")) {
             case "content" -> respond(exchange, snapshot.info(), Optional.of(snapshot));
             case "info" -> showInfo(exchange, snapshot.info());
             case "parts" -> exchange.answer(snapshot.partsAsync(), FileJson.PARTS_OF_FILE);
-            default -> throw RefusedRequestException.invalid("the parameter show must be content, info or parts");
+            case "snapshot" ->
+                handles.show(
+                        exchange,
+                        snapshot,
+                        meaning(exchange).readsStored(snapshot.info()) ? options.withStoredBytes() : options);
+            default ->
+                throw RefusedRequestException.invalid("the parameter show must be content, info, parts or snapshot");
         }
     }
 
@@ -176,6 +200,8 @@ final class FileDownload {
         Reply reply = Reply.empty(status);
         download.headers().forEach(reply.headers()::set);
         describe(exchange, file, reply.headers());
+        content.flatMap(snapshot -> handles.headerOf(exchange, snapshot))
+                .ifPresent(handle -> reply.headers().set(SnapshotJson.HEADER, handle));
         if (exchange.isHead()) {
             exchange.answer(reply.withContentLength(file.sizeBytes()));
         } else {

@@ -88,6 +88,7 @@ public final class Routes {
                         DigestCheck.around(new FileUpload(gateway)::begin)),
                 new Route("DELETE", "/v1/files/{bucket}/{key}", WRITE, noBody(files::delete)),
                 new Route("POST", "/v1/appends/{bucket}/{key}", WRITE, DigestCheck.around(AppendRoute::begin)),
+                new Route("POST", "/v1/snapshots/{bucket}/{key}", READ, longJson(downloads::serveHandle)),
                 new Route("POST", "/v1/deletes/{bucket}", WRITE, longJson(DeleteRoute::serve)),
                 new Route("GET", "/v1/versions/{bucket}", READ, noBody(versions::list)),
                 new Route("GET", "/v1/notes/{bucket}/{key}", READ, noBody(versions::notes)),

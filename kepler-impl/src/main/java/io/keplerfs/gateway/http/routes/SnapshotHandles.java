@@ -1,0 +1,96 @@
+package io.keplerfs.gateway.http.routes;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileSnapshot;
+import io.keplerfs.GetOptions;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.access.SavedSnapshots;
+import io.keplerfs.access.SnapshotSeal;
+import io.keplerfs.base.wire.HeldContent;
+import io.keplerfs.gateway.http.call.Exchange;
+import io.keplerfs.gateway.http.call.GatewayContext;
+import io.keplerfs.gateway.web.ConnectionBudget;
+import io.keplerfs.gateway.web.message.RefusedRequestException;
+import io.keplerfs.json.SnapshotJson;
+import io.keplerfs.text.ContentHeaders;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Lets a remote client read a version after its file was replaced or deleted. The client keeps a handle, which is the sealed manifest. So
+ * the node keeps nothing, and any node can serve the next read. Thread-safe.
+ */
+record SnapshotHandles(GatewayContext gateway) {
+    /** Proxies allow as little as 4 KiB for all headers of a response. This is enough for a file of 16 chunks. */
+    private static final int MAX_HEADER = 1 << 10;
+
+    /** A smaller download is sent in one piece, and is never resumed. */
+    private static final int LEAST_RESUMED_BYTES = (64 << 10) + 1;
+
+    /** The bytes, their Base64, and the JSON as text and as bytes. */
+    private static final int MEMORY_PER_CONTENT_BYTE = 5;
+
+    /**
+     * Answers {@code ?show=snapshot}.
+     *
+     * @param stored reads the stored bytes, so that a node without the encryption key can answer too
+     * @param options as the caller wants the content
+     */
+    void show(Exchange exchange, FileSnapshot stored, GetOptions options) throws RefusedRequestException {
+        FileInfo file = stored.info();
+        if (!(stored instanceof HeldContent held) || held.held(0, 0).isEmpty()) {
+            answer(exchange, file, Optional.empty(), handleOf(exchange, stored));
+            return;
+        }
+        exchange.reserve(MEMORY_PER_CONTENT_BYTE * file.sizeBytes(), ConnectionBudget.Need.REQUEST);
+        CompletableFuture<FileSnapshot> readable =
+                file.isEncrypted() && !options.storedBytes() && gateway.cluster instanceof SavedSnapshots node
+                        ? node.restore(file.bucket(), file.key(), node.save(stored), options)
+                        : completedFuture(stored);
+        // If the content is damaged or its key is missing, the first read of the client reports that.
+        exchange.then(
+                readable.thenCompose(open -> open.readAsync(0, (int) file.sizeBytes()))
+                        .handle((bytes, unreadable) -> Optional.ofNullable(bytes)),
+                content -> answer(exchange, file, content, Optional.empty()));
+    }
+
+    private static void answer(Exchange exchange, FileInfo file, Optional<byte[]> content, Optional<String> handle) {
+        SnapshotJson snapshot = new SnapshotJson(
+                file, ContentHeaders.inNotes(file.notes().pairs()), file.isEncrypted(), content, handle);
+        exchange.answer(completedFuture(snapshot), SnapshotJson.codec(exchange.filesOf(file.bucket())));
+    }
+
+    /** The value of {@link SnapshotJson#HEADER} for a download. Empty unless the request asks for it. A link never gets one. */
+    Optional<String> headerOf(Exchange exchange, FileSnapshot file) {
+        return exchange.link == null
+                        && file.info().sizeBytes() >= LEAST_RESUMED_BYTES
+                        && exchange.headers().contains(SnapshotJson.HEADER, SnapshotJson.WANTED, true)
+                ? handleOf(exchange, file).map(handle -> handle.length() <= MAX_HEADER ? handle : SnapshotJson.OMITTED)
+                : Optional.empty();
+    }
+
+    private Optional<String> handleOf(Exchange exchange, FileSnapshot file) {
+        return gateway.cluster instanceof SavedSnapshots node
+                ? sealOf(exchange).seal(node.save(file))
+                : Optional.empty();
+    }
+
+    /** Opens the snapshot of a handle. The route has checked that the caller may still read the bucket. */
+    CompletableFuture<FileSnapshot> open(Exchange exchange, String handle, GetOptions options) {
+        Optional<byte[]> saved = sealOf(exchange).open(handle);
+        return saved.isPresent() && gateway.cluster instanceof SavedSnapshots node
+                ? node.restore(exchange.target.bucket(), exchange.target.key(), saved.get(), options)
+                : failedFuture(new NotFoundException("this handle is for another file or another access key, or its"
+                        + " cluster secret was removed. Open the file again"));
+    }
+
+    private SnapshotSeal sealOf(Exchange exchange) {
+        return gateway.options
+                .access()
+                .authenticator()
+                .sealOf(exchange.caller, exchange.target.bucket(), exchange.target.key());
+    }
+}
