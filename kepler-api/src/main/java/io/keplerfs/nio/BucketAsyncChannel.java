@@ -1,5 +1,6 @@
 package io.keplerfs.nio;
 
+import io.keplerfs.nio.memory.LocalBlocks;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -13,22 +14,25 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the calls of a {@link BucketFileChannel} on an executor, as the JDK does with those of a file on Unix. Thread-safe. */
 final class BucketAsyncChannel extends AsynchronousFileChannel {
+    /** So many reads of a channel that cannot write run in parallel. It is a prime, so that reads at even distances share no queue. */
+    private static final int READ_QUEUES = 13;
+
     private final BucketFileChannel channel;
     private final OpenFile file;
     private final Executor executor;
 
-    /** Completes when the last read or write so far has ended. */
-    private final AtomicReference<CompletableFuture<Boolean>> lastCall =
-            new AtomicReference<>(CompletableFuture.completedFuture(true));
+    /** For each queue, completes when its last read or write so far has ended. Null before the first. */
+    private final AtomicReferenceArray<@Nullable CompletableFuture<Boolean>> lastCalls;
 
     BucketAsyncChannel(BucketFileChannel channel, @Nullable Executor executor) {
         this.channel = channel;
         this.file = channel.file();
+        this.lastCalls = new AtomicReferenceArray<>(file.request().writes() ? 1 : READ_QUEUES);
         this.executor = executor == null
                 ? file.path().getFileSystem().repeats().environment().threads()
                 : executor;
@@ -37,13 +41,13 @@ final class BucketAsyncChannel extends AsynchronousFileChannel {
 
     @Override
     public Future<Integer> read(ByteBuffer target, long position) {
-        return inTurn(reading(target, position));
+        return inTurn(position, reading(target, position));
     }
 
     @Override
     public <A> void read(
             ByteBuffer target, long position, A attachment, CompletionHandler<Integer, ? super A> handler) {
-        inTurn(reading(target, position), attachment, handler);
+        inTurn(position, reading(target, position), attachment, handler);
     }
 
     private Retry.Call<Integer> reading(ByteBuffer target, long position) {
@@ -57,13 +61,13 @@ final class BucketAsyncChannel extends AsynchronousFileChannel {
 
     @Override
     public Future<Integer> write(ByteBuffer source, long position) {
-        return inTurn(writing(source, position));
+        return inTurn(position, writing(source, position));
     }
 
     @Override
     public <A> void write(
             ByteBuffer source, long position, A attachment, CompletionHandler<Integer, ? super A> handler) {
-        inTurn(writing(source, position), attachment, handler);
+        inTurn(position, writing(source, position), attachment, handler);
     }
 
     private Retry.Call<Integer> writing(ByteBuffer source, long position) {
@@ -117,14 +121,18 @@ final class BucketAsyncChannel extends AsynchronousFileChannel {
                 .orElse(null);
     }
 
-    private <T> Future<T> inTurn(Retry.Call<T> call) {
+    private <T> Future<T> inTurn(long position, Retry.Call<T> call) {
         CompletableFuture<T> result = new CompletableFuture<>();
-        inTurn(call, result, new Completion<>());
+        inTurn(position, call, result, new Completion<>());
         return result;
     }
 
-    /** Keeps the order of reads and writes. So a file that is written in order can be sent in parts, and waiting calls hold no thread. */
-    private <T, A> void inTurn(Retry.Call<T> call, A attachment, CompletionHandler<T, ? super A> handler) {
+    /**
+     * Keeps the order of reads and writes. So a file that is written in order can be sent in parts, and waiting calls hold no thread. A
+     * channel that cannot write keeps only the order of the reads of one block, which it then fetches once.
+     */
+    private <T, A> void inTurn(
+            long position, Retry.Call<T> call, A attachment, CompletionHandler<T, ? super A> handler) {
         Objects.requireNonNull(handler, "handler");
         boolean wasOpen = isOpen();
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
@@ -135,7 +143,9 @@ final class BucketAsyncChannel extends AsynchronousFileChannel {
                 ended.complete(true);
             }
         };
-        var unused = lastCall.getAndSet(ended).thenRun(() -> {
+        int queue = (int) (position / LocalBlocks.BLOCK_BYTES % lastCalls.length());
+        CompletableFuture<Boolean> last = lastCalls.getAndSet(queue, ended);
+        var unused = (last == null ? CompletableFuture.completedFuture(true) : last).thenRun(() -> {
             try {
                 submit(passingOn, wasOpen, attachment, handler);
             } catch (RejectedExecutionException shutDown) {

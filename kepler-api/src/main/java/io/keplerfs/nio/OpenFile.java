@@ -6,6 +6,7 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.nio.OpenFileState.Event;
 import io.keplerfs.nio.content.Draft;
+import io.keplerfs.nio.content.VersionReader;
 import io.keplerfs.nio.memory.ChannelMemory;
 import io.keplerfs.nio.protocol.AtomicMoves;
 import io.keplerfs.nio.protocol.FileLocks;
@@ -188,14 +189,29 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         return total;
     }
 
-    final synchronized int read(ByteBuffer target, long offset) throws IOException {
-        requireReadable();
-        if (target.isReadOnly()) {
-            throw new IllegalArgumentException("the buffer is read-only");
-        } else if (seen.isEmpty() && !request.writes()) {
-            throw request.isDirectory();
+    /** Reads stored bytes without the monitor, so that the reads of several threads run in parallel. */
+    final int read(ByteBuffer target, long offset) throws IOException {
+        while (true) {
+            int count;
+            Optional<VersionReader> stored;
+            synchronized (this) {
+                requireReadable();
+                if (target.isReadOnly()) {
+                    throw new IllegalArgumentException("the buffer is read-only");
+                } else if (seen.isEmpty() && !request.writes()) {
+                    throw request.isDirectory();
+                }
+                count = (int) Math.max(0, Math.min(target.remaining(), draft.sizeBytes() - offset));
+                stored = draft.unchangedReader(offset, count);
+                if (stored.isEmpty()) {
+                    return draft.read(target, offset);
+                }
+            }
+            // The reader is closed if the channel has just ended, or has gone on to another version.
+            if (stored.get().readIfOpen(target, offset, count)) {
+                return count;
+            }
         }
-        return draft.read(target, offset);
     }
 
     /** Writes at an offset of the draft. */

@@ -122,12 +122,10 @@ record OpenRequest(BucketPath path, Set<? extends OpenOption> options, Kind kind
         return file.isPresent() && file.get().sizeBytes() > 0;
     }
 
-    /** Opens a file so that the channel can read on when the file is replaced. See {@link VersionReader#open}. */
-    VersionReader readerOf(FileSnapshot current) throws IOException {
-        // A file channel reads at any position, which a remote client can do only with a copy.
-        long ofFileChannel = VersionReader.isFleeting(current) ? Long.MAX_VALUE : MOST_COPIED_BYTES;
-        return VersionReader.open(
-                path.bucket(), current, kind == Kind.FILE_CHANNEL && !writes() ? ofFileChannel : 0, memory());
+    VersionReader readerOf(FileSnapshot version) throws IOException {
+        // With a node of c786ab62, only a copy lets a file channel read on when its file is replaced.
+        long ofFileChannel = VersionReader.isFleeting(version) ? Long.MAX_VALUE : MOST_COPIED_BYTES;
+        return VersionReader.open(version, kind == Kind.FILE_CHANNEL && !writes() ? ofFileChannel : 0, memory());
     }
 
     ChannelMemory memory() {
@@ -156,11 +154,7 @@ record OpenRequest(BucketPath path, Set<? extends OpenOption> options, Kind kind
         if (file.isEmpty() && (kind != Kind.FILE_CHANNEL || deletesOnClose())) {
             throw isDirectory();
         }
-        try {
-            return new SeekableFile(this, file.isEmpty() ? Optional.empty() : Optional.of(readerOf(file.get())));
-        } catch (NotFoundException deleted) {
-            throw FileTree.translate(deleted, path, false);
-        }
+        return new SeekableFile(this, file.isEmpty() ? Optional.empty() : Optional.of(readerOf(file.get())));
     }
 
     /** Empty for a directory. */

@@ -10,7 +10,6 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.nio.content.Draft;
 import io.keplerfs.nio.content.VersionReader;
-import io.keplerfs.work.FleetingSnapshot;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
@@ -92,21 +91,14 @@ final class SeekableFile extends OpenFile {
         return found.isEmpty() ? OpenFileState.EDITED : OpenFileState.CLEAN;
     }
 
-    /** A reader opens the version at once, so that it can go on when the file is replaced. A remote one would have to fetch it. */
+    /** A reader opens the version at once, so that it can go on when the file is replaced. */
     @Override
     Draft draftOf(FileInfo version) throws IOException {
         if (request().reads()) {
             try {
                 FileSnapshot file =
                         bucket().versions().snapshot(version.key(), version.version(), GetOptions.defaults());
-                VersionReader reader =
-                        file instanceof FleetingSnapshot && request().writes()
-                                ? new VersionReader(file, request().memory())
-                                : request().readerOf(file);
-                if (reader.info().version().equals(version.version())) {
-                    return Draft.of(bucket(), repeats(), reader);
-                }
-                reader.close();
+                return Draft.of(bucket(), repeats(), request().readerOf(file));
             } catch (UnavailableException leftToFirstRead) {
                 // The version may have been stored a moment ago, and that call must not fail.
             }

@@ -4,22 +4,18 @@ import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.Bucket;
-import io.keplerfs.FileStream;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
-import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
 import io.keplerfs.work.PartBuffer;
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -33,12 +29,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardWatchEventKinds;
 import java.nio.file.WatchKey;
 import java.nio.file.WatchService;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -155,11 +149,11 @@ class RemoteFilesTest {
     @ValueSource(ints = {3, 1_000_000})
     void everyKindOfReaderOpensAFileThatIsReplacedAfterItsLookup(int size) throws IOException {
         Bucket bucket = remote.createBucket("raced-" + size);
-        byte[] newer = TestFiles.random(size);
+        byte[] content = TestFiles.random(size);
         Intercepted racing = (name, arguments, call) -> {
             Object result = call.run();
             if (name.equals("snapshot")) {
-                bucket.put("a", newer);
+                bucket.put("a", new byte[size + 1]);
             }
             return result;
         };
@@ -167,12 +161,12 @@ class RemoteFilesTest {
         for (Set<OpenOption> options :
                 List.<Set<OpenOption>>of(Set.of(READ), Set.of(READ, WRITE), Set.of(READ, DELETE_ON_CLOSE))) {
             for (boolean asFileChannel : List.of(false, true)) {
-                bucket.put("a", new byte[size + 1]);
+                bucket.put("a", content);
                 try (SeekableByteChannel in =
                         asFileChannel ? FileChannel.open(file, options) : Files.newByteChannel(file, options)) {
                     assertThat(in.size()).isEqualTo(size);
                     bucket.put("a", new byte[1]);
-                    assertThat(Arrays.mismatch(Channels.newInputStream(in).readAllBytes(), newer))
+                    assertThat(Arrays.mismatch(Channels.newInputStream(in).readAllBytes(), content))
                             .isEqualTo(-1);
                 }
             }
@@ -180,44 +174,18 @@ class RemoteFilesTest {
     }
 
     @Test
-    void aReaderThatSeeksFarFailsIfItsFileIsReplaced() throws IOException {
-        Path file = Files.write(rootOf("sought").resolve("a"), new byte[1_000_000]);
+    void aReaderSeeksAnywhereInAFileThatWasReplaced() throws IOException {
+        byte[] content = TestFiles.random(1_000_000);
+        Path file = Files.write(rootOf("sought").resolve("a"), content);
         try (SeekableByteChannel in = Files.newByteChannel(file)) {
             Files.writeString(file, "new");
-            assertThatThrownBy(() -> in.position(900_000).read(ByteBuffer.allocate(1)))
-                    .isInstanceOf(UnavailableException.class);
-        }
-    }
 
-    @Test
-    void idleReadersHoldFewConnections() throws IOException {
-        Bucket bucket = remote.createBucket("idle");
-        byte[] content = TestFiles.random(300_000);
-        bucket.put("a", content);
-        AtomicInteger responses = new AtomicInteger();
-        Intercepted counting = (name, arguments, call) -> {
-            Object result = call.run();
-            if (!(result instanceof FileStream response)) {
-                return result;
+            for (int position : List.of(900_000, 65_530, 500_000)) {
+                ByteBuffer read = ByteBuffer.allocate(10);
+                in.position(position).read(read);
+                assertThat(read.flip()).isEqualTo(ByteBuffer.wrap(content, position, 10));
             }
-            responses.incrementAndGet();
-            return new FileStream(response.info(), new FilterInputStream(response) {
-                @Override
-                public void close() throws IOException {
-                    responses.decrementAndGet();
-                    super.close();
-                }
-            });
-        };
-        try (FileSystem files = KeplerFileSystems.of(counting.wrap(bucket))) {
-            List<InputStream> readers = new ArrayList<>();
-            while (readers.size() < 40) {
-                readers.add(Files.newInputStream(files.getPath("a")));
-            }
-            assertThat(responses).hasValue(32);
-            assertThat(Arrays.mismatch(readers.get(0).readAllBytes(), content)).isEqualTo(-1);
         }
-        assertThat(responses).hasValue(0);
     }
 
     @Test

@@ -5,9 +5,12 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.Bucket;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.Piece;
+import io.keplerfs.PutOptions;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -23,6 +26,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CyclicBarrier;
@@ -46,6 +50,13 @@ class SmallHeapTest {
     @Tag("busy")
     void aThousandReadersAndFiftyLargeWritersWorkTogether(String client, @TempDir Path directory) throws Exception {
         assertThat(run(directory, client)).contains("all files are whole");
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("busy")
+    void aThousandRemoteChannelsReadALargeFileThatIsDeleted(@TempDir Path directory) throws Exception {
+        assertThat(run(directory, "remote and large")).contains("all reads are right");
     }
 
     @Test
@@ -90,9 +101,11 @@ class SmallHeapTest {
                 try (KeplerCluster remote = KeplerCluster.connect(
                                 node.httpUri().orElseThrow().toString());
                         FileSystem files = KeplerFileSystems.of(
-                                (arguments[0].equals("remote") ? remote : node.cluster()).createBucket("files"))) {
+                                (arguments[0].startsWith("remote") ? remote : node.cluster()).createBucket("files"))) {
                     if (arguments[0].equals("map")) {
                         map(files.getPath("/large"));
+                    } else if (arguments[0].endsWith("large")) {
+                        readLarge(node.cluster().bucket("files"), files.getPath("/large"));
                     } else {
                         readAndWrite(files.getPath("/"));
                     }
@@ -107,6 +120,35 @@ class SmallHeapTest {
             } catch (FileSystemException refused) {
                 System.out.println(refused.getMessage());
             }
+        }
+
+        /** Each channel reads far enough in a row to be left with the rest of a response. */
+        private static void readLarge(Bucket bucket, Path file) throws IOException {
+            byte[] period = TestFiles.random(4 << 20);
+            bucket.join(
+                    "large", Collections.nCopies(256, Piece.of(bucket.put("period", period))), PutOptions.defaults());
+            List<SeekableByteChannel> readers = new ArrayList<>();
+            while (readers.size() < 1000) {
+                SeekableByteChannel reader =
+                        readers.size() % 2 == 0 ? FileChannel.open(file) : Files.newByteChannel(file);
+                readers.add(reader.position((long) readers.size() << 20));
+                for (int block = 0; block < 3; block++) {
+                    assertReadsOn(reader, period);
+                }
+            }
+            bucket.delete("large");
+            for (SeekableByteChannel reader : readers) {
+                assertReadsOn(reader, period);
+                assertReadsOn(reader, period);
+            }
+            System.out.println("all reads are right");
+        }
+
+        private static void assertReadsOn(SeekableByteChannel reader, byte[] period) throws IOException {
+            ByteBuffer expected = ByteBuffer.wrap(period, (int) (reader.position() % period.length), BLOCK);
+            ByteBuffer read = ByteBuffer.allocate(BLOCK);
+            reader.read(read);
+            assertThat(read.flip().mismatch(expected)).isEqualTo(-1);
         }
 
         private static void readAndWrite(Path root) throws Exception {

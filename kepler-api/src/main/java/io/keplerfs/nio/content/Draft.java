@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -169,6 +170,16 @@ public final class Draft implements Closeable {
             at = next;
         }
         return count;
+    }
+
+    /** The reader of the stored version, if it is open and no byte of this range has changed. It serves several threads at once. */
+    public Optional<VersionReader> unchangedReader(long position, long length) {
+        boolean isUnchanged = length > 0
+                && position + length <= baseBytes
+                && position >= sentBytes
+                && LongStream.range(position / BLOCK_BYTES, blocksOf(position + length))
+                        .noneMatch(blocks::has);
+        return isUnchanged ? Optional.ofNullable(baseReader) : Optional.empty();
     }
 
     private VersionReader baseReader() throws KeplerException {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The memory budget that all channels of a process share. Thread-safe.
  *
- * <p>A channel that needs memory beyond the budget first moves blocks to an encrypted temporary file. It takes them from the channel that
+ * <p>A channel that needs memory beyond the budget first drops cached blocks, and then moves blocks to an encrypted temporary file. It takes them from the channel that
  * has waited longest since it last needed memory, so idle channels cost the others nothing. What a channel holds is given back when it is
  * closed, or some time after it was garbage collected.
  */
@@ -35,6 +35,9 @@ public final class ChannelMemory {
     /** A channel without its blocks takes about a quarter of this. */
     static final int HEAP_PER_CHANNEL = 8 << 10;
 
+    /** The rest of the budget stays with the blocks that cannot be fetched again. */
+    static final int BUDGET_PER_CACHED_BYTE = 2;
+
     /** Each spool serves one thread at a time. */
     private static final int SPOOLS = 4;
 
@@ -46,6 +49,7 @@ public final class ChannelMemory {
     private final long mostBytes;
     private final long mostChannels;
     private final List<Spool> spools;
+    private final BlockCache cache;
 
     /** A permit for each block that may be lent. The other half of the budget stays with the channels that write meanwhile. */
     private final Semaphore loans;
@@ -77,6 +81,11 @@ public final class ChannelMemory {
         this.spools = Stream.generate(() -> new Spool(directory)).limit(SPOOLS).toList();
         this.mostLentBlocks = (int) Math.min(Integer.MAX_VALUE, budgetBytes / 2 / LocalBlocks.BLOCK_BYTES);
         this.loans = new Semaphore(mostLentBlocks, true);
+        this.cache = new BlockCache(this, budgetBytes / BUDGET_PER_CACHED_BYTE);
+    }
+
+    public BlockCache cache() {
+        return cache;
     }
 
     /** The bytes that count against the budget now. */
@@ -89,6 +98,10 @@ public final class ChannelMemory {
 
     /** Whether so many further bytes fit, without moving any to a temporary file. */
     public boolean hasRoomFor(long bytes) {
+        return fits(bytes - cache.cachedBytes());
+    }
+
+    private boolean fits(long bytes) {
         return usedBytes() + bytes <= budgetBytes;
     }
 
@@ -168,8 +181,8 @@ public final class ChannelMemory {
             while (needy != null && needy.isFull()) {
                 needy.spillOldest();
             }
-            while (!hasRoomFor(bytes) && spillSomething()) {
-                // Each round has moved one block.
+            while (!fits(bytes) && (cache.dropOldest() || spillSomething())) {
+                // Each round has dropped or moved one block.
             }
         } catch (IOException failure) {
             noFile = failure;
@@ -182,6 +195,21 @@ public final class ChannelMemory {
                             + ". Close some, give java.io.tmpdir a directory with free space, or raise -Xmx",
                     noFile);
         }
+    }
+
+    /** As {@link #makeRoom}, but idle channels give way before cached blocks. Returns false if the budget stays too full. */
+    boolean tryMakeRoomToCache(int bytes) {
+        try {
+            while (!fits(bytes) && spillSomething()) {
+                // Each round has moved one block.
+            }
+        } catch (IOException noFile) {
+            // The cache then has only the room that it has now.
+        }
+        while (!fits(bytes) && cache.dropOldest()) {
+            // Each round has dropped one block.
+        }
+        return fits(bytes);
     }
 
     private boolean spillSomething() throws IOException {

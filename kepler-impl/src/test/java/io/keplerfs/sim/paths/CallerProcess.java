@@ -2,28 +2,17 @@ package io.keplerfs.sim.paths;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.DeleteOptions;
-import io.keplerfs.FileInfo;
-import io.keplerfs.FileSnapshot;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
-import io.keplerfs.NotFoundException;
-import io.keplerfs.PartInfo;
 import io.keplerfs.PutOptions;
-import io.keplerfs.UnavailableException;
 import io.keplerfs.nio.Intercepted;
 import io.keplerfs.nio.VirtualEnvironment;
 import io.keplerfs.values.VersionId;
-import io.keplerfs.work.FleetingSnapshot;
-import java.io.IOException;
-import java.io.InputStream;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
-import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -123,10 +112,7 @@ final class CallerProcess extends VirtualEnvironment implements Intercepted {
                 strikes("stall", rates.stall * (writes ? 1 : 8)) ? Duration.ofMillis(random.nextInt(30_000)) : delay());
         requireAlive();
         if (!writes) {
-            Object result = send(method, arguments, call);
-            return connection.way() == Site.Way.LIKE_REMOTE && result instanceof FileSnapshot file
-                    ? new Fleeting(file)
-                    : result;
+            return send(method, arguments, call);
         }
         IndeterminateException lost = new IndeterminateException("the test has lost a message", idOf(arguments));
         if (strikes("lost request", rates.lostRequest)) {
@@ -197,65 +183,5 @@ final class CallerProcess extends VirtualEnvironment implements Intercepted {
             return options.version().orElse(fresh);
         }
         return fresh;
-    }
-
-    /** Each of its streams asks the cluster anew for the version, as that of a remote client does. */
-    private final class Fleeting implements FileSnapshot, FleetingSnapshot {
-        private final FileSnapshot file;
-
-        Fleeting(FileSnapshot file) {
-            this.file = file;
-        }
-
-        @Override
-        public FileInfo info() {
-            return file.info();
-        }
-
-        @Override
-        public InputStream stream(long offset, long length) {
-            InputStream bytes = file.stream(offset, length);
-            return new InputStream() {
-                private boolean isConnected = length == 0;
-
-                @Override
-                public int read() throws IOException {
-                    connect();
-                    return bytes.read();
-                }
-
-                @Override
-                public int read(byte[] into, int at, int most) throws IOException {
-                    connect();
-                    return bytes.read(into, at, most);
-                }
-
-                private void connect() throws KeplerException {
-                    if (!isConnected
-                            && bucket.versions()
-                                    .find(info().key(), Optional.of(info().version()))
-                                    .isEmpty()) {
-                        throw new UnavailableException(
-                                "version " + info().version() + " is no longer served",
-                                new NotFoundException("there is no such version"));
-                    }
-                    isConnected = true;
-                }
-            };
-        }
-
-        @Override
-        public CompletableFuture<List<PartInfo>> partsAsync() {
-            return file.partsAsync();
-        }
-
-        @Override
-        public CompletableFuture<byte[]> readAsync(long offset, int length) {
-            try {
-                return CompletableFuture.completedFuture(stream(offset, length).readAllBytes());
-            } catch (IOException failure) {
-                return CompletableFuture.failedFuture(failure);
-            }
-        }
     }
 }

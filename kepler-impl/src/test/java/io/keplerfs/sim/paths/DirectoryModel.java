@@ -20,7 +20,6 @@ import static io.keplerfs.sim.paths.Call.Outcome.MISSING;
 import static io.keplerfs.sim.paths.Call.Outcome.NOT_EMPTY;
 import static io.keplerfs.sim.paths.Call.Outcome.NOT_SUPPORTED;
 import static io.keplerfs.sim.paths.Call.Outcome.OK;
-import static io.keplerfs.sim.paths.Call.Outcome.UNAVAILABLE;
 import static io.keplerfs.sim.paths.ModelState.parentOf;
 
 import io.keplerfs.nio.AllowedDifference;
@@ -120,13 +119,11 @@ final class DirectoryModel {
         return knowsAll ? rules : look(state -> NONE);
     }
 
-    /** A channel reads the version that it has opened. A remote client may have lost it. */
-    List<Rule> readOpened(Call open, boolean isFleeting) {
+    /** A channel reads the version that it has opened. */
+    List<Rule> readOpened(Call open) {
         return look(state -> {
             List<Next> content = contentOf(state, state.seen().get(open.number));
-            return isCurrent(state, open)
-                    ? content
-                    : by(REPLACED_WHILE_OPEN, either(content, isFleeting ? end(state, UNAVAILABLE) : NONE));
+            return isCurrent(state, open) ? content : by(REPLACED_WHILE_OPEN, content);
         });
     }
 

@@ -169,18 +169,12 @@ final class PathCaller extends Caller {
     }
 
     private Call readAll(Call open) {
-        boolean isFleeting = process.connection.way() != Site.Way.EMBEDDED;
-        return record(
-                Kind.OTHER,
-                open.name,
-                "read #" + open.number,
-                (model, call) -> model.readOpened(open, isFleeting),
-                () -> {
-                    SeekableByteChannel source = Objects.requireNonNull(channel);
-                    ByteBuffer content = ByteBuffer.allocate((int) source.size());
-                    source.read(content);
-                    return UTF_8.decode(content.flip()).toString();
-                });
+        return record(Kind.OTHER, open.name, "read #" + open.number, (model, call) -> model.readOpened(open), () -> {
+            SeekableByteChannel source = Objects.requireNonNull(channel);
+            ByteBuffer content = ByteBuffer.allocate((int) source.size());
+            source.read(content);
+            return UTF_8.decode(content.flip()).toString();
+        });
     }
 
     // Writing

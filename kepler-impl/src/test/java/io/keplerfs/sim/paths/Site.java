@@ -13,22 +13,13 @@ import java.util.function.BooleanSupplier;
 
 /** The cluster and the virtual time in which the callers of a {@link Round} run. Only one of them runs at a time. */
 public interface Site {
-    /** How a caller reaches the cluster. */
-    enum Way {
-        EMBEDDED,
-        REMOTE,
-        /** An embedded node, whose snapshots are made to end with their version as those of a remote client do. */
-        LIKE_REMOTE
-    }
-
     /**
      * @param cluster its calls block
      * @param isAlive false once its node has died
      * @param quotas its futures are complete when they are returned
      * @param times likewise. Empty if no expiry can run here
      */
-    record Connection(
-            KeplerCluster cluster, Way way, BooleanSupplier isAlive, Quotas quotas, Optional<WriteTimes> times) {}
+    record Connection(KeplerCluster cluster, BooleanSupplier isAlive, Quotas quotas, Optional<WriteTimes> times) {}
 
     Connection connect(int caller) throws KeplerException;
 

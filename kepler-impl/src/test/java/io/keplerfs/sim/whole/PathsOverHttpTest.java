@@ -49,9 +49,7 @@ class PathsOverHttpTest {
             List<KeplerCluster> byCaller = List.of(owner.cluster(), visitor.cluster(), remote, remote, owner.cluster());
             Seeds.each(
                     Seeds.count(8),
-                    seed -> assertThat(PathsSimulation.run(new OnRealNodes(seed, byCaller, remote), () -> {})
-                                    .world
-                                    .violations)
+                    seed -> assertThat(PathsSimulation.run(new OnRealNodes(seed, byCaller), () -> {}).world.violations)
                             .isEmpty());
         }
     }
@@ -70,23 +68,16 @@ class PathsOverHttpTest {
 
     private static final class OnRealNodes extends PathsWorkload {
         private final List<KeplerCluster> byCaller;
-        private final KeplerCluster remote;
 
-        OnRealNodes(long seed, List<KeplerCluster> byCaller, KeplerCluster remote) {
+        OnRealNodes(long seed, List<KeplerCluster> byCaller) {
             super(new World(seed), "shared-" + seed, Optional.empty());
             this.byCaller = byCaller;
-            this.remote = remote;
         }
 
         @Override
         public Connection connect(int caller) {
             KeplerCluster cluster = byCaller.get(caller);
-            return new Connection(
-                    cluster,
-                    cluster == remote ? Way.REMOTE : Way.EMBEDDED,
-                    () -> true,
-                    ClusterAdmin.of(cluster).quotas(),
-                    Optional.empty());
+            return new Connection(cluster, () -> true, ClusterAdmin.of(cluster).quotas(), Optional.empty());
         }
 
         @Override

@@ -116,7 +116,6 @@ class PathsWorkload implements Workload, Site {
         EmbeddedCluster cluster = (EmbeddedCluster) node.cluster();
         return new Connection(
                 world.threads.blocking(cluster),
-                caller == 2 ? Way.LIKE_REMOTE : Way.EMBEDDED,
                 () -> !life.isDead(),
                 waiting(Quotas.class, cluster.admin().quotas()),
                 Optional.of(waiting(WriteTimes.class, cluster.writeTimes())));
