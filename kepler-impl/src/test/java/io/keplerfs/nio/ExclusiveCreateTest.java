@@ -27,6 +27,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
@@ -74,6 +75,25 @@ class ExclusiveCreateTest {
         holder.close();
         assertThat(name).hasContent("first");
         assertThat(INSTANCES.bucket.versions().list(ReservedKeys.DIRECTORY)).isEmpty();
+    }
+
+    @Test
+    void aRefusedOpenWaitsWithReadsAndSeesASmallFileAppear() throws IOException {
+        OutputStream holder = reserve(INSTANCES.begin(Instances.Setup.EMBEDDED));
+        List<String> calls = new ArrayList<>();
+        Path other = INSTANCES.next((name, arguments, call) -> {
+            calls.add(name);
+            if (calls.size() == 15) {
+                holder.close();
+            }
+            return call.run();
+        });
+
+        assertThatThrownBy(() -> reserve(other)).isInstanceOf(FileAlreadyExistsException.class);
+        assertThat(calls).containsOnlyOnce("put", "listPage").hasSize(9);
+
+        assertThatThrownBy(() -> reserve(other)).isInstanceOf(FileAlreadyExistsException.class);
+        assertThat(other.resolve("a")).hasContent("first");
     }
 
     @Test

@@ -7,6 +7,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.lock.file.LeaseRecord;
 import io.keplerfs.lock.file.Takeover;
 import io.keplerfs.text.ReservedKeys;
+import io.keplerfs.work.Backoff;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.file.FileAlreadyExistsException;
@@ -24,6 +25,8 @@ import java.util.Set;
 public final class Reservations {
     /** A caller that is refused often reads the file next. So it gives a small file the time to appear. */
     private static final Duration PATIENCE = Duration.ofMillis(250);
+
+    private static final Backoff BETWEEN_LOOKS = new Backoff(Duration.ofMillis(10), Duration.ofMillis(100));
 
     /** The holder name of a caller that creates its file at once. Others wait for the outcome. */
     private static final String BRIEF = "creator";
@@ -80,10 +83,27 @@ public final class Reservations {
             return tryTake(file, found, isBrief);
         } else if (held.get().holderName().equals(BRIEF)
                 || file.seemsAbandoned(found.get(), watch)
-                || repeats.environment().nanoTime() - beganNanos < PATIENCE.toNanos()) {
+                || endsSoon(file, held.get(), beganNanos)) {
             return Optional.empty();
         }
         throw taken(path);
+    }
+
+    /** Waits for the rest of the caller's patience, with one read for each look. */
+    private boolean endsSoon(LockFile file, LeaseRecord held, long beganNanos) throws IOException {
+        Environment environment = repeats.environment();
+        for (int look = 1; environment.nanoTime() - beganNanos < PATIENCE.toNanos(); look++) {
+            try {
+                environment.pause(BETWEEN_LOOKS.after(look));
+            } catch (InterruptedException interrupt) {
+                Thread.currentThread().interrupt();
+                return false;
+            }
+            if (!file.find().flatMap(LockFile::heldIn).equals(Optional.of(held))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private Optional<Reservation> tryTake(LockFile file, Optional<FileInfo> found, boolean isBrief) throws IOException {
