@@ -18,8 +18,10 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -167,6 +169,94 @@ class RacingStepsTest {
                 "b");
 
         assertThat(INSTANCES.keys()).containsExactly("a", "b");
+    }
+
+    /** Each pass draws other ids. */
+    @ParameterizedTest
+    @EnumSource
+    void ofTwoOppositeMovesThatHaveCrashedOneIsCompleted(Instances.Setup setup) throws IOException {
+        for (int pass = 0; pass < 4; pass++) {
+            Path root = INSTANCES.begin(setup);
+            put("a", "");
+            put("b", pass % 2 == 0 ? "" : "of-s3");
+            claimRing(List.of("a", "b"), 0, new ArrayList<>());
+
+            List<String> names = TestFiles.names(root);
+
+            assertThat(names).hasSize(1).isEqualTo(INSTANCES.keys());
+            assertThat(root.resolve(names.get(0))).hasContent(names.contains("a") ? "b" : "a");
+        }
+    }
+
+    /** Both copies are on their way before either source is deleted. In a versioned bucket, each can still read its source. */
+    @Test
+    void oppositeMovesDoNotSwapTheirFiles() throws IOException {
+        Path root = INSTANCES.begin(Instances.Setup.VERSIONED);
+        put("a", "");
+        put("b", "");
+        List<Intercepted.Call> copies = new ArrayList<>();
+        claimRing(List.of("a", "b"), 0, copies);
+
+        for (Intercepted.Call copy : copies) {
+            assertThatThrownBy(copy::run).isInstanceOf(PreconditionFailedException.class);
+        }
+
+        assertThat(TestFiles.names(root)).hasSize(1);
+    }
+
+    @RepeatedTest(4)
+    void aLivingMoverEndsARing() throws IOException {
+        INSTANCES.begin(Instances.Setup.EMBEDDED);
+        put("a", "");
+        put("b", "");
+
+        move(INSTANCES.before("Versions.replaceNotes", () -> crashInMove("join", "a", "b")), "b", "a");
+
+        assertThat(INSTANCES.keys()).containsExactly("a");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aMoveWaitsForTheMoveThatHasClaimedItsTarget(Instances.Setup setup) throws IOException {
+        Path root = INSTANCES.begin(setup);
+        put("a", "");
+        put("b", "");
+
+        move(INSTANCES.before("Versions.replaceNotes", () -> crashInMove("join", "b", "c")), "a", "b");
+
+        assertThat(INSTANCES.keys()).containsExactly("b", "c");
+        assertThat(root.resolve("b")).hasContent("a");
+        assertThat(root.resolve("c")).hasContent("b");
+    }
+
+    @Test
+    void aRingOfThreeCrashedMovesBlocksNobody() throws IOException {
+        Path root = INSTANCES.begin(Instances.Setup.EMBEDDED);
+        for (String key : List.of("a", "b", "c")) {
+            put(key, "");
+        }
+        claimRing(List.of("a", "b", "c"), 0, new ArrayList<>());
+
+        for (String name : TestFiles.names(root)) {
+            Files.delete(root.resolve(name));
+        }
+
+        assertThat(INSTANCES.keys()).isEmpty();
+    }
+
+    /** Lets movers look at their files, claim each for a move to the next one, and crash. Collects the copies that they were sending. */
+    private static void claimRing(List<String> keys, int at, List<Intercepted.Call> copies) {
+        Path mover = INSTANCES.next((name, arguments, call) -> {
+            if (name.equals("Versions.replaceNotes") && at + 1 < keys.size()) {
+                claimRing(keys, at + 1, copies);
+            } else if (name.equals("join")) {
+                copies.add(call);
+                throw new Intercepted.Killed();
+            }
+            return call.run();
+        });
+        assertThatThrownBy(() -> move(mover, keys.get(at), keys.get((at + 1) % keys.size())))
+                .isInstanceOf(Intercepted.Killed.class);
     }
 
     private static void removeDeleteMarker(String key) throws IOException {

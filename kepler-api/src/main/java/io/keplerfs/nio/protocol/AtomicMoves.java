@@ -19,7 +19,11 @@ import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
@@ -36,6 +40,9 @@ import java.util.function.Predicate;
  * <p>Whoever meets a claim does steps 2 and 3 too, before it goes on. If somebody else has written the target, it releases the claim
  * instead, so the move of a crashed process replaces no newer file. Whoever changes or deletes a copy first does step 3 for it. So while
  * a claimed source exists, its target shows whether step 2 has happened, however long ago that was.
+ *
+ * <p>A copy does not replace a claimed target. Its sender completes that other move first. If moves wait for each other in a ring, as
+ * those from a to b and from b to a do, the one with the lowest id replaces its target anyway.
  */
 public record AtomicMoves(Bucket bucket, Repeats repeats) {
     /** Far longer than a mover tries. A claim of this age that cannot be completed is released, or it would block its file for good. */
@@ -43,6 +50,9 @@ public record AtomicMoves(Bucket bucket, Repeats repeats) {
 
     /** A living mover needs a few round trips. */
     private static final Duration SLOWEST_MOVE = Duration.ofSeconds(4);
+
+    /** Each further attempt of a copy follows the end of another move. */
+    private static final int MOST_COPY_ATTEMPTS = 32;
 
     /**
      * Tries to move a version that nobody has claimed, or whose claim this caller {@linkplain #mayTakeOver may take over}.
@@ -117,7 +127,7 @@ public record AtomicMoves(Bucket bucket, Repeats repeats) {
     /** The step of the mover. Returns whether the copy has happened, through whomever. */
     private boolean copy(MoveClaim claim, FileInfo claimed) throws IOException {
         try {
-            return repeats.untilKnown(claim.condition().withVersion(claim.id()), options -> join(claim, options));
+            return joinInTurn(claim, claim.condition().withVersion(claim.id()));
         } catch (PreconditionFailedException | NotFoundException maybeByOthers) {
             return wasCopied(claim);
         } catch (IndeterminateException inDoubt) {
@@ -143,6 +153,51 @@ public record AtomicMoves(Bucket bucket, Repeats repeats) {
         } catch (ForbiddenException | InvalidRequestException refusedToo) {
             return false;
         }
+    }
+
+    /** As {@link #join}, but after the moves that keep the copy from its target. */
+    private boolean joinInTurn(MoveClaim claim, PutOptions first) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return repeats.untilKnown(
+                        attempt == 1 ? first : first.retryOf(claim.id()), options -> join(claim, options));
+            } catch (PreconditionFailedException refused) {
+                if (claim.createsTarget() || attempt == MOST_COPY_ATTEMPTS || !clearWay(claim) || !isStillOn(claim)) {
+                    throw refused;
+                }
+            }
+        }
+    }
+
+    /** Ends one of the moves for which a refused copy waits. Returns whether that copy is worth another attempt. */
+    private boolean clearWay(MoveClaim refused) throws IOException {
+        Map<MoveClaim, FileInfo> awaited = new LinkedHashMap<>();
+        MoveClaim last = refused;
+        while (true) {
+            VersionId replaced = last.replaced();
+            Optional<FileInfo> target =
+                    bucket.find(last.targetKey()).filter(file -> file.version().equals(replaced));
+            Optional<MoveClaim> next = target.flatMap(MoveClaim::on);
+            if (next.isEmpty()) {
+                return awaited.isEmpty() ? target.isPresent() : end(last, awaited, last.condition());
+            } else if (awaited.containsKey(next.get())) {
+                MoveClaim first = awaited.keySet().stream()
+                        .dropWhile(beforeRing -> !beforeRing.equals(next.get()))
+                        .min(Comparator.comparing(claim -> claim.id().toString()))
+                        .orElseThrow();
+                return end(first, awaited, first.conditionInRing());
+            }
+            last = next.get();
+            awaited.put(last, target.orElseThrow());
+        }
+    }
+
+    /** Completes or releases a claim. Returns false if this caller can do neither. */
+    private boolean end(MoveClaim claim, Map<MoveClaim, FileInfo> sources, PutOptions condition) throws IOException {
+        if (help(claim, Objects.requireNonNull(sources.get(claim)), condition)) {
+            deleteSourceIfPossible(claim);
+        }
+        return !isStillOn(claim);
     }
 
     /** Returns false if the copy came too late, and is undone. */
@@ -213,7 +268,8 @@ public record AtomicMoves(Bucket bucket, Repeats repeats) {
         MoveClaim claim = found.get();
         Optional<FileInfo> target = bucket.find(claim.targetKey());
         boolean leaves = target.isEmpty() && isLeft.test(claim);
-        boolean isCopied = isCopy(target, claim) || (leaves ? askOwners(claim, file) : help(claim, file));
+        boolean isCopied =
+                isCopy(target, claim) || (leaves ? askOwners(claim, file) : help(claim, file, claim.condition()));
         if (isCopied) {
             deleteSourceIfPossible(claim);
         }
@@ -232,14 +288,14 @@ public record AtomicMoves(Bucket bucket, Repeats repeats) {
             return false;
         } catch (IndeterminateException forgotten) {
             // Nobody may take over such a claim, so it has to end here.
-            return help(claim, claimed);
+            return help(claim, claimed, claim.condition());
         }
     }
 
     /** The step of whoever meets a claim. Returns whether the copy has happened. */
-    private boolean help(MoveClaim claim, FileInfo claimed) throws IOException {
+    private boolean help(MoveClaim claim, FileInfo claimed, PutOptions condition) throws IOException {
         try {
-            return repeats.untilKnown(claim.condition().retryOf(claim.id()), options -> join(claim, options));
+            return joinInTurn(claim, condition.retryOf(claim.id()));
         } catch (KeplerException failure) {
             Optional<FileInfo> target = bucket.find(claim.targetKey());
             if (isCopy(target, claim)) {

@@ -83,8 +83,15 @@ public record MoveClaim(
         return hasTagOfWriter(notes) ? noted : noted.withTag(isOpen ? MoveNote.claimedTag(source.toString()) : "");
     }
 
-    /** The condition of the copy. */
+    /** The condition of the copy. It waits for a claim on its target, or two opposite moves could swap their files. */
     PutOptions condition() {
-        return createsTarget() ? PutOptions.ifAbsent() : PutOptions.ifMatch(replaced.toString());
+        return createsTarget()
+                ? PutOptions.ifAbsent()
+                : conditionInRing().withIfNotTag(MoveNote.claimedTag(replaced.toString()));
+    }
+
+    /** The condition of the copy that goes first among moves that wait for each other. */
+    PutOptions conditionInRing() {
+        return PutOptions.ifMatch(replaced.toString());
     }
 }

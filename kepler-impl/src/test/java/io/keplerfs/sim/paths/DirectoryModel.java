@@ -284,8 +284,11 @@ final class DirectoryModel {
         }));
     }
 
-    /** Either kind of move takes one step, unless somebody overwrites the source. */
+    /** Either kind of move takes one step, unless somebody overwrites the source. A move does that only in a ring of three or more. */
     List<Rule> move(Call call, String target, boolean replaces) {
+        boolean mayBeInLongRing = anyBeside(
+                call, other -> other.kind == Kind.MOVES && !other.name.equals(call.name) && !other.name.equals(target));
+        UnaryOperator<ModelState> replace = state -> mayBeInLongRing ? overwrite(state, target) : state;
         Step look = state -> {
             if (!state.has(call.name) || !state.hasParentOf(target)) {
                 return end(state, MISSING);
@@ -304,7 +307,7 @@ final class DirectoryModel {
                     ? by(
                             MOVE_RACE,
                             put(
-                                    overwrite(state.withOverwritten(seen, false), target),
+                                    replace.apply(state.withOverwritten(seen, false)),
                                     target,
                                     new File(call.number, seen.content())))
                     : NONE;
@@ -313,7 +316,7 @@ final class DirectoryModel {
                     source == null
                             ? end(state, MISSING)
                             : then(
-                                    put(overwrite(state, target), target, new File(call.number, source.content())),
+                                    put(replace.apply(state), target, new File(call.number, source.content())),
                                     copied -> remove(copied, call.name, true)));
         };
         return keepingParent(call, List.of(new Rule(List.of(look, rename), null, true)));
