@@ -3,7 +3,6 @@ package io.keplerfs.nio;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 
 import io.keplerfs.FileInfo;
-import io.keplerfs.ForbiddenException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.nio.content.Draft;
@@ -57,9 +56,13 @@ final class NewFile {
         if (reserved.isEmpty()) {
             return Optional.empty();
         }
-        return isBrief
-                ? create(reserved.get(), true, () -> tryCreate(request, description))
-                : tryOpenReserved(request, description, reserved.get());
+        Reservation reservation = reserved.get();
+        if (!isBrief) {
+            return tryOpenReserved(request, description, reservation);
+        }
+        try (reservation) {
+            return tryCreate(request, description);
+        }
     }
 
     private static boolean isCalledBy(String type, String method) {
@@ -99,7 +102,7 @@ final class NewFile {
     }
 
     /** Runs the first store of a plain writer with {@code CREATE_NEW}, and ends its reservation. */
-    static FileInfo storeReserved(BucketPath path, Reservation reservation, Draft draft, Retry.Call<FileInfo> store)
+    static FileInfo storeReserved(BucketPath path, Reservation reservation, Retry.Call<FileInfo> store)
             throws IOException {
         if (!reservation.isStillHeld()) {
             throw FileTree.find(path).isPresent()
@@ -109,19 +112,9 @@ final class NewFile {
                             null,
                             "somebody has deleted it, or has taken its name while this process was paused. Nothing was stored");
         }
-        return create(reservation, draft.sizeBytes() <= MOST_REPEATED_BYTES, store);
-    }
-
-    private static <T> T create(Reservation reservation, boolean mayRepeat, Retry.Call<T> write) throws IOException {
         try (reservation) {
-            return write.run();
-        } catch (ForbiddenException refused) {
-            if (!refused.isQuotaExceeded() || !mayRepeat) {
-                throw refused;
-            }
+            return store.run();
         }
-        // The reservation may have been the last file that the quota allows.
-        return write.run();
     }
 
     /**

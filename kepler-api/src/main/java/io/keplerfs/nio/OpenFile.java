@@ -299,7 +299,7 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         if (reservation == null) {
             return storeDraft(changes);
         }
-        FileInfo stored = NewFile.storeReserved(path, reservation, draft, () -> storeDraft(changes));
+        FileInfo stored = NewFile.storeReserved(path, reservation, () -> storeDraft(changes));
         reservation = null;
         return stored;
     }

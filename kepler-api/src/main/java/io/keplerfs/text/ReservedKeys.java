@@ -21,7 +21,14 @@ public final class ReservedKeys {
     /** As long as an upload may pause. An older file was left by a crash. */
     public static final Duration ABANDONED_AFTER = Duration.ofDays(7);
 
+    private static final String LOCKS = DIRECTORY + "/locks/";
+
     private ReservedKeys() {}
+
+    /** Whether the key is that of a lock or of a reservation. */
+    public static boolean isLease(String key) {
+        return key.startsWith(LOCKS) || key.startsWith(RESERVATIONS);
+    }
 
     public static boolean isDraft(String key) {
         return key.startsWith(DRAFTS);
@@ -33,7 +40,7 @@ public final class ReservedKeys {
 
     /** The lock file of a key. */
     public static String lockOf(String key) {
-        return DIRECTORY + "/locks/" + hashOf(key);
+        return LOCKS + hashOf(key);
     }
 
     /** The lock file that reserves a key for the writer that will create it. */

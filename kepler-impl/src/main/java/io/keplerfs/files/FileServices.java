@@ -147,7 +147,7 @@ public final class FileServices {
         forwarder.start(write -> new FileCommit(buckets, historyWriter, write).runForwarded());
         UsageStore usageStore = new UsageStore(registerReader, buckets, versions, committer);
         UsageCounter counter = new UsageCounter(lister, usageStore);
-        quotas = new QuotaGuard(loop, buckets, versions, usageStore, counter);
+        quotas = new QuotaGuard(lister, usageStore, counter);
         usage = new UsageReports(lister, usageStore, counter, quotas);
         files = new FileCommitter(
                 loop,

@@ -21,6 +21,7 @@ import io.keplerfs.files.format.PartUploadName;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.lookup.CurrentVersionReader;
+import io.keplerfs.files.lookup.Lister;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
@@ -47,16 +48,17 @@ public final class QuotaGuard {
     private final CurrentVersionReader versions;
     private final UsageStore store;
     private final UsageCounter counter;
+    private final SpareFiles spareFiles;
     private final LongAdder refusals = new LongAdder();
 
     /** By space, the one that was used longest ago first. */
     private final Map<String, QuotaMeter> meters = new LinkedHashMap<>(16, 0.75f, true);
 
-    public QuotaGuard(
-            Loop loop, BucketCatalog buckets, CurrentVersionReader versions, UsageStore store, UsageCounter counter) {
-        this.loop = loop;
-        this.buckets = buckets;
-        this.versions = versions;
+    public QuotaGuard(Lister lister, UsageStore store, UsageCounter counter) {
+        this.loop = lister.loop();
+        this.buckets = lister.buckets();
+        this.versions = lister.versions();
+        this.spareFiles = new SpareFiles(lister);
         this.store = store;
         this.counter = counter;
     }
@@ -167,10 +169,27 @@ public final class QuotaGuard {
     private CompletableFuture<Tally> admit(
             QuotaMeter meter, Quota quota, PutTarget put, long sizeBytes, boolean reserves) {
         return loop.onLoop(growth(put, sizeBytes))
-                .thenCompose(growth -> meter.admit(withCredit(quota, put), growth, reserves)
+                .thenCompose(growth -> limitFor(meter, quota, put, growth, sizeBytes, !reserves && sizeBytes == 0)
+                        .thenCompose(limit -> meter.admit(limit, growth, reserves))
                         .thenCompose(hasRoom -> hasRoom
                                 ? completedFuture(growth)
                                 : failedFuture(refusal(put.register(), quota, meter.used(), growth))));
+    }
+
+    /** Completes on the loop with the quota that holds for this write. It looks for {@link SpareFiles} only if the write needs some. */
+    private CompletableFuture<Quota> limitFor(
+            QuotaMeter meter, Quota quota, PutTarget put, Tally growth, long sizeBytes, boolean beginsUpload) {
+        Quota limit = withCredit(quota, put);
+        if (limit.files().isEmpty() || growth.files() == 0 || !SpareFiles.mayHelp(put, beginsUpload)) {
+            return completedFuture(limit);
+        }
+        return meter.refresh()
+                .thenCompose(fresh ->
+                        QuotaMeter.fits(limit.files(), meter.used().files(), growth.files())
+                                ? completedFuture(limit)
+                                : loop.onLoop(spareFiles.of(put, sizeBytes))
+                                        .thenApply(spare -> limit.withFiles(LongMath.saturatedAdd(
+                                                limit.files().getAsLong(), spare))));
     }
 
     /**

@@ -71,7 +71,7 @@ final class DirectoryModel {
         }
     }
 
-    /** @param mayRefuseWrites whether a quota or a failing node may refuse a write, such as that of a marker */
+    /** @param mayRefuseWrites whether a failing node may refuse a write, such as that of a marker */
     DirectoryModel(List<Call> calls, Set<AllowedDifference> allowed, boolean mayRefuseWrites) {
         this.mayRefuseWrites = mayRefuseWrites;
         this.calls = calls;
@@ -206,9 +206,7 @@ final class DirectoryModel {
             }
             return open.equals(state.holders().get(reservation))
                     ? stored
-                    : by(
-                            RESERVED_NAME,
-                            either(lost, mayMissDelete || mayRefuseWrites || state.has(open.name) ? stored : NONE));
+                    : by(RESERVED_NAME, either(lost, mayMissDelete || state.has(open.name) ? stored : NONE));
         });
     }
 
@@ -482,9 +480,7 @@ final class DirectoryModel {
         if (holder == null) {
             return taken;
         }
-        boolean mayGiveUp = holder.kind == Kind.RESERVES && mayRefuseWrites;
-        return either(
-                mayLapse(holder) ? by(STALLED_PROCESS, taken) : NONE, mayGiveUp ? by(RESERVED_NAME, taken) : NONE);
+        return mayLapse(holder) ? by(STALLED_PROCESS, taken) : NONE;
     }
 
     /** A client that deletes unknown keys ends a reservation, as it would delete the new file on a disk. It ends no lock. */

@@ -252,7 +252,7 @@ public final class Round {
     public Optional<String> violation(Set<AllowedDifference> allowed) {
         return failures.stream()
                 .findFirst()
-                .or(() -> history.violation(allowed, hasQuota || site.isFaulty()))
+                .or(() -> history.violation(allowed, site.isFaulty()))
                 .map(found -> found.replaceFirst("(?m)$", " in " + directory));
     }
 }
