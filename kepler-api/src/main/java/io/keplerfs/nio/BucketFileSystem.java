@@ -42,6 +42,7 @@ final class BucketFileSystem extends FileSystem {
     private final WatchFeed watchFeed;
     private final AsyncWriters asyncWriters = new AsyncWriters();
     private final ListedDirectories listed = new ListedDirectories();
+    private final LookupHints hints = new LookupHints();
     private final Bucket bucket;
     private final FileStore store;
     private final Repeats repeats;
@@ -101,6 +102,10 @@ final class BucketFileSystem extends FileSystem {
 
     ListedDirectories listed() {
         return listed;
+    }
+
+    LookupHints hints() {
+        return hints;
     }
 
     Reservations reservations() {

@@ -6,6 +6,7 @@ import io.keplerfs.ListPage;
 import io.keplerfs.nio.protocol.MoveClaim;
 import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -83,11 +84,14 @@ final class DirectoryListing implements DirectoryStream<Path> {
     static DirectoryListing open(BucketPath directory, Filter<? super Path> filter) throws IOException {
         boolean isListedAsDirectory =
                 trusted(directory).filter(listed -> listed.file.isEmpty()).isPresent();
-        if (!isListedAsDirectory && FileTree.findFile(directory).isPresent()) {
-            throw new NotDirectoryException(directory.toString());
-        }
+        Retry.Call<Optional<FileInfo>> ofSameName =
+                isListedAsDirectory ? Optional::empty : ParallelReads.file(directory);
         DirectoryListing listing = new DirectoryListing(directory, filter);
-        if (!listing.read(listing.options) && !directory.isRoot()) {
+        boolean hasKeys = listing.read(listing.options);
+        Optional<FileInfo> file = ofSameName.run();
+        if (file.isPresent() && FileTree.settle(directory, file.get()).isPresent()) {
+            throw new NotDirectoryException(directory.toString());
+        } else if (!hasKeys && !directory.isRoot()) {
             throw new NoSuchFileException(directory.toString());
         }
         listing.fileSystem.listed().add(directory);

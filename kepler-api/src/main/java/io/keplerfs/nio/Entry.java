@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * A file or a directory, as a lookup found it.
  *
  * @param stored the version of the file, or the marker of the directory if it has one
- * @param hasChildren whether other keys than the marker lie below the directory
+ * @param mayHaveChildren false if a listing has shown that no other key than the marker lies below the directory
  */
-record Entry(BucketPath path, boolean isDirectory, Optional<FileInfo> stored, boolean hasChildren)
+record Entry(BucketPath path, boolean isDirectory, Optional<FileInfo> stored, boolean mayHaveChildren)
         implements PosixFileAttributes {
     /** The owner and the group of an entry that was given none. */
     private static final String NOBODY = "kepler";

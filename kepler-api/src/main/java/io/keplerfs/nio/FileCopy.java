@@ -22,6 +22,7 @@ import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.nio.protocol.MoveClaim;
 import io.keplerfs.nio.protocol.Repeats;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.CopyOption;
@@ -90,7 +91,9 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
      */
     private static Optional<Moved> tryMove(
             BucketPath from, BucketPath to, boolean isAtomic, boolean replace, Takeover watch) throws IOException {
-        Entry source = FileTree.require(from);
+        Retry.Call<Optional<Entry>> atTarget = FileTree.startFindToWrite(
+                to, LookupHints.Write.MOVE, to.getFileSystem().hints().expectsNewName(LookupHints.Write.MOVE));
+        Entry source = FileTree.requireToMove(from);
         if (source.isRegularFile()) {
             FileInfo found = source.stored().orElseThrow();
             Optional<MoveClaim> rival = MoveClaim.on(found)
@@ -99,7 +102,7 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
                             && from.getFileSystem().equals(to.getFileSystem()));
             if (rival.isPresent()) {
                 return from.getFileSystem().moves().mayTakeOver(rival.get(), watch)
-                        ? tryClaimAndMove(from, found, to, Optional.empty())
+                        ? tryClaimAndMove(from, found, to, Optional.empty(), isKept(from, to))
                         : Optional.empty();
             }
             Optional<FileInfo> ready = FileTree.prepareChange(from, found);
@@ -108,7 +111,12 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
             }
             source = Entry.file(from, ready.get());
         }
-        Optional<Entry> old = FileTree.findToChange(to);
+        Optional<Entry> old = atTarget.run();
+        if (source.isDirectory()
+                || old.filter(entry -> !replace || entry.isDirectory()).isPresent()) {
+            // That answer may be older than the source, and no condition of a write would check it here.
+            old = FileTree.findToChange(to);
+        }
         if (old.filter(source::isSameAs).isPresent()) {
             return Optional.of(Moved.NO_FILE);
         }
@@ -152,20 +160,29 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
     }
 
     private Optional<Moved> tryWithinBucket(Optional<Entry> old) throws IOException {
+        BucketPath from = source.path();
+        Retry.Call<Boolean> hasParent = old.isPresent() || isSameDirectory(from, target)
+                ? () -> true
+                : ParallelReads.exists(target.directory());
+        Retry.Call<Boolean> isKept = isKept(from, target);
         requireMayWrite(old);
-        if (old.isEmpty() && !isSameDirectory(source.path(), target)) {
-            FileTree.requireParent(target);
-        }
-        return tryClaimAndMove(source.path(), source.stored().orElseThrow(), target, old.flatMap(Entry::stored));
+        FileTree.requireParent(target, hasParent);
+        return tryClaimAndMove(from, source.stored().orElseThrow(), target, old.flatMap(Entry::stored), isKept);
+    }
+
+    /** Sends the read that tells whether the directory of the source outlasts the move without a new marker. */
+    private static Retry.Call<Boolean> isKept(BucketPath from, BucketPath to) {
+        return isSameDirectory(from, to) ? () -> true : ParallelReads.isMarked(from.directory());
     }
 
     private static Optional<Moved> tryClaimAndMove(
-            BucketPath from, FileInfo file, BucketPath to, Optional<FileInfo> replaced) throws IOException {
+            BucketPath from, FileInfo file, BucketPath to, Optional<FileInfo> replaced, Retry.Call<Boolean> isKept)
+            throws IOException {
         BucketFileSystem files = from.getFileSystem();
         Repeats.Race<Moved> move = () -> files.change(() -> files.moves().tryMove(file, to.key(), replaced))
                 .map(copy -> new Moved(file.version(), copy));
         try {
-            return isSameDirectory(from, to) ? move.run() : FileTree.takeOut(from, move);
+            return FileTree.takeOut(from, isKept, move);
         } catch (IndeterminateException unfinished) {
             // The caller is told that a look at the source completes the move.
             files.listed().remove(to.directory());

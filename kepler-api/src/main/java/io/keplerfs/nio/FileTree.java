@@ -11,11 +11,14 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.nio.protocol.MoveClaim;
 import io.keplerfs.nio.protocol.Repeats;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -32,11 +35,25 @@ final class FileTree {
     /** A larger directory gets no marker yet, because programs that list its keys may not expect one. */
     private static final int FEW_KEYS = 32;
 
+    /** More than the clocks of a client and of the nodes usually differ. */
+    private static final Duration CLOCK_MARGIN = Duration.ofSeconds(1);
+
     private FileTree() {}
 
+    /** May not tell whether a directory has entries. */
     static Optional<Entry> find(BucketPath path) throws IOException {
+        return find(
+                path, path.getFileSystem().hints().hadMarker(path) ? startFindMarked(path) : () -> findDirectory(path));
+    }
+
+    private static Optional<Entry> find(BucketPath path, Retry.Call<Optional<Entry>> directory) throws IOException {
         Optional<Entry> file = findFile(path);
-        return file.isPresent() ? file : findDirectory(path);
+        return file.isPresent() ? file : directory.run();
+    }
+
+    /** As {@link #require}, for a caller that will remove a directory only if it has no entries. */
+    static Entry requireToMove(BucketPath path) throws IOException {
+        return find(path, () -> findDirectory(path)).orElseThrow(() -> new NoSuchFileException(path.toString()));
     }
 
     static Entry require(BucketPath path) throws IOException {
@@ -73,6 +90,22 @@ final class FileTree {
         return file.isPresent() ? file : findDirectory(path);
     }
 
+    /**
+     * Sends the reads of {@link #findToChange} for a name that the caller will write, and returns a call that waits for the result.
+     *
+     * @param listsAtOnce whether to send the listing too, which only a name without a file needs
+     */
+    static Retry.Call<Optional<Entry>> startFindToWrite(BucketPath path, LookupHints.Write call, boolean listsAtOnce) {
+        Retry.Call<Optional<FileInfo>> read = ParallelReads.file(path);
+        Retry.Call<Optional<Entry>> directory = listsAtOnce ? startFindDirectory(path) : () -> findDirectory(path);
+        return () -> {
+            Optional<FileInfo> found = read.run();
+            Optional<FileInfo> file = found.isPresent() ? prepareChange(path, found.get()) : found;
+            path.getFileSystem().hints().sawName(call, file.isPresent());
+            return file.isPresent() ? Optional.of(Entry.file(path, file.get())) : directory.run();
+        };
+    }
+
     static Entry requireToChange(BucketPath path) throws IOException {
         return findToChange(path).orElseThrow(() -> new NoSuchFileException(path.toString()));
     }
@@ -93,18 +126,41 @@ final class FileTree {
     }
 
     static Optional<Entry> findDirectory(BucketPath path) throws IOException {
-        String prefix = path.prefix();
-        // The marker comes first. A second key shows that the directory has entries.
-        List<FileInfo> first =
-                list(path, ListOptions.prefix(prefix).withPageSize(2)).files();
+        return directoryIn(list(path, firstKeysOf(path)).files(), path);
+    }
+
+    private static Retry.Call<Optional<Entry>> startFindDirectory(BucketPath path) {
+        Retry.Call<ListPage> page = ParallelReads.page(path, firstKeysOf(path));
+        return () -> directoryIn(page.run().files(), path);
+    }
+
+    /** Lists only if the marker is gone. */
+    private static Retry.Call<Optional<Entry>> startFindMarked(BucketPath path) {
+        Retry.Call<Optional<FileInfo>> read = ParallelReads.marker(path);
+        return () -> {
+            Optional<FileInfo> marker = read.run().filter(file -> isMarkerOf(path, file));
+            return marker.isPresent() ? Optional.of(new Entry(path, true, marker, true)) : findDirectory(path);
+        };
+    }
+
+    /** The marker comes first. A second key shows that the directory has entries. */
+    private static ListOptions firstKeysOf(BucketPath directory) {
+        return ListOptions.prefix(directory.prefix()).withPageSize(2);
+    }
+
+    private static Optional<Entry> directoryIn(List<FileInfo> first, BucketPath path) {
+        path.getFileSystem().hints().sawKeys(path, first);
         if (first.isEmpty() && !path.isRoot()) {
             return Optional.empty();
         }
-        // A key that ends with a slash and has content is somebody's data, and must not be deleted as a marker.
-        Optional<FileInfo> marker = first.stream()
-                .filter(file -> file.key().equals(prefix) && file.sizeBytes() == 0)
-                .findFirst();
+        Optional<FileInfo> marker =
+                first.stream().filter(file -> isMarkerOf(path, file)).findFirst();
         return Optional.of(new Entry(path, true, marker, first.size() > (marker.isPresent() ? 1 : 0)));
+    }
+
+    /** A key that ends with a slash and has content is somebody's data, and must not be deleted as a marker. */
+    private static boolean isMarkerOf(BucketPath directory, FileInfo file) {
+        return file.key().equals(directory.prefix()) && file.sizeBytes() == 0;
     }
 
     static ListPage list(BucketPath directory, ListOptions options) throws IOException {
@@ -117,8 +173,13 @@ final class FileTree {
 
     /** Checks that the directory for a new entry exists. */
     static void requireParent(BucketPath path) throws IOException {
+        requireParent(path, ParallelReads.exists(path.directory()));
+    }
+
+    /** @param isProven a read of {@link ParallelReads#exists} */
+    static void requireParent(BucketPath path, Retry.Call<Boolean> isProven) throws IOException {
         BucketPath parent = path.directory();
-        if (!parent.isRoot() && findDirectory(parent).isEmpty()) {
+        if (!isProven.run() && findDirectory(parent).isEmpty()) {
             throw findFile(parent).isPresent()
                     ? new FileSystemException(path.toString(), null, parent + " is not a directory")
                     : new NoSuchFileException(path.toString(), null, "its directory does not exist. Create it first");
@@ -131,7 +192,8 @@ final class FileTree {
     }
 
     static void createDirectory(BucketPath path, Notes attributes) throws IOException {
-        Optional<Entry> old = find(path);
+        Optional<Entry> old = find(
+                path, path.getFileSystem().hints().hadMarker(path) ? startFindMarked(path) : startFindDirectory(path));
         if (old.isPresent()) {
             if (old.get().isDirectory() && old.get().stored().isEmpty() && !path.isRoot()) {
                 // The caller relies on this directory, so it must outlive files that expire.
@@ -145,7 +207,8 @@ final class FileTree {
     }
 
     static void putMarker(BucketPath directory, Notes attributes) throws IOException {
-        putEmpty(directory, directory.prefix(), MARKER.withNotes(attributes));
+        FileInfo marker = putEmpty(directory, directory.prefix(), MARKER.withNotes(attributes));
+        directory.getFileSystem().hints().sawKeys(directory, List.of(marker));
     }
 
     /** Creates the empty file or the marker of a path. */
@@ -163,10 +226,7 @@ final class FileTree {
     /** Deletes what a path names. The writers that this file system has open for it store nothing any more. */
     static void delete(BucketPath path) throws IOException {
         List<OpenFile> writers = path.getFileSystem().writersOf(path);
-        boolean existed = path.getFileSystem().repeats().untilWon(path, () -> {
-            Optional<Entry> entry = findToChange(path);
-            return entry.isEmpty() || tryDelete(entry.get()) ? Optional.of(entry.isPresent()) : Optional.empty();
-        });
+        boolean existed = deleteIf(path, any -> true);
         if (!existed && !path.getFileSystem().reservations().cancel(path.key()) && writers.isEmpty()) {
             throw new NoSuchFileException(path.toString());
         }
@@ -182,19 +242,47 @@ final class FileTree {
     }
 
     static boolean deleteVersion(BucketPath path, VersionId version) throws IOException {
-        return path.getFileSystem().repeats().untilWon(path, () -> {
-            Optional<Entry> entry = findToChange(path).filter(current -> current.hasVersion(version));
-            return entry.isEmpty() || tryDelete(entry.get()) ? Optional.of(entry.isPresent()) : Optional.empty();
+        return deleteIf(path, current -> current.hasVersion(version));
+    }
+
+    /**
+     * Returns false if the path names no such entry.
+     *
+     * <p>The marker of its directory is read in parallel with the entry. That answer counts only for an entry that is older than both
+     * reads. A newer one may have brought its directory back without a marker.
+     */
+    private static boolean deleteIf(BucketPath path, Predicate<Entry> isMeant) throws IOException {
+        Repeats repeats = path.getFileSystem().repeats();
+        return repeats.untilWon(path, () -> {
+            Instant before = repeats.environment().now().minus(CLOCK_MARGIN);
+            Retry.Call<Boolean> wasMarked = ParallelReads.isMarked(path.directory());
+            Optional<Entry> entry = findToChange(path).filter(isMeant);
+            if (entry.isEmpty()) {
+                return Optional.of(false);
+            }
+            // A version that is undeleted comes back with its old time.
+            boolean isOlder = entry.get()
+                    .stored()
+                    .filter(file -> !file.versioned() && file.modifiedAt().isBefore(before))
+                    .isPresent();
+            return (isOlder ? tryDelete(entry.get(), wasMarked) : tryDelete(entry.get()))
+                    ? Optional.of(true)
+                    : Optional.empty();
         });
     }
 
     /** Deletes a file or an empty directory. Returns false if somebody has replaced, deleted or claimed it since the lookup. */
     static boolean tryDelete(Entry entry) throws IOException {
+        return tryDelete(entry, ParallelReads.isMarked(entry.path().directory()));
+    }
+
+    private static boolean tryDelete(Entry entry, Retry.Call<Boolean> hasMarker) throws IOException {
         requireRemovable(entry);
         BucketFileSystem files = entry.path().getFileSystem();
         FileInfo version = entry.stored().orElseThrow();
         return takeOut(
                         entry.path(),
+                        hasMarker,
                         () -> files.change(() -> files.moves().deleteUnclaimed(version))
                                 ? Optional.of(version)
                                 : Optional.empty())
@@ -204,9 +292,12 @@ final class FileTree {
     /**
      * Runs a step that removes an entry from its directory, and has a result if it has. The directory gets its marker first, so that it
      * exists at every moment, also if others remove its remaining entries at the same time, and after a crash.
+     *
+     * @param hasMarker a read of {@link ParallelReads#isMarked}, which has happened while the entry existed
      */
-    static <T> Optional<T> takeOut(BucketPath entry, Repeats.Race<T> step) throws IOException {
-        boolean isMarked = mark(entry.directory(), FEW_KEYS);
+    static <T> Optional<T> takeOut(BucketPath entry, Retry.Call<Boolean> hasMarker, Repeats.Race<T> step)
+            throws IOException {
+        boolean isMarked = isCertain(hasMarker) || mark(entry.directory(), FEW_KEYS);
         Optional<T> result = step.run();
         if (result.isPresent() && !isMarked) {
             keep(entry.directory());
@@ -217,24 +308,33 @@ final class FileTree {
     static void requireRemovable(Entry entry) throws IOException {
         if (entry.path().isRoot()) {
             throw new FileSystemException(entry.path().toString(), null, "the root directory cannot be removed");
-        } else if (entry.hasChildren()) {
+        } else if (entry.mayHaveChildren()) {
             throw new DirectoryNotEmptyException(entry.path().toString());
         }
     }
 
     /** Gives a directory a marker if it has lost its last key. Code that deletes a tree expects to find it empty. */
     private static void keep(BucketPath directory) {
-        mark(directory, 0);
+        if (!isCertain(ParallelReads.exists(directory))) {
+            mark(directory, 0);
+        }
+    }
+
+    /** A delete must not fail for a read of its directory. */
+    private static boolean isCertain(Retry.Call<Boolean> read) {
+        try {
+            return read.run();
+        } catch (IOException unknown) {
+            return false;
+        }
     }
 
     /** Gives a directory a marker, unless it has more than so many keys. Returns whether it needs none any more. */
     private static boolean mark(BucketPath directory, int mostKeys) {
-        if (directory.isRoot()) {
-            return true;
-        }
         try {
             ListOptions options = ListOptions.prefix(directory.prefix()).withPageSize(mostKeys + 1);
             List<FileInfo> first = list(directory, options).files();
+            directory.getFileSystem().hints().sawKeys(directory, first);
             if (!first.isEmpty() && first.get(0).key().equals(directory.prefix())) {
                 return true;
             }

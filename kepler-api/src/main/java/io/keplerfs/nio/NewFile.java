@@ -35,6 +35,27 @@ final class NewFile {
 
     private NewFile() {}
 
+    /** Looks up the path of an open that may create its file. If it finds nothing, it checks that the directory exists. */
+    static Optional<Entry> findInDirectory(OpenRequest request) throws IOException {
+        BucketPath path = request.path();
+        Optional<Entry> old;
+        Retry.Call<Boolean> hasParent =
+                () -> ParallelReads.exists(path.directory()).run();
+        if (request.truncates() || request.options().contains(CREATE_NEW)) {
+            boolean isLikelyNew = path.getFileSystem().hints().expectsNewName(LookupHints.Write.OPEN);
+            Retry.Call<Optional<Entry>> found = FileTree.startFindToWrite(path, LookupHints.Write.OPEN, isLikelyNew);
+            hasParent = isLikelyNew ? ParallelReads.exists(path.directory()) : hasParent;
+            old = found.run();
+        } else {
+            // Such a writer expects content, and must not take a file that has gone with its directory for a new one.
+            old = FileTree.findToChange(path);
+        }
+        if (old.isEmpty()) {
+            FileTree.requireParent(path, hasParent);
+        }
+        return old;
+    }
+
     /**
      * Empty if somebody else has just created the file, or is about to.
      *

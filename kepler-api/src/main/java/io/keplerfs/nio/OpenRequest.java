@@ -182,7 +182,7 @@ record OpenRequest(BucketPath path, Set<? extends OpenOption> options, Kind kind
     private OpenFile openToWrite(PutOptions description) throws IOException {
         long beganNanos = path.getFileSystem().repeats().environment().nanoTime();
         return path.getFileSystem().repeats().untilWon(path, () -> {
-            Optional<Entry> old = FileTree.findToChange(path);
+            Optional<Entry> old = creates() ? NewFile.findInDirectory(this) : FileTree.findToChange(path);
             if (old.isEmpty()) {
                 return tryCreate(description, beganNanos);
             } else if (options.contains(CREATE_NEW)) {
@@ -203,7 +203,6 @@ record OpenRequest(BucketPath path, Set<? extends OpenOption> options, Kind kind
         if (!creates()) {
             throw new NoSuchFileException(path.toString());
         }
-        FileTree.requireParent(path);
         return NewFile.tryOpen(this, description, beganNanos);
     }
 

@@ -28,6 +28,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -144,24 +145,66 @@ class CostTest {
         assertThat(Arrays.mismatch(bucket.get("log"), content)).isEqualTo(-1);
     }
 
+    /** The caller does not wait for an async call before it makes the next one. {@code PathRoundTripsTest} counts what the nodes add. */
     @Test
     void aSmallFileIsOnePutAndItsAtomicMoveThreeWrites() throws IOException {
         assertThat(callsOf(() -> Files.writeString(root.resolve("a.tmp"), "a")))
-                .containsExactly("find", "listPage", "put");
+                .containsExactly("findAsync", "listPageAsync", "put");
         assertThat(callsOf(() -> Files.move(root.resolve("a.tmp"), root.resolve("a"), ATOMIC_MOVE)))
-                .containsExactly("find", "find", "listPage", "Versions.replaceNotes", "find", "join", "delete");
+                .containsExactly(
+                        "findAsync", "listPageAsync", "find", "Versions.replaceNotes", "find", "join", "delete");
         assertThat(callsOf(() -> Files.move(root.resolve("a"), root.resolve("b"))))
                 .containsExactly(
-                        "find", "find", "find", "listPage", "find", "Versions.replaceNotes", "find", "join", "delete");
+                        "findAsync",
+                        "listPageAsync",
+                        "find",
+                        "find",
+                        "find",
+                        "Versions.replaceNotes",
+                        "find",
+                        "join",
+                        "delete");
         assertThat(callsOf(() -> Files.writeString(root.resolve("c"), "c", CREATE_NEW)))
-                .containsExactly("find", "listPage", "put", "find", "find", "put", "delete");
+                .containsExactly("findAsync", "listPageAsync", "put", "find", "find", "put", "delete");
         assertThat(callsOf(() -> Files.createFile(root.resolve("d"))))
-                .containsExactly("find", "listPage", "put", "put", "delete");
-        assertThat(callsOf(() -> Files.createTempFile(root, "e", ""))).containsExactly("find", "listPage", "put");
-        Path inDirectory =
-                Files.createFile(Files.createDirectory(root.resolve("f")).resolve("g"));
-        assertThat(callsOf(() -> Files.delete(inDirectory))).containsExactly("find", "listPage", "delete");
+                .containsExactly("findAsync", "listPageAsync", "put", "put", "delete");
+        assertThat(callsOf(() -> Files.createTempFile(root, "e", "")))
+                .containsExactly("findAsync", "listPageAsync", "put");
         assertThat(callsOf(() -> Files.readString(root.resolve("b")))).containsExactly("snapshot");
+    }
+
+    @Test
+    void aDirectoryWithAMarkerIsNotListed() throws IOException {
+        Path directory = Files.createDirectory(root.resolve("d"));
+
+        assertThat(callsOf(() -> Files.writeString(directory.resolve("a"), "a")))
+                .containsExactly("findAsync", "listPageAsync", "findAsync", "put");
+        assertThat(callsOf(() -> Files.isDirectory(directory))).containsExactly("findAsync", "find");
+        assertThat(callsOf(() -> Files.createDirectories(directory))).allMatch(name -> name.startsWith("find"));
+        Instances.timeOf(root).wallClockAhead = Duration.ofSeconds(2);
+        assertThat(callsOf(() -> Files.delete(directory.resolve("a")))).containsExactly("findAsync", "find", "delete");
+    }
+
+    @Test
+    void aDirectoryWithoutAMarkerIsListedOnce() throws IOException {
+        bucket.put("d/old", new byte[1]);
+        Files.writeString(root.resolve("d/a"), "a");
+
+        assertThat(callsOf(() -> Files.writeString(root.resolve("d/b"), "b")))
+                .containsExactly("findAsync", "listPageAsync", "findAsync", "put");
+    }
+
+    @Test
+    void aProgramThatReplacesFilesListsNothingForThem() throws IOException {
+        Path file = Files.createDirectory(root.resolve("d")).resolve("a");
+        TestFiles.Action publish =
+                () -> Files.move(Files.writeString(file.resolveSibling("a.tmp"), "a"), file, ATOMIC_MOVE);
+        publish.run();
+        publish.run();
+        assertThat(callsOf(publish)).containsOnlyOnce("listPageAsync").doesNotContain("listPage");
+
+        Files.writeString(file, "b");
+        assertThat(callsOf(() -> Files.writeString(file, "c"))).containsExactly("findAsync", "put");
     }
 
     @Test
@@ -172,8 +215,8 @@ class CostTest {
 
         assertThat(callsOf(() -> Files.write(root.resolve("large"), new byte[size])))
                 .containsExactly(
-                        "find",
-                        "listPage",
+                        "findAsync",
+                        "listPageAsync",
                         "beginParts",
                         "PartUpload.put",
                         "PartUpload.put",

@@ -90,7 +90,7 @@ class ExclusiveCreateTest {
         });
 
         assertThatThrownBy(() -> reserve(other)).isInstanceOf(FileAlreadyExistsException.class);
-        assertThat(calls).containsOnlyOnce("put", "listPage").hasSize(9);
+        assertThat(calls).containsOnlyOnce("put", "listPageAsync").hasSize(9);
 
         assertThatThrownBy(() -> reserve(other)).isInstanceOf(FileAlreadyExistsException.class);
         assertThat(other.resolve("a")).hasContent("first");

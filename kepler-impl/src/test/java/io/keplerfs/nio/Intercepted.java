@@ -3,9 +3,11 @@ package io.keplerfs.nio;
 import io.keplerfs.Bucket;
 import io.keplerfs.PartUpload;
 import io.keplerfs.Versions;
+import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /** Hands every call of a bucket, of its versions and of its uploads to a test. */
 public interface Intercepted {
@@ -38,7 +40,15 @@ public interface Intercepted {
                         }
                     };
                     boolean isLocal = List.of("name", "versions", "toString").contains(method.getName());
-                    Object result = isLocal ? call.run() : around(prefix + method.getName(), arguments, call);
+                    Object result;
+                    try {
+                        result = isLocal ? call.run() : around(prefix + method.getName(), arguments, call);
+                    } catch (IOException failure) {
+                        if (method.getReturnType() != CompletableFuture.class) {
+                            throw failure;
+                        }
+                        return CompletableFuture.failedFuture(failure);
+                    }
                     if (result instanceof Versions versions) {
                         return proxy(Versions.class, "Versions.", versions);
                     }

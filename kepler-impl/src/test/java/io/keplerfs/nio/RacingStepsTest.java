@@ -21,6 +21,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -118,7 +120,7 @@ class RacingStepsTest {
     void aPlainMoveThatLosesLeavesNoCopy(Instances.Setup setup) throws IOException {
         Path root = INSTANCES.begin(setup);
         put("a", "");
-        Path loser = INSTANCES.before("listPage", () -> crashInMove("delete", "a", "b"));
+        Path loser = INSTANCES.before("Versions.replaceNotes", () -> crashInMove("delete", "a", "b"));
 
         assertThatThrownBy(() -> Files.move(loser.resolve("a"), loser.resolve("c")))
                 .isInstanceOf(NoSuchFileException.class);
@@ -333,6 +335,44 @@ class RacingStepsTest {
         }
 
         assertThat(TestFiles.names(observer.resolve("d"))).isEmpty();
+    }
+
+    @Test
+    void aDirectoryThatHasComeBackBetweenTheLookupsOfADeleteGetsAMarker() throws IOException {
+        Path other = INSTANCES.begin(Instances.Setup.EMBEDDED);
+        Files.createDirectory(other.resolve("d"));
+        AtomicBoolean isFirst = new AtomicBoolean(true);
+        Path root = INSTANCES.next((name, arguments, call) -> {
+            Object result = call.run();
+            if (result instanceof CompletableFuture<?> marker && isFirst.getAndSet(false)) {
+                marker.join();
+                Files.delete(other.resolve("d"));
+                put("d/a", "");
+            }
+            return result;
+        });
+
+        Files.delete(root.resolve("d/a"));
+
+        assertThat(INSTANCES.keys()).containsExactly("d/");
+    }
+
+    @Test
+    void aDirectoryThatAFileSystemHasSeenIsNotTakenForGranted() throws IOException {
+        Path root = INSTANCES.begin(Instances.Setup.EMBEDDED);
+        Files.createDirectory(root.resolve("d"));
+        put("e/a", "");
+        assertThat(root.resolve("e")).isDirectory();
+
+        INSTANCES.bucket.deleteAll(List.of("d/", "e/a"));
+
+        for (String directory : List.of("d", "e")) {
+            assertThatThrownBy(() -> Files.writeString(root.resolve(directory + "/b"), "b"))
+                    .isInstanceOf(NoSuchFileException.class);
+        }
+        Files.createDirectory(root.resolve("d"));
+        INSTANCES.bucket.delete("d/");
+        assertThat(root.resolve("d")).doesNotExist();
     }
 
     @Test

@@ -13,6 +13,8 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -24,6 +26,7 @@ import java.util.concurrent.atomic.AtomicLong;
 final class CallerProcess extends VirtualEnvironment implements Intercepted {
     private static final Set<String> WRITES =
             Set.of("put", "join", "delete", "Versions.replaceNotes", "Versions.delete", "PartUpload.complete");
+    private static final Set<String> PARALLEL_READS = Set.of("findAsync", "listPageAsync");
     /** A simulated node that gives no answer for this long may still carry the call out. */
     private static final Duration GIVEN_UP_AFTER = Duration.ofSeconds(40);
 
@@ -105,6 +108,44 @@ final class CallerProcess extends VirtualEnvironment implements Intercepted {
 
     @Override
     public Object around(String method, Object[] arguments, Call call) throws Throwable {
+        if (!PARALLEL_READS.contains(method)) {
+            return sendNow(method, arguments, call);
+        }
+        LateRead read = new LateRead(() -> sendNow(method, arguments, call));
+        if (random.nextBoolean()) {
+            read.await();
+        }
+        return read;
+    }
+
+    /** A read that runs in parallel with later ones. It reaches the cluster either at once, or when its caller needs the answer. */
+    private static final class LateRead extends CompletableFuture<Object> {
+        private final Call send;
+
+        LateRead(Call send) {
+            this.send = send;
+        }
+
+        void await() {
+            try {
+                complete(((CompletableFuture<?>) send.run()).join());
+            } catch (Error killed) {
+                throw killed;
+            } catch (Throwable failure) {
+                completeExceptionally(failure);
+            }
+        }
+
+        @Override
+        public Object get() throws InterruptedException, ExecutionException {
+            if (!isDone()) {
+                await();
+            }
+            return super.get();
+        }
+    }
+
+    private Object sendNow(String method, Object[] arguments, Call call) throws Throwable {
         boolean writes = WRITES.contains(method);
         isKilled = isKilled || strikes("kill", rates.kill * (writes ? 1 : 8));
         requireAlive();
