@@ -84,6 +84,11 @@ public record MoveNote(boolean isOpen, String sourceKey, String source, String t
         return ifNotTag.equals(IN_MOVE_TAG) ? claimedTag(etag) : ifNotTag;
     }
 
+    /** Whether a condition names one of the two tags of this version, as only a file system does. */
+    public static boolean isTagOf(String etag, String tag) {
+        return tag.equals(claimedTag(etag)) || tag.equals(unclaimedTag(etag));
+    }
+
     /** Whether a claim has put this tag into the notes, of this version or of its original. */
     public static boolean isTagOfClaim(String tag) {
         return CLAIMED_TAG.matcher(tag).matches();

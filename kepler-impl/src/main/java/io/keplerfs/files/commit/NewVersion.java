@@ -11,6 +11,7 @@ import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.text.MoveNote;
 import io.keplerfs.values.VersionId;
 import java.util.List;
 import java.util.Optional;
@@ -72,7 +73,17 @@ final class NewVersion implements HistoryEdit {
 
     @Override
     public boolean isLikelyToWrite() {
-        return isDelete() && condition.isNone();
+        return condition.isNone() ? isDelete() : isStepOfFileSystem();
+    }
+
+    /** A file system reads a key just before it deletes it or moves a file to it. So its condition nearly always holds. */
+    private boolean isStepOfFileSystem() {
+        return isDelete()
+                ? MoveNote.isTagOf(
+                        condition.ifMatch().orElse(""), condition.ifTag().orElse(""))
+                : MoveNote.in(manifest.notes().pairs())
+                        .filter(note -> note.id().equals(id.toString()))
+                        .isPresent();
     }
 
     @Override
