@@ -74,6 +74,26 @@ class ListingTest {
     }
 
     @Test
+    void aSmallPageCostsNoMoreInALargeBucket() {
+        List.of("k100", "k101", "k102").forEach(this::put);
+        long ofThreeKeys = bytesOfSmallPage();
+        for (int i = 103; i < 200; i++) {
+            put("k" + i);
+        }
+
+        assertThat(bytesOfSmallPage()).isEqualTo(ofThreeKeys);
+    }
+
+    private long bytesOfSmallPage() {
+        cluster.pass(Duration.ofMillis(20));
+        long before = cluster.network.bytes(MessageKind.LIST);
+        ListResult page = page("", "", 2);
+        assertThat(keys(page)).containsExactly("k100", "k101");
+        assertThat(page.more()).isTrue();
+        return cluster.network.bytes(MessageKind.LIST) - before;
+    }
+
+    @Test
     void pagesFollowEachOtherWithoutGapsOrRepetition() {
         List<String> all = new ArrayList<>();
         for (int i = 100; i < 400; i++) {

@@ -77,6 +77,7 @@ final class Listing {
     private int attempts;
     private int bytes;
     private boolean foldsNow = true;
+    private boolean isFirstStep = true;
     private String problem = "";
 
     Listing(AcceptorClient acceptors, Task task, String after) {
@@ -260,7 +261,10 @@ final class Listing {
         private int share(int shards) {
             int missing = task.limit() - entries.size();
             double share = shards == task.shardCount() ? missing : missing * SPREAD * shards / task.shardCount();
-            return (int) Math.min(acceptors.loop().thresholds().pageRows(LocalListing.MAX_ROWS), LEAST_ROWS + share);
+            // One more row tells whether the page is the last. A later step may have to pass many keys that are
+            // deleted.
+            double rows = isFirstStep ? Math.min(missing + 1.0, LEAST_ROWS + share) : LEAST_ROWS + share;
+            return (int) Math.min(acceptors.loop().thresholds().pageRows(LocalListing.MAX_ROWS), rows);
         }
 
         private void merge(NodeId node, Rows rows) {
@@ -373,6 +377,7 @@ final class Listing {
             } else {
                 after = from;
                 foldsNow = foldsNext;
+                isFirstStep = false;
                 step();
             }
         }
