@@ -63,11 +63,12 @@ class PathRoundTripsTest {
         Path directory = root().resolve("a/b");
         Files.createDirectories(directory);
         Path file = directory.resolve("new");
-        count("write", () -> Files.write(file, new byte[100]));
+        count("write", () -> Files.write(file, new byte[1]));
         count("read", () -> Files.readAllBytes(file));
         count("createTempFile", () -> Files.createTempFile(directory, "t", null));
         count("move", () -> Files.move(file, directory.resolve("moved"), ATOMIC_MOVE));
-        count("delete of a new file", () -> Files.deleteIfExists(directory.resolve("moved")));
+        Files.write(file, new byte[1]);
+        count("delete of a new file", () -> Files.deleteIfExists(file));
         count("delete", () -> Files.deleteIfExists(directory.resolve("old")));
         // What createDirectories calls besides these two depends on the JDK.
         count("createDirectory", () -> exists(directory));
