@@ -42,7 +42,11 @@ class PathRoundTripsTest {
         cluster.awaitOne(cluster.nodes);
         cluster.put(cluster.nodes.get(0), "a/b/old", "old");
         cluster.pass(Duration.ofMinutes(1));
-        world.network().courier((from, to, kind) -> ROUND_TRIP_MILLIS);
+        // If both other owners answered at once, a write could end before the caller's node has it, and the next read
+        // would take longer.
+        world.network()
+                .courier((from, to, kind) ->
+                        ROUND_TRIP_MILLIS + (to.equals(cluster.nodes.get(2).id()) ? 10 : 0));
 
         cluster.await(world.threads.start(world.outside(), this::makeCalls));
 
