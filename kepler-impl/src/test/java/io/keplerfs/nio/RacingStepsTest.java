@@ -10,9 +10,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileVersion;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -155,6 +157,23 @@ class RacingStepsTest {
         Files.deleteIfExists(root.resolve("b"));
         Files.writeString(root.resolve("a"), "!", APPEND);
         assertThat(root.resolve("a")).hasContent("a!");
+    }
+
+    @Test
+    void theSourceOfAMoveStaysAwayIfItsDeleteWasLost() throws IOException {
+        INSTANCES.begin(Instances.Setup.EMBEDDED);
+        put("a", "");
+        AtomicBoolean isLost = new AtomicBoolean();
+        Path root = INSTANCES.next((name, arguments, call) -> {
+            if (name.equals("delete") && !isLost.getAndSet(true)) {
+                throw new IndeterminateException("the test has lost it", VersionId.notBefore(1, 1));
+            }
+            return call.run();
+        });
+
+        move(root, "a", "b");
+
+        assertThat(INSTANCES.keys()).containsExactly("b");
     }
 
     @Test

@@ -379,10 +379,11 @@ public record AtomicMoves(Bucket bucket, Repeats repeats) {
         }
     }
 
+    /** Repeats a lost delete. Once a plain put has replaced the copy, nobody can tell any more that the move has happened. */
     private void deleteSourceIfPossible(MoveClaim claim) {
         try {
-            deleteSource(claim);
-        } catch (KeplerException leftToOthers) {
+            repeats.untilKnown(() -> deleteSource(claim));
+        } catch (IOException leftToOthers) {
             // The move has happened. No file system shows the source any more, and the next access deletes it.
         }
     }
