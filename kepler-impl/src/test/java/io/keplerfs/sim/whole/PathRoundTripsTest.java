@@ -8,6 +8,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.nio.Intercepted;
 import io.keplerfs.nio.VirtualEnvironment;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,8 +79,9 @@ class PathRoundTripsTest {
         count("createDirectory", () -> exists(directory));
         count("isDirectory", () -> Files.isDirectory(directory));
         count("list", () -> {
-            Files.newDirectoryStream(directory).close();
-            return true;
+            try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
+                return entries.iterator().hasNext();
+            }
         });
         return true;
     }
