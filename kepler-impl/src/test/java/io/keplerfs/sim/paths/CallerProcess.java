@@ -24,8 +24,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Its timers run in its pauses, on its own thread. A second thread could wait for a monitor, which virtual time does not see.
  */
 final class CallerProcess extends VirtualEnvironment implements Intercepted {
-    private static final Set<String> WRITES =
-            Set.of("put", "join", "delete", "Versions.replaceNotes", "Versions.delete", "PartUpload.complete");
+    private static final Set<String> WRITES = Set.of(
+            "put", "append", "join", "delete", "Versions.replaceNotes", "Versions.delete", "PartUpload.complete");
     private static final Set<String> PARALLEL_READS = Set.of("findAsync", "listPageAsync");
     /** A simulated node that gives no answer for this long may still carry the call out. */
     private static final Duration GIVEN_UP_AFTER = Duration.ofSeconds(40);
