@@ -204,9 +204,7 @@ class CrashIT {
     void withTwoOfThreeDownQuorumIsRefusedAtOnceAndLocalAndFastGoOn() throws Exception {
         http.putSeeded(daemons.a(), BUCKET, "before", 61, 70_000);
         daemons.awaitSettled();
-        // If both died at once, node-a would wait six times as long for a second accuser.
         daemons.b().kill();
-        Daemons.awaitDead(daemons.a(), daemons.b());
         daemons.c().kill();
         Daemons.awaitDead(daemons.a(), daemons.b(), daemons.c());
 

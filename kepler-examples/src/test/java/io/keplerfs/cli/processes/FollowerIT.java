@@ -26,14 +26,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Checks the lag and the gap of real processes. Both come from timers, and a busy machine can only lengthen them. So the shortest of a few
- * measurements must keep the limit. {@code VirtualTimeLimitsTest} demands it of each one.
- */
+/** Checks the lag and the gap of real processes, each once and in its worst case. Both come from timers. */
 @Tag("long")
 class FollowerIT {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
-    private static final int MEASUREMENTS = 3;
 
     @Test
     void aQuietBucketLagsLittleAndAnotherNodeGoesOnAfterAKill(@TempDir Path home) throws Exception {
@@ -56,29 +52,19 @@ class FollowerIT {
                 await().atMost(PATIENCE).until(() -> mirrors.list().get(0).lag().isPresent());
 
                 longestLagOfOneRound(mirrors); // this one includes the first copy, on nodes that load their classes
-                assertShortestIsBelow(
-                        Duration.ofSeconds(15), "lag of a quiet bucket", () -> longestLagOfOneRound(mirrors));
-                assertShortestIsBelow(
-                        Duration.ofSeconds(20), "gap after kill -9", () -> gapAfterKill(nodes, cluster, copy));
+                assertBelow(Duration.ofSeconds(15), "lag of a quiet bucket", longestLagOfOneRound(mirrors));
+                assertBelow(Duration.ofSeconds(20), "gap after kill -9", gapAfterKill(nodes, cluster, copy));
                 assertThat(copy.get("before")).containsExactly(1);
             }
         }
     }
 
-    private static void assertShortestIsBelow(Duration limit, String what, Callable<Duration> measure)
-            throws Exception {
-        List<Duration> times = new ArrayList<>();
-        do {
-            times.add(measure.call());
-        } while (times.size() < MEASUREMENTS && Collections.min(times).compareTo(limit) >= 0);
-        System.out.println(what + ": " + times);
-        assertThat(Collections.min(times))
-                .as("%s, the shortest of %s", what, times)
-                .isLessThan(limit);
+    private static void assertBelow(Duration limit, String what, Duration time) {
+        System.out.println(what + ": " + time);
+        assertThat(time).as(what).isLessThan(limit);
     }
 
     private static Duration gapAfterKill(Daemons nodes, KeplerCluster cluster, Bucket copy) throws Exception {
-        nodes.startAll();
         Mirrors mirrors = ClusterAdmin.of(cluster).mirrors();
         // The gap is longest if the holder has just renewed its lease.
         Callable<VersionId> lease = () -> cluster.bucket("kepler-system")

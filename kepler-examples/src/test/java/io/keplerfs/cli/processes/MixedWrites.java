@@ -10,8 +10,8 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /** Runs rounds of {@link EveryWrite} on a thread of its own, through each healthy node in turn. A failed call ends them. */
 final class MixedWrites implements AutoCloseable {
-    /** A pause is so many times as long as the round before it. So a node that starts gets the processor also on a slow machine. */
-    private static final int PAUSE_FACTOR = 4;
+    /** Leaves processor time to a node that starts. */
+    private static final long PAUSE_MILLIS = 500;
 
     private final List<Daemon> all;
     private final EveryWrite files;
@@ -38,13 +38,10 @@ final class MixedWrites implements AutoCloseable {
     }
 
     private Void run() throws Exception {
-        long pauseNanos = 0;
-        for (int i = 0; !closing.await(pauseNanos, TimeUnit.NANOSECONDS); i++) {
+        for (int i = 0; !closing.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS); i++) {
             turn.lock();
             try {
-                long startNanos = System.nanoTime();
                 round(healthy.get(i % healthy.size()));
-                pauseNanos = PAUSE_FACTOR * (System.nanoTime() - startNanos);
             } finally {
                 turn.unlock();
             }

@@ -23,10 +23,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Starts eight daemons without data beside three owners, and kills each with SIGKILL in the middle of its calls. */
+/** Starts twenty daemons without data beside three owners, and kills each with SIGKILL in the middle of its calls. */
 @Tag("long")
 class NonOwnersIT {
-    private static final int NON_OWNERS = Integer.getInteger("kepler.it.nonowners", 8);
+    private static final int NON_OWNERS = Integer.getInteger("kepler.it.nonowners", 20);
     /** Two cores cannot run many more JVMs at once and answer in time. */
     private static final int AT_ONCE = Integer.getInteger("kepler.it.nonowners.together", 4);
 

@@ -22,8 +22,8 @@ import software.amazon.awssdk.services.s3.model.ListObjectVersionsResponse;
 /** Clients write the same key at the same time through different processes. */
 @Tag("long")
 class S3RacesIT {
-    /** A third each runs before the kill, during it, and after the return of the node. {@code -Draces=1000} runs more. */
-    private static final int RACES = Integer.getInteger("races", 300);
+    /** A third each runs before the kill, during it, and after the return of the node. */
+    private static final int RACES = Integer.getInteger("races", 1000);
 
     private static final int ROUNDS = 1000;
     private static final int WRITERS = 48;

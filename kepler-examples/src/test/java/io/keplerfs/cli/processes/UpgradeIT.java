@@ -26,9 +26,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -59,6 +61,7 @@ class UpgradeIT {
 
     @ParameterizedTest
     @MethodSource("releases")
+    @Timeout(value = 30, unit = TimeUnit.MINUTES)
     void nodesAreUpdatedGoBackAndAreUpdatedAgainUnderWritesOfEveryKind(String commit) throws Exception {
         lastRelease = ReleasedJar.of(commit);
         nodes = Daemons.prepare(home, 3, SECRET);
@@ -105,7 +108,7 @@ class UpgradeIT {
         assertThat(kepler(nodes.b(), "status", "--await-redundant", "3"))
                 .contains("any one of these nodes may be stopped");
 
-        replaceAfterBucketDelete(nodes.b(), ReleasedJar::uninstall);
+        replace(nodes.b(), ReleasedJar::uninstall);
         replace(nodes.c(), ReleasedJar::uninstall);
         UpgradeStatus updated = call(nodes.c(), ClusterUpgrade::status);
         assertThat(updated.level()).isEqualTo(mixed.level());
@@ -168,9 +171,9 @@ class UpgradeIT {
     }
 
     private void goBack() throws Exception {
-        replace(nodes.a(), lastRelease::install);
-        replaceAfterBucketDelete(nodes.b(), lastRelease::install);
-        replace(nodes.c(), lastRelease::install);
+        for (Daemon node : nodes.all()) {
+            replace(node, lastRelease::install);
+        }
         writes.verifyThrough(nodes.a());
     }
 
@@ -230,23 +233,23 @@ class UpgradeIT {
         }
     }
 
+    /** Two nodes miss the whole delete of a bucket. The third may return in the middle of one. */
     private void replace(Daemon node, UnaryOperator<Daemon> release) throws Exception {
         stop(node);
+        if (!node.equals(nodes.c())) {
+            writes.awaitBucketDelete();
+        }
         start(node, release);
     }
 
-    /** The node misses the whole delete of a bucket. After other stops, it may return in the middle of one. */
-    private void replaceAfterBucketDelete(Daemon node, UnaryOperator<Daemon> release) throws Exception {
-        stop(node);
-        writes.awaitBucketDelete();
-        start(node, release);
-    }
-
+    /** One round of writes meets the node while it stops, and one misses it. */
     private void stop(Daemon node) throws Exception {
+        Daemon other = node.equals(nodes.a()) ? nodes.b() : nodes.a();
         writes.avoid(node);
         node.askToStop();
-        writes.roundThrough(node.equals(nodes.a()) ? nodes.b() : nodes.a());
+        writes.roundThrough(other);
         node.awaitExit();
+        writes.roundThrough(other);
     }
 
     private void start(Daemon node, UnaryOperator<Daemon> release) throws Exception {
