@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -36,6 +37,21 @@ class TestGroupsTest {
     @Test
     void eachTestOfThisProjectBelongsToAGroup() throws Exception {
         assertThat(run(CLONE, 0)).contains(TESTS + "layers/TestGroupsTest.java");
+    }
+
+    /** Such a test runs at the lowest priority, where a node with a real clock misses its time limits. */
+    @Test
+    void noTestWithTheTagBusyStartsARealNode() throws Exception {
+        Pattern realNodes = Pattern.compile("\\b(KeplerNode|KeplerTest|KeplerTestCluster|RealGateways|TestFiles)\\b");
+        List<String> offenders = new ArrayList<>();
+        for (String test : run(CLONE, 0).lines().toList()) {
+            String source = Files.readString(CLONE.resolve(test));
+            if (source.contains("@Tag(\"busy\")") && realNodes.matcher(source).find()) {
+                offenders.add(test);
+            }
+        }
+
+        assertThat(offenders).isEmpty();
     }
 
     @Test

@@ -150,7 +150,6 @@ class ChannelsTest {
     @ParameterizedTest
     @CsvSource({"0, false", "3, true"})
     @Tag("long")
-    @Tag("busy")
     void aWriterComesBackToBytesThatItHasSent(int kindOfBucket, boolean asFileChannel) throws IOException {
         Bucket bucket = TestFiles.create(FILES.node.cluster(), "sent-" + kindOfBucket, kindOfBucket);
         Path file = Files.writeString(KeplerFileSystems.of(bucket).getPath("file"), "old");
@@ -175,7 +174,6 @@ class ChannelsTest {
 
     @Test
     @Tag("long")
-    @Tag("busy")
     void aPlainWriterOfANewFileComesBackToo() throws IOException {
         byte[] content = TestFiles.random(IN_PARTS);
         try (SeekableByteChannel channel = Files.newByteChannel(FILES.path("new"), CREATE_NEW, WRITE)) {
@@ -188,7 +186,6 @@ class ChannelsTest {
 
     @Test
     @Tag("long")
-    @Tag("busy")
     void aLargeWriterThatFailsAtTheEndLeavesOnlyTheOldFile() throws IOException {
         FileChannel channel = FileChannel.open(path, WRITE, TRUNCATE_EXISTING);
         channel.write(ByteBuffer.allocate(IN_PARTS));
@@ -202,7 +199,6 @@ class ChannelsTest {
     @Test
     @EnabledOnOs(OS.LINUX)
     @Tag("long")
-    @Tag("busy")
     void whatDoesNotFitIntoMemoryIsEncryptedOnTheDisk() throws IOException {
         byte[] content = "secret".repeat(IN_PARTS / 6).getBytes(UTF_8);
         try (FileChannel channel = FileChannel.open(path, READ, WRITE)) {
@@ -248,7 +244,6 @@ class ChannelsTest {
 
     @Test
     @Tag("long")
-    @Tag("busy")
     void aLargeRewriteComesBackToItsOwnBytes() throws IOException {
         byte[] content = TestFiles.random(PartBuffer.MEMORY_BYTES + 100_000);
         Path file = Files.writeString(FILES.path("rewritten"), "the old content");

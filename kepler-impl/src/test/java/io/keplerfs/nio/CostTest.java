@@ -97,7 +97,6 @@ class CostTest {
     @ParameterizedTest
     @ValueSource(longs = {-1, 0, 500_000_000, 5L * CHUNK_BYTES - 10})
     @Tag("long")
-    @Tag("busy")
     void anAppendOrAPatchOfAGigabyteMovesAtMostTwoChunks(long offset) throws IOException {
         Piece chunk = Piece.of(bucket.put("chunk", TestFiles.random(CHUNK_BYTES)));
         List<Piece> pieces = new ArrayList<>(Collections.nCopies(256, chunk));
@@ -121,7 +120,6 @@ class CostTest {
     /** {@code -Dappends=10000} makes the same file out of lines of 1 KB. */
     @Test
     @Tag("long")
-    @Tag("busy")
     void theLastAppendCostsAsMuchAsTheHundredth() throws IOException {
         int appends = Integer.getInteger("appends", 400);
         byte[] content = TestFiles.random(10_000_000);
@@ -209,7 +207,6 @@ class CostTest {
 
     @Test
     @Tag("long")
-    @Tag("busy")
     void aLargeStreamIsOneUploadOfItsBytes() throws IOException {
         int size = 2 * PartBuffer.MEMORY_BYTES + 1;
 
@@ -227,7 +224,6 @@ class CostTest {
 
     @Test
     @Tag("long")
-    @Tag("busy")
     void theFullPartsOfAChannelAreNotHashedForTheirTags() throws IOException {
         Path file = KeplerFileSystems.of(bucket).getPath("/large");
 

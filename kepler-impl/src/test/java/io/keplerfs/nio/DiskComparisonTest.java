@@ -26,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 class DiskComparisonTest {
     @Test
     @Tag("long")
-    @Tag("busy")
     void randomCallsEndAsInARealDirectory(@TempDir Path disk) throws IOException {
         Map<String, Integer> successes = new TreeMap<>();
         try (KeplerNode node = KeplerNode.start(TestFiles.options("a", InMemoryNetwork.create())

@@ -47,7 +47,6 @@ class SmallHeapTest {
     @ParameterizedTest
     @ValueSource(strings = {"embedded", "remote"})
     @Tag("long")
-    @Tag("busy")
     void aThousandReadersAndFiftyLargeWritersWorkTogether(String client, @TempDir Path directory) throws Exception {
         assertThat(run(directory, client)).contains("all files are whole");
     }
