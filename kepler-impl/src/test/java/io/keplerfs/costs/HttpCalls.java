@@ -153,8 +153,7 @@ final class HttpCalls {
                 route("GET /v1/cluster/events", ""),
                 route("GET /v1/cluster/view", ""),
                 route("GET /v1/cluster/former-members", ""),
-                route("POST /v1/data-keys/rewrap", node -> "/v1/data-keys/rewrap", "{}", 200)
-                        .ofAll(),
+                route("POST /v1/data-keys/rewrap", node -> "/v1/data-keys/rewrap", "{}", 200),
                 route(
                         "POST /v1/backup",
                         node -> "/v1/backup?to=" + node.localFile.toUri().getRawPath(),
