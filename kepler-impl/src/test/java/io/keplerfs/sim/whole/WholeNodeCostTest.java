@@ -4,12 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
+import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.spi.Store;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -37,12 +38,9 @@ class WholeNodeCostTest {
             pass();
             Bucket bucket = world.await(world.nodes.get(0).cluster().createBucketAsync(World.BUCKET));
             for (int file = 0; file < files; file++) {
-                CompletableFuture<?> put = bucket.putAsync(
+                world.await(bucket.putAsync(
                         "file-" + file,
-                        ByteBuffer.allocate(2 * WholeNode.INLINE).putInt(file).array());
-                // Awaiting alone would let all nodes idle for a second after each put.
-                world.loop.runUntil(put::isDone, WATCHED);
-                world.await(put);
+                        ByteBuffer.allocate(2 * WholeNode.INLINE).putInt(file).array()));
             }
             pass();
         }
@@ -52,6 +50,18 @@ class WholeNodeCostTest {
             node.retention = RetentionTimes.of(Duration.ofHours(1), Duration.ofDays(1));
             node.storeWrapper = this::counting;
             node.start();
+        }
+
+        /** The new node gets its first chunk so many seconds after it has asked for one. */
+        void addWithCopiesAfter(int seconds) {
+            AtomicLong firstAskedNanos = new AtomicLong(Long.MAX_VALUE);
+            world.world.network().gate = (from, to, kind) -> {
+                long now = world.loop.nowNanos();
+                return kind == MessageKind.CHUNK_GET.code()
+                        && now - firstAskedNanos.accumulateAndGet(now, Math::min)
+                                < Duration.ofSeconds(seconds).toNanos();
+            };
+            add();
         }
 
         void restart() {
@@ -116,6 +126,21 @@ class WholeNodeCostTest {
         System.out.println("rows read by a join: " + rows + ", moved: " + moved);
 
         assertThat(rows).isBetween(moved, 8 * moved);
+    }
+
+    /** The other owners compare once with the new one, within three seconds. A former owner only asks about one chunk meanwhile. */
+    @Test
+    void formerOwnersDoNotCompareAgainWhileTheCopiesAreOnTheirWay() {
+        int files = 150;
+        long slow = new Cluster(4, files)
+                .of(cluster -> cluster.addWithCopiesAfter(4))
+                .rows();
+        long slower = new Cluster(4, files)
+                .of(cluster -> cluster.addWithCopiesAfter(8))
+                .rows();
+
+        System.out.println("rows read by a join with slow copies: " + slow + ", with slower ones: " + slower);
+        assertThat(slower - slow).isLessThan(files);
     }
 
     @ParameterizedTest

@@ -217,7 +217,10 @@ public final class AntiEntropy implements PausableJob {
             pairings.values().stream()
                     .filter(pairing -> pairing.reachable && pairing.dueNanos - nanos <= 0 && mayRun(pairing))
                     .min(Comparator.comparingLong(pairing -> pairing.dueNanos - nanos))
-                    .ifPresent(pairing -> compare(mine, now.stage(), pairing));
+                    .ifPresent(pairing -> pairing.awaited()
+                            .ifPresentOrElse(
+                                    chunk -> askAbout(chunk, now.stage(), pairing),
+                                    () -> compare(mine, now.stage(), pairing)));
         }
     }
 
@@ -321,6 +324,24 @@ public final class AntiEntropy implements PausableJob {
         return held;
     }
 
+    /** The answer decides only when the next comparison begins. In doubt it begins at once. */
+    private void askAbout(ChunkId awaited, long stage, Pairing pairing) {
+        DigestClient client = new DigestClient(node.rpc(), pairing.peer, stage);
+        pairing.beginAsking();
+        loop.when(
+                node.store()
+                        .read(tables -> tables.chunk(awaited).stream().toList())
+                        .thenCompose(rows -> client.verify(rows, false)),
+                (lacking, failure) -> {
+                    if (lacking != null && lacking.chunks().contains(awaited)) {
+                        pairing.stillAwaited();
+                    } else {
+                        pairing.compareNow();
+                    }
+                    advance();
+                });
+    }
+
     private void compare(OwnedPartitions mine, long stage, Pairing pairing) {
         DigestClient client = new DigestClient(node.rpc(), pairing.peer, stage);
         DigestComparison comparison = new DigestComparison(
@@ -382,7 +403,7 @@ public final class AntiEntropy implements PausableJob {
     @Override
     public void startNow() {
         searchDueNanos = loop.nanoTime();
-        pairings.values().forEach(pairing -> pairing.dueNanos = loop.nanoTime());
+        pairings.values().forEach(Pairing::compareNow);
         resume();
     }
 

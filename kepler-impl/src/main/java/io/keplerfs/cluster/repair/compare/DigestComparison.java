@@ -20,6 +20,7 @@ import io.keplerfs.spi.Digest;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.DigestKind;
 import io.keplerfs.spi.Store;
+import io.keplerfs.values.ChunkId;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.HashSet;
@@ -36,6 +37,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -88,6 +90,7 @@ public final class DigestComparison {
     private final AtomicLong missing = new AtomicLong();
     private final Multiset<Integer> lacking = ConcurrentHashMultiset.create();
     private final Set<Integer> recounted = ConcurrentHashMap.newKeySet();
+    private volatile @Nullable ChunkId lastLacking;
 
     /** @param goesOn whether the stage is still current and the comparison need not wait */
     DigestComparison(
@@ -122,6 +125,12 @@ public final class DigestComparison {
     /** The partition of each chunk and register that the peer was given and does not have yet. */
     Multiset<Integer> lacking() {
         return lacking;
+    }
+
+    /** The last chunk that the peer was given and does not have yet. */
+    @Nullable
+    ChunkId lastLacking() {
+        return lastLacking;
     }
 
     long bytes() {
@@ -232,9 +241,12 @@ public final class DigestComparison {
     }
 
     private CompletableFuture<Void> giveReferences(List<ReferenceEntry> page) {
-        return client.offer(page)
-                .thenAccept(answer -> answer.chunks()
-                        .forEach(chunk -> lacking.add(DigestCell.of(chunk).partition())));
+        return client.offer(page).thenAccept(answer -> {
+            for (ChunkId chunk : answer.chunks()) {
+                lacking.add(DigestCell.of(chunk).partition());
+                lastLacking = chunk;
+            }
+        });
     }
 
     private CompletableFuture<Void> compareItems(List<DigestCell> cells, Item after) {

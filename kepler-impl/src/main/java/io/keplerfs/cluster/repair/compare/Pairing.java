@@ -5,9 +5,11 @@ import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.repair.compare.DigestComparison.Topic;
 import io.keplerfs.cluster.repair.compare.RegisterRepair.ImportResult;
 import io.keplerfs.cluster.repair.context.RepairContext;
+import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.BitSet;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Knows when this node compares one topic with one peer, and what the last comparison found. Confined to the loop. */
@@ -22,6 +24,9 @@ public final class Pairing {
 
     /** A comparison rests this many times as long as it took, however urgent the next one is. */
     private static final int REST = 3;
+
+    /** For so long, an owner that is fetching chunks is only asked whether the last one has arrived. */
+    private static final Duration AWAIT_COPIES = Duration.ofSeconds(10);
 
     final NodeId peer;
     final Topic topic;
@@ -53,6 +58,9 @@ public final class Pairing {
 
     /** Whether the last pause was a short one. */
     private boolean hurried;
+
+    private @Nullable ChunkId awaited;
+    private long awaitedUntilNanos;
 
     Pairing(RepairContext node, NodeId peer, Topic topic, BitSet partitions, boolean urgent) {
         this.loop = node.loop();
@@ -93,7 +101,30 @@ public final class Pairing {
         }
     }
 
+    /** A chunk that the peer is still fetching. Another comparison before its arrival would read the same rows again. */
+    Optional<ChunkId> awaited() {
+        return Optional.ofNullable(awaited).filter(chunk -> loop.nanoTime() - awaitedUntilNanos < 0);
+    }
+
+    /** Keeps this pairing from being due while the peer is asked about the awaited chunk. */
+    void beginAsking() {
+        dueNanos = loop.nanoTime() + SOON.toNanos();
+    }
+
+    /** Asks again after a pause. */
+    void stillAwaited() {
+        restedNanos = loop.nanoTime();
+        retry();
+    }
+
+    /** Makes a whole comparison due. */
+    void compareNow() {
+        awaited = null;
+        dueNanos = loop.nanoTime();
+    }
+
     void begin() {
+        awaited = null;
         beganNanos = loop.nanoTime();
         beganMillis = loop.time().millis();
     }
@@ -107,6 +138,8 @@ public final class Pairing {
         compared = lacking.isEmpty() && (topic == Topic.TAKE_REGISTERS || imported.retry() == 0);
         restedNanos = loop.nanoTime() + REST * (loop.nanoTime() - beganNanos);
         if (!compared) {
+            awaited = comparison.lastLacking();
+            awaitedUntilNanos = loop.nanoTime() + AWAIT_COPIES.toNanos();
             retry();
             return;
         }
