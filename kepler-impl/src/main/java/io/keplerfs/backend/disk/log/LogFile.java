@@ -91,7 +91,7 @@ public final class LogFile implements Closeable {
         try (LogFile file = new LogFile(path)) {
             return file.readFrom(file.start == 0 ? Math.max(offset, OldJournal.HEADER_BYTES) : offset, visitor);
         } catch (MalformedMessageException unknown) {
-            throw new IOException(path + " has a " + unknown.getMessage() + ": use a newer release", unknown);
+            throw ofNewerRelease(path, unknown);
         }
     }
 
@@ -105,7 +105,7 @@ public final class LogFile implements Closeable {
                 }
             });
             return commitEnds.contains(file.size);
-        } catch (IOException unreadable) {
+        } catch (IOException | MalformedMessageException unreadable) {
             return false;
         }
     }
@@ -143,7 +143,13 @@ public final class LogFile implements Closeable {
                 return value;
             }
             throw new IOException(path + " is damaged at byte " + (position - file.start));
+        } catch (MalformedMessageException unknown) {
+            throw ofNewerRelease(path, unknown);
         }
+    }
+
+    private static IOException ofNewerRelease(Path path, MalformedMessageException unknown) {
+        return new IOException(path + " has a " + unknown.getMessage() + ": use a newer release", unknown);
     }
 
     private int readFrom(long offset, Visitor visitor) throws IOException {
