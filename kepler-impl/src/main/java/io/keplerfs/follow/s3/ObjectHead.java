@@ -6,6 +6,7 @@ import java.io.InputStream;
 import java.net.http.HttpHeaders;
 import java.net.http.HttpResponse;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** What a HEAD says of a name. */
 record ObjectHead(int status, HttpHeaders headers) {
@@ -20,6 +21,15 @@ record ObjectHead(int status, HttpHeaders headers) {
     /** Google may answer with its own prefix. */
     static Optional<String> metadata(HttpHeaders headers, String name) {
         return headers.firstValue(name).or(() -> headers.firstValue(name.replace("x-amz-", "x-goog-")));
+    }
+
+    /** A value that is no number counts as absent. */
+    static OptionalLong number(HttpHeaders headers, String name) {
+        try {
+            return headers.firstValueAsLong(name);
+        } catch (NumberFormatException noNumber) {
+            return OptionalLong.empty();
+        }
     }
 
     static boolean isMarker(HttpHeaders headers) {
@@ -43,9 +53,8 @@ record ObjectHead(int status, HttpHeaders headers) {
     }
 
     long sizeBytes() {
-        return headers.firstValueAsLong("Content-Length")
-                .orElseGet(() ->
-                        headers.firstValueAsLong("x-goog-stored-content-length").orElse(0));
+        return number(headers, "Content-Length")
+                .orElseGet(() -> number(headers, "x-goog-stored-content-length").orElse(0));
     }
 
     Optional<Origin> origin() {

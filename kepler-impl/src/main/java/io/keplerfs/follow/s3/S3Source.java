@@ -173,7 +173,7 @@ public final class S3Source {
                 HttpResponse<InputStream> part = sender.head(
                         SiteRequest.of("HEAD", object.key()).withParameter("partNumber", Integer.toString(number)));
                 long sizeBytes =
-                        part.headers().firstValueAsLong("Content-Length").orElse(-1);
+                        ObjectHead.number(part.headers(), "Content-Length").orElse(-1);
                 if (part.statusCode() / 100 != 2 || sizeBytes < 0) {
                     return Optional.empty();
                 }

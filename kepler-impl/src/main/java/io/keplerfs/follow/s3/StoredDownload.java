@@ -2,6 +2,7 @@ package io.keplerfs.follow.s3;
 
 import com.google.common.base.Ascii;
 import com.google.common.io.ByteStreams;
+import com.google.common.primitives.Longs;
 import io.keplerfs.PreconditionFailedException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -63,7 +64,7 @@ record StoredDownload(SiteRequest get, HttpResponse<InputStream> answer, long si
                 .firstValue("x-goog-stored-content-length")
                 .or(() -> head.headers().firstValue("Content-Length"))
                 .filter(any -> head.status() / 100 == 2)
-                .map(Long::parseLong)
+                .map(Longs::tryParse)
                 .orElseThrow(() -> new PreconditionFailedException(
                         "the object has changed since it was listed, and the source does not tell its new length."
                                 + " Repeat the import"));
@@ -79,7 +80,7 @@ record StoredDownload(SiteRequest get, HttpResponse<InputStream> answer, long si
     }
 
     private static OptionalLong lengthOf(HttpResponse<InputStream> answer) {
-        return answer.headers().firstValueAsLong("Content-Length");
+        return ObjectHead.number(answer.headers(), "Content-Length");
     }
 
     private static boolean isGzip(HttpResponse<InputStream> answer, String header) {
