@@ -15,6 +15,7 @@ import java.io.Serializable;
 import java.io.StringWriter;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -90,6 +91,15 @@ public final class PatchedCode {
      */
     public PatchedCode inPlace() {
         return new PatchedCode(loader, true);
+    }
+
+    /** Writes the patched classes into a folder, which another process can put first on its class path. */
+    public void writeTo(Path folder) throws IOException {
+        for (Map.Entry<String, ByteArrayOutputStream> code : loader.patched.entrySet()) {
+            Path file = folder.resolve(code.getKey().replace('.', '/') + ".class");
+            Files.createDirectories(file.getParent());
+            Files.write(file, code.getValue().toByteArray());
+        }
     }
 
     private static JavaFileObject unit(Path file, String text) {
