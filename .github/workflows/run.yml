@@ -18,7 +18,7 @@ jobs:
     container:
       image: debian:bookworm
       options: --privileged --init --shm-size 1g
-    timeout-minutes: 120
+    timeout-minutes: 300
     strategy:
       fail-fast: false
       matrix:
