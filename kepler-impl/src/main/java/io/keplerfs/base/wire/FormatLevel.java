@@ -54,20 +54,31 @@ public enum FormatLevel {
     THREE(3),
 
     /**
-     * Brings:
+     * The formats of release c786ab62. Brings:
      *
      * <ul>
      *   <li>format 4 of {@code node.json}
      *   <li>the messages {@code CHUNK_CHAIN} and {@code CHUNK_RECEIPT}
      * </ul>
      */
-    FOUR(4);
+    FOUR(4),
+
+    /**
+     * Brings:
+     *
+     * <ul>
+     *   <li>format 5 of {@code node.json}
+     *   <li>prefixes in {@code STAMPED}, the answer that tells how far the owner has scanned, and the message {@code FEED_WAKEUP}
+     *   <li>the messages {@code BULK_QUERY} and {@code BULK_ACCEPT}
+     * </ul>
+     */
+    FIVE(5);
 
     /** The lowest level at which this release works. */
     public static final FormatLevel OLDEST = ONE;
 
     /** The highest level that this release knows. */
-    public static final FormatLevel NEWEST = FOUR;
+    public static final FormatLevel NEWEST = FIVE;
 
     private final int number;
 

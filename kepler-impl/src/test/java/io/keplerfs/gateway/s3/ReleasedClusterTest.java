@@ -118,7 +118,8 @@ class ReleasedClusterTest {
         LEVEL_3(FormatLevel.THREE),
         COMMIT_9536AA84(FormatLevel.THREE),
         LEVEL_4(FormatLevel.FOUR),
-        COMMIT_C786AB62(FormatLevel.FOUR);
+        COMMIT_C786AB62(FormatLevel.FOUR),
+        LEVEL_5(FormatLevel.FIVE);
 
         final FormatLevel level;
 

@@ -7,6 +7,7 @@ import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.OwnerLookup;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.cluster.run.Run;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.View;
@@ -35,6 +36,9 @@ final class MixedLevels {
 
     /** The kinds of requests that release 9536aa84 adds. */
     private static final Set<Integer> KINDS_OF_LEVEL_THREE = Set.of(80, 81, 82);
+
+    /** The kinds of requests that release c786ab62 adds. */
+    private static final Set<Integer> KINDS_OF_LEVEL_FOUR = Set.of(90, 91);
 
     /** The requests that no level announces. Their sender takes the refusal of an old node as "unknown", and changes nothing then. */
     private static final Set<Integer> MAY_BE_REFUSED =
@@ -118,13 +122,29 @@ final class MixedLevels {
         boolean knowsLevelTwo = older.knows(FormatLevel.TWO.number());
         boolean knowsKind = OLD_KINDS.contains(kind)
                 || (knowsLevelTwo && KINDS_OF_LEVEL_TWO.contains(kind))
-                || (older.knows(FormatLevel.THREE.number()) && KINDS_OF_LEVEL_THREE.contains(kind));
+                || (older.knows(FormatLevel.THREE.number()) && KINDS_OF_LEVEL_THREE.contains(kind))
+                || (older.knows(FormatLevel.FOUR.number()) && KINDS_OF_LEVEL_FOUR.contains(kind));
+        boolean isNewScan = kind == MessageKind.STAMPED.code() && !isAnswer && hasPrefixes(new WireReader(bytes));
         // A node that the level keeps out still gossips, and its refusal counts as silence.
         knowsKind |= kind == MessageKind.FIRST_KEYS.code() && node.ownership() == null;
-        if ((isNewQuery && !knowsLevelTwo) || isNews(bytes, node) || (!knowsKind && !MAY_BE_REFUSED.contains(kind))) {
+        if ((isNewQuery && !knowsLevelTwo)
+                || isNewScan
+                || isNews(bytes, node)
+                || (!knowsKind && !MAY_BE_REFUSED.contains(kind))) {
             world.violation(
                     node.name() + " runs the old release, and gets a message of a later level, of kind " + kind);
         }
+    }
+
+    private static boolean hasPrefixes(WireReader scan) {
+        scan.u8();
+        scan.int64();
+        scan.text();
+        scan.int64();
+        if (scan.remaining() > 0) {
+            scan.list(Run.Mark::read);
+        }
+        return scan.remaining() > Long.BYTES;
     }
 
     private static boolean asksForSummary(WireReader query) {

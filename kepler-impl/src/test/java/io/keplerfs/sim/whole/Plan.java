@@ -17,8 +17,8 @@ import java.util.stream.Stream;
  * depends on the seed and on its own name alone, so a new one leaves the others as they were.
  */
 final class Plan {
-    static final List<Release> OLD_RELEASES =
-            List.of(Release.FIRST, new Release("ded580ac", 1, 2), new Release("9536aa84", 1, 3));
+    static final List<Release> OLD_RELEASES = List.of(
+            Release.FIRST, new Release("ded580ac", 1, 2), new Release("9536aa84", 1, 3), new Release("c786ab62", 1, 4));
 
     final long seed;
     final Set<Feature> features = EnumSet.noneOf(Feature.class);

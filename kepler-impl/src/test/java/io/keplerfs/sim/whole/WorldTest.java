@@ -88,7 +88,7 @@ class WorldTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2})
+    @ValueSource(ints = {0, 1, 2, 3})
     @Tag("gate")
     @Tag("seeds")
     void nodesAreUpdatedAndGoBackWithoutLoss(int release) {
