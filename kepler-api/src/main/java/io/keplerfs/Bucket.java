@@ -577,7 +577,13 @@ public interface Bucket {
      *     forgotten a delete that it has not passed. Begin again without a cursor
      */
     default ChangePage changePage(Optional<String> cursor) throws KeplerException {
-        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).changePageAsync(cursor));
+        CompletableFuture<ChangePage> page =
+                Waiting.withoutCallbackExecutor(this).changePageAsync(cursor);
+        try {
+            return Waiting.forResult(page);
+        } finally {
+            page.cancel(false); // after an interrupt, the node need not hold the page of a subscriber any longer
+        }
     }
 
     /** Async twin of {@link #changePage}. */

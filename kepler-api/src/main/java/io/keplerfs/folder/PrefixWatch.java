@@ -5,9 +5,12 @@ import io.keplerfs.Change;
 import io.keplerfs.ChangePage;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
+import io.keplerfs.work.FeedQuery;
+import io.keplerfs.work.FeedSubscription;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -89,6 +92,9 @@ public record PrefixWatch(Bucket bucket, String prefix) {
         @SuppressWarnings("FutureReturnValueIgnored") // a cancellation cannot fail
         public void onSubscribe(Flow.Subscription subscription) {
             end.whenComplete((done, failure) -> subscription.cancel());
+            if (subscription instanceof FeedSubscription feed) {
+                feed.only(FeedQuery.covering(List.of(prefix)));
+            }
             subscription.request(Long.MAX_VALUE);
         }
 

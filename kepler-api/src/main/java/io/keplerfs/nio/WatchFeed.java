@@ -2,9 +2,14 @@ package io.keplerfs.nio;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.Change;
+import io.keplerfs.ChangePage;
+import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.folder.PrefixWatch;
+import io.keplerfs.text.ReservedKeys;
+import io.keplerfs.work.FeedQuery;
+import io.keplerfs.work.FeedSubscription;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
@@ -29,12 +34,15 @@ import org.jspecify.annotations.Nullable;
  * Subscribes to the change feed while a file system has a watch key, and passes each change to the directories above it. Thread-safe.
  *
  * <p>A directory is listed after the cursor of the subscription was taken, and while no change is passed on. So each change is in
- * the listing, or arrives after it.
+ * the listing, or arrives after it. The subscription is only for the prefixes of the directories, and gets a new one before its listing.
  */
 final class WatchFeed {
     private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
 
     private static final System.Logger log = System.getLogger(WatchFeed.class.getName());
+
+    /** No file has a key that begins with this. A page of it tells only the time, and costs no read. */
+    private static final List<String> NO_KEYS = List.of(ReservedKeys.DIRECTORY + "/none/");
 
     private final Bucket bucket;
 
@@ -46,6 +54,8 @@ final class WatchFeed {
     private final Set<BucketWatchService> services = new HashSet<>();
     private @Nullable Subscriber subscriber;
     private boolean open = true;
+    /** What the subscription asks for. It covers every prefix of {@link #byPrefix}. */
+    private List<String> filter = List.of();
 
     WatchFeed(Bucket bucket) {
         this.bucket = bucket;
@@ -78,13 +88,20 @@ final class WatchFeed {
         WatchedDirectory directory = new WatchedDirectory(key);
         synchronized (dispatch) {
             Subscriber running = current();
-            Position position = (running == null ? Position.ofNow(bucket) : running.position).withTimeOf(bucket);
-            if (!directory.list(position.time())) {
+            Position position = (running == null ? Position.ofNow(bucket) : running.latest()).withTimeOf(bucket);
+            boolean isListed = false;
+            try {
+                include(directory);
+                isListed = directory.list(position.time());
+            } finally {
+                if (!isListed) {
+                    remove(key);
+                }
+            }
+            if (!isListed) {
                 throw new NoSuchFileException(key.watchable().toString());
             }
             synchronized (this) {
-                byPrefix.computeIfAbsent(key.watchable().prefix(), prefix -> new ArrayList<>())
-                        .add(directory);
                 if (subscriber == null) {
                     subscribe(position);
                 }
@@ -92,14 +109,34 @@ final class WatchFeed {
         }
     }
 
+    private synchronized void include(WatchedDirectory directory) {
+        String prefix = directory.key().watchable().prefix();
+        byPrefix.computeIfAbsent(prefix, first -> new ArrayList<>()).add(directory);
+        if (!FeedQuery.matches(filter, prefix)) {
+            updateFilter();
+        }
+    }
+
     synchronized void remove(BucketWatchKey key) {
-        byPrefix.computeIfPresent(key.watchable().prefix(), (prefix, directories) -> {
+        String prefix = key.watchable().prefix();
+        byPrefix.computeIfPresent(prefix, (same, directories) -> {
             directories.removeIf(directory -> directory.key() == key);
             return directories.isEmpty() ? null : directories;
         });
         if (byPrefix.isEmpty() && subscriber != null) {
             subscriber.cancel();
             subscriber = null;
+        }
+        // Among thousands of directories, a new filter for each one that goes would take long, and hardly differ.
+        if (byPrefix.size() <= FeedQuery.MAX_PREFIXES || filter.contains(prefix)) {
+            updateFilter();
+        }
+    }
+
+    private synchronized void updateFilter() {
+        filter = byPrefix.isEmpty() ? List.of() : FeedQuery.covering(byPrefix.keySet());
+        if (subscriber != null) {
+            subscriber.only(filter);
         }
     }
 
@@ -108,8 +145,9 @@ final class WatchFeed {
     }
 
     private synchronized void subscribe(Position position) {
-        subscriber = new Subscriber(position);
-        bucket.changes(Optional.of(position.cursor())).subscribe(subscriber);
+        Subscriber started = new Subscriber(position);
+        subscriber = started;
+        bucket.changes(Optional.of(position.cursor())).subscribe(started);
     }
 
     private synchronized List<WatchedDirectory> all() {
@@ -151,9 +189,21 @@ final class WatchFeed {
 
         Position withTimeOf(Bucket bucket) throws IOException {
             try {
-                return at(cursor, bucket.changePage(Optional.of(cursor)).caughtUpAt());
+                ChangePage page = pageOfNoKeys(bucket, cursor);
+                while (page.more() && page.changes().isEmpty()) {
+                    page = pageOfNoKeys(bucket, page.cursor());
+                }
+                return at(cursor, page.caughtUpAt());
             } catch (PreconditionFailedException gap) {
                 return this; // the subscriber meets the gap too, and reports it
+            }
+        }
+
+        private static ChangePage pageOfNoKeys(Bucket bucket, String cursor) throws IOException {
+            try {
+                return bucket.changePage(new FeedQuery(Optional.of(cursor), NO_KEYS, false).toText());
+            } catch (InvalidRequestException | IllegalArgumentException olderRelease) {
+                return bucket.changePage(Optional.of(cursor));
             }
         }
 
@@ -172,14 +222,35 @@ final class WatchFeed {
             this.position = position;
         }
 
+        private Optional<FeedSubscription> feed() {
+            return Optional.ofNullable(subscription.getNow(null))
+                    .filter(FeedSubscription.class::isInstance)
+                    .map(FeedSubscription.class::cast);
+        }
+
+        /** A subscription that a wrapper of the bucket has made keeps all keys. */
+        void only(List<String> prefixes) {
+            feed().ifPresent(feed -> feed.only(prefixes));
+        }
+
+        /** The last change of a quiet directory may be weeks old. The cursor of the last page is not. */
+        Position latest() {
+            return position.at(feed().flatMap(FeedSubscription::cursor).orElse(position.cursor()), Optional.empty());
+        }
+
         void cancel() {
             subscription.thenAccept(Flow.Subscription::cancel);
         }
 
         @Override
         public void onSubscribe(Flow.Subscription given) {
+            synchronized (WatchFeed.this) {
+                subscription.complete(given);
+                if (subscriber == this) {
+                    only(filter);
+                }
+            }
             given.request(Long.MAX_VALUE);
-            subscription.complete(given);
         }
 
         @Override
@@ -215,7 +286,9 @@ final class WatchFeed {
                 log.log(Level.WARNING, "the watch keys of " + bucket.name() + " are cancelled: " + failure);
             }
             while (current() == this) { // a directory may be registered meanwhile
-                all().forEach(directory -> directory.key().end());
+                synchronized (dispatch) {
+                    all().forEach(directory -> directory.key().end());
+                }
             }
         }
 
