@@ -4,7 +4,15 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.nio.KeplerFileSystems;
+import io.keplerfs.work.FeedQuery;
 import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardWatchEventKinds;
+import java.nio.file.WatchKey;
+import java.nio.file.WatchService;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -159,6 +167,39 @@ public abstract class ChangesContract extends JoinContract {
     }
 
     @Test
+    void theOwnersLeaveOutOtherKeysAndAChangeEndsTheWaitOfAnEmptyPage() throws Exception {
+        List<String> inbox = List.of("in ü/");
+        write("other");
+        ChangePage first = bucket.changePage(new FeedQuery(Optional.empty(), inbox, false).toText());
+        assertThat(first.changes()).isEmpty();
+        Optional<String> waits = new FeedQuery(Optional.of(first.cursor()), inbox, true).toText();
+
+        CompletableFuture<ChangePage> held = bucket.changePageAsync(waits);
+        write("in ü/a");
+
+        assertThat(held.get(30, SECONDS))
+                .matches(page -> page.more() || !page.changes().isEmpty());
+        assertThat(bucket.changePage(waits).changes()).extracting(Change::key).containsExactly("in ü/a");
+    }
+
+    @Test
+    void aWatcherGetsTheEventsOfDirectoriesThatItRegistersWhileItsFeedWaits() throws Exception {
+        try (FileSystem system = KeplerFileSystems.of(bucket);
+                WatchService service = system.newWatchService()) {
+            for (int number = 0; number < FeedQuery.MAX_PREFIXES + 5; number++) {
+                Path directory = Files.createDirectory(system.getPath("/" + number));
+                WatchKey key = directory.register(service, StandardWatchEventKinds.ENTRY_CREATE);
+                write(number + "/new");
+
+                assertThat(service.poll(30, SECONDS)).isSameAs(key);
+                assertThat(key.pollEvents())
+                        .extracting(event -> event.context().toString())
+                        .containsExactly("new");
+            }
+        }
+    }
+
+    @Test
     void aWrongCursorIsRefused() throws Exception {
         String own = bucket.changePage(Optional.empty()).cursor();
         String other = cluster()
@@ -166,7 +207,7 @@ public abstract class ChangesContract extends JoinContract {
                 .changePage(Optional.empty())
                 .cursor();
 
-        for (String wrong : List.of(other, "", "§", own.substring(0, 30), own + "AAAA")) {
+        for (String wrong : List.of(other, "", "§", own.substring(0, 30), own + "AAAA", "wait." + other)) {
             assertThatThrownBy(() -> bucket.changePage(Optional.of(wrong)))
                     .isInstanceOf(InvalidRequestException.class)
                     .hasMessageContaining("no cursor of the bucket " + bucket.name());

@@ -238,6 +238,21 @@ final class GatewayClient implements AutoCloseable {
         return async(() -> send(request.call(), reader));
     }
 
+    /** As {@link #fetch}, for a request that a gateway may hold. Cancelling the future frees its thread and its connection. */
+    <T> CompletableFuture<T> fetchCancellable(Callable<GatewayRequest> request, ResponseReader<T> reader) {
+        CompletableFuture<Boolean> givenUp = new CompletableFuture<>();
+        CompletableFuture<T> result = async(() -> {
+            GatewayRequest built = request.call();
+            return open(built, deadline(built.timeout()), closing(reader), givenUp);
+        });
+        result.whenComplete((value, failure) -> {
+            if (result.isCancelled()) {
+                givenUp.complete(true);
+            }
+        });
+        return result;
+    }
+
     /**
      * Reads one page of a listing that gateways of earlier releases send only whole.
      *

@@ -284,7 +284,7 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
 
     @Override
     public CompletableFuture<ChangePage> changePageAsync(Optional<String> cursor) {
-        return client.fetch(() -> requests.changes(name, cursor), as(FileJson.CHANGES));
+        return client.fetchCancellable(() -> requests.changes(name, cursor), as(FileJson.CHANGES));
     }
 
     @Override

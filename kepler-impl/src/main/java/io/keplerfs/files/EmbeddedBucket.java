@@ -28,6 +28,7 @@ import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.files.context.CallerThread;
 import io.keplerfs.files.context.PutContent;
 import io.keplerfs.files.format.NameRules;
+import io.keplerfs.files.lookup.ChangeFeed;
 import io.keplerfs.files.write.FileJoiner;
 import io.keplerfs.files.write.FilePut;
 import io.keplerfs.work.Batches;
@@ -165,10 +166,13 @@ record EmbeddedBucket(String name, FileServices services, AsyncCalls async)
 
     @Override
     public CompletableFuture<ChangePage> changePageAsync(Optional<String> cursor) {
-        return async.read(Demand.of(Demand.Kind.CHANGES, PutOptions.DEFAULT_TIMEOUT), () -> {
-            NameRules.checkBucket(name);
-            return services.changes.page(name, cursor);
-        });
+        return async.readAndWait(
+                Demand.of(Demand.Kind.CHANGES, PutOptions.DEFAULT_TIMEOUT),
+                () -> {
+                    NameRules.checkBucket(name);
+                    return services.changes.poll(name, cursor);
+                },
+                ChangeFeed.Poll::hold);
     }
 
     @Override

@@ -287,15 +287,16 @@ public final class NodeParts {
     }
 
     private Registers buildRegisters() {
+        Registers built = new Registers(loop, rpc, environment.clock(), views);
         new AcceptorServer(
                         rpc,
                         store,
                         views,
                         new ReplacedVersionCleanup(rpc, views, queue),
                         new HiddenValues(views),
-                        Optional.of(environment.run()))
+                        Optional.of(new AcceptorServer.Feeds(environment.run(), built.wakeups())))
                 .start();
-        return new Registers(loop, rpc, environment.clock(), views);
+        return built;
     }
 
     private TombstoneSweep buildTombstoneSweep() {

@@ -2,6 +2,7 @@ package io.keplerfs.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Maps;
 import io.keplerfs.Bucket;
 import io.keplerfs.Change;
 import io.keplerfs.ChangePage;
@@ -11,6 +12,7 @@ import io.keplerfs.sim.SeedReplay;
 import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.SimNetwork.Weather;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.FeedQuery;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -27,17 +29,22 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Mirrors a bucket through its feed, while messages get lost and nodes crash and join. The subscriber changes its node for each
  * page, and often stops within one. Each key has one writer, whose next write waits for the last. So the order of versions is known.
+ * A second subscriber follows only some keys, and waits for their changes.
  */
 @Tag("long")
 @Tag("busy")
 class ChangeFeedSeedsTest {
     private static final int KEYS = 30;
+    private static final List<String> SOME = List.of("key-1", "key-25");
 
     private final VirtualCluster cluster = new VirtualCluster(3);
     private final Map<VersionId, Integer> numbers = new HashMap<>();
     private final Map<String, CompletableFuture<?>> writing = new HashMap<>();
     private final Map<String, Change> mirror = new HashMap<>();
     private Optional<String> cursor = Optional.empty();
+    private final Map<String, Change> someKeys = new HashMap<>();
+    private Optional<String> cursorOfSome = Optional.empty();
+    private CompletableFuture<?> waiting = CompletableFuture.completedFuture(null);
     private Random random;
 
     static LongStream seeds() {
@@ -56,6 +63,7 @@ class ChangeFeedSeedsTest {
             cluster.network.weather(new Weather(0.03, 0.03, 20, 0));
             work(60);
             victim.crash();
+            waiting.cancel(false); // the call may have been on that node, and then never ends
             work(60);
             victim.restart();
             cluster.network.weather(Weather.FINE);
@@ -79,6 +87,27 @@ class ChangeFeedSeedsTest {
                 .filter(change -> !change.deleted())
                 .forEach(change -> mirrored.put(change.key(), change.version()));
         assertThat(mirrored).isNotEmpty().isEqualTo(files);
+
+        do {
+            page = cluster.await(anyBucket().changePageAsync(new FeedQuery(cursorOfSome, SOME, false).toText()));
+            takeSome(page);
+        } while (page.more());
+        assertThat(Maps.transformValues(Maps.filterValues(someKeys, change -> !change.deleted()), Change::version))
+                .isNotEmpty()
+                .isEqualTo(Maps.filterKeys(files, key -> FeedQuery.matches(SOME, key)));
+    }
+
+    private void waitForSome() {
+        if (waiting.isDone()) {
+            waiting = anyBucket()
+                    .changePageAsync(new FeedQuery(cursorOfSome, SOME, true).toText())
+                    .thenAccept(this::takeSome);
+        }
+    }
+
+    private void takeSome(ChangePage page) {
+        page.changes().forEach(change -> someKeys.put(change.key(), change));
+        cursorOfSome = Optional.of(page.cursor());
     }
 
     private Bucket anyBucket() {
@@ -90,6 +119,7 @@ class ChangeFeedSeedsTest {
     private void work(int steps) {
         for (int step = 0; step < steps; step++) {
             write("key-" + random.nextInt(KEYS));
+            waitForSome();
             cluster.pass(Duration.ofMillis(random.nextInt(20)));
             if (random.nextInt(8) == 0) {
                 cluster.await(anyBucket()

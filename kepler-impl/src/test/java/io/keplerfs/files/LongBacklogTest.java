@@ -2,6 +2,7 @@ package io.keplerfs.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.repair.compare.DigestComparison.Topic;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.sim.SimNetwork.Courier;
@@ -13,6 +14,7 @@ import io.keplerfs.spi.Store;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,10 +24,10 @@ import org.junit.jupiter.api.Test;
 @Tag("gate")
 @Tag("busy")
 class LongBacklogTest {
-    private static final int FILES_OF_EACH = 1_280;
+    private static final int FILES_OF_EACH = 2_560;
 
-    /** So the 20 batches of each sender take 20 s. */
-    private static final double ACCEPT_MILLIS = 1_000;
+    /** A batch has a query and an accept. So the five batches of each sender take 18 s. */
+    private static final double ACCEPT_MILLIS = 1_800;
 
     private final VirtualCluster cluster = new VirtualCluster(3);
 
@@ -39,7 +41,7 @@ class LongBacklogTest {
 
     /** In virtual time, a comparison that began before the first batch would bring all files at once. */
     private void returnUntilHintsFlow() {
-        cluster.network.courier((from, to, kind) -> kind == MessageKind.COMPARE ? Courier.LOST : ACCEPT_MILLIS / 2);
+        cluster.network.courier((from, to, kind) -> kind == MessageKind.COMPARE ? Courier.LOST : 500);
         cluster.network.heal();
         cluster.until(() -> flowsFrom(1) && flowsFrom(2));
         delayAccepts(ACCEPT_MILLIS);
@@ -54,7 +56,8 @@ class LongBacklogTest {
     }
 
     private void delayAccepts(double millis) {
-        cluster.network.courier((from, to, kind) -> kind == MessageKind.ACCEPT && !from.equals(to) ? millis : 0);
+        Set<MessageKind> ofHints = Set.of(MessageKind.ACCEPT, MessageKind.BULK_QUERY, MessageKind.BULK_ACCEPT);
+        cluster.network.courier((from, to, kind) -> ofHints.contains(kind) && !from.equals(to) ? millis : 0);
     }
 
     private void loseTheLastHintOfTheFirst() {
@@ -91,9 +94,9 @@ class LongBacklogTest {
         List<Long> before = lastComparisonsWithTheThird();
         returnUntilHintsFlow();
 
-        cluster.pass(Duration.ofSeconds(17));
+        cluster.pass(Duration.ofSeconds(12));
 
-        assertThat(hints()).isBetween(1L, 500L);
+        assertThat(hints()).isBetween(1L, 2L * Registers.MAX_BULK_KEYS);
         assertThat(lastComparisonsWithTheThird()).isEqualTo(before);
 
         cluster.pass(Duration.ofSeconds(30));

@@ -18,6 +18,12 @@ class PlantedFeedBugsTest {
             ChangeCursor; CLOCK_MARGIN, Math::min; CLOCK_MARGIN, Math::max; ChangeFeedTest#anUnreadChangeIsFoundAfterAllItsOwnersWereReplaced
             TombstoneRemovalRpc; stamp == 0 ||; true ||; ChangeFeedTest#aDeleteIsKeptForAWeekAndAnOlderCursorFailsOnlyIfItHasMissedOne
             ChangeBatch; && missesTombstones(); && false; ChangeFeedTest#aDeleteIsKeptForAWeekAndAnOlderCursorFailsOnlyIfItHasMissedOne
+            FeedFilter; BallotFloor.isFloor(row.key()); false; FilteredFeedTest#aForgottenDeleteEndsAnOldCursorButNotOneThatHasSeenOnlyEmptyPages
+            ChangeBatch; Math.min(limit, pages; Math.min(Long.MAX_VALUE, pages; FilteredFeedTest#theCursorOfAPagePassesNoChangeThatThePageHasNoRoomFor
+            RegisterAnswer; scanned.get().more() ?; false ?; FilteredFeedTest#aChangeBehindMoreOtherKeysThanOneScanReadsIsFound
+            RegisterAnswer; || scannedUpTo() > 0; || false; FilteredFeedTest#aCursorThatPassesOnlyOtherKeysAdvancesAndGetsNewMarks
+            AcceptorServer; durable instanceof Accepted; false; FilteredFeedTest#aWakeupThatComesBeforeTheScanHasEndedCounts
+            ChangeFeed; views.level().has(FormatLevel.FIVE); true; FilteredFeedTest#belowLevelFiveAPageHasAllKeysAndComesAtOnce
             """)
     void aPlantedBugIsFound(String file, String right, String wrong, String test) {
         PlantedSource.assertFound(file, right, wrong, test);

@@ -45,6 +45,11 @@ public record WebhookOptions(List<Entry> entries, String region, boolean sendsTe
         public boolean hasKey(String key) {
             return filter.hasKey(key) || (sentAs.isPresent() && filter.hasKey(S3Names.inEvent(key)));
         }
+
+        /** A text that every key of {@link #hasKey} begins with. Before its first escape, an encoded key equals the key. */
+        public String startOfKeys() {
+            return sentAs.isPresent() ? filter.prefix().split("[%+]", 2)[0] : filter.prefix();
+        }
     }
 
     /**

@@ -45,6 +45,7 @@ public final class IdentityGuard {
     private static final Set<Integer> WORK = codes(
             MessageKind.PREPARE,
             MessageKind.ACCEPT,
+            MessageKind.BULK_ACCEPT,
             MessageKind.TOMBSTONES,
             MessageKind.PIN,
             MessageKind.PIN_STORED,

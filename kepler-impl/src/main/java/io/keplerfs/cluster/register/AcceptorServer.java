@@ -5,11 +5,17 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.cluster.register.RegisterAnswer.Accepted;
 import io.keplerfs.cluster.register.RegisterAnswer.Behind;
+import io.keplerfs.cluster.register.RegisterAnswer.Each;
+import io.keplerfs.cluster.register.RegisterAnswer.Found;
+import io.keplerfs.cluster.register.RegisterAnswer.Held;
 import io.keplerfs.cluster.register.RegisterAnswer.Stale;
 import io.keplerfs.cluster.register.RegisterAnswer.Stamped;
 import io.keplerfs.cluster.register.RegisterAnswer.Unfit;
 import io.keplerfs.cluster.register.RegisterRequest.Accept;
+import io.keplerfs.cluster.register.RegisterRequest.BulkAccept;
+import io.keplerfs.cluster.register.RegisterRequest.BulkQuery;
 import io.keplerfs.cluster.register.RegisterRequest.ListKeys;
 import io.keplerfs.cluster.register.RegisterRequest.Prepare;
 import io.keplerfs.cluster.register.RegisterRequest.Query;
@@ -21,9 +27,9 @@ import io.keplerfs.cluster.run.Run;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
-import io.keplerfs.spi.StampedRegister;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -39,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param listener is told of every write that this owner replaces by another
  * @param hides whether listings of what is visible may pass over this value. Its payload ends with the summary
- * @param run of this node, for change feeds. Empty if it serves none
+ * @param feeds empty if this node serves no change feed
  */
 public record AcceptorServer(
         Rpc rpc,
@@ -47,22 +53,35 @@ public record AcceptorServer(
         OwnershipStageGate gate,
         ReplacedValueListener listener,
         BiPredicate<RegisterKey, RegisterValue> hides,
-        Optional<Run> run) {
+        Optional<Feeds> feeds) {
+    /** What an owner needs to serve change feeds. */
+    public record Feeds(Run run, FeedWakeups wakeups) {}
+
     /** Values up to this size are accepted on a full disk: tombstones, leases and manifests of small uploads. */
     private static final int SMALL_BYTES = 512;
+
+    /** The values of a bulk query end with the one that reaches this size. They may have grown since the sender asked for their sizes. */
+    private static final int MAX_BULK_VALUE_BYTES = 2 * BulkOffer.MAX_PORTION_BYTES;
 
     /** Starts to answer. Call it once, before any message can arrive. */
     public void start() {
         for (MessageKind kind : List.of(
-                MessageKind.PREPARE, MessageKind.ACCEPT, MessageKind.QUERY, MessageKind.LIST, MessageKind.STAMPED)) {
+                MessageKind.PREPARE,
+                MessageKind.ACCEPT,
+                MessageKind.QUERY,
+                MessageKind.LIST,
+                MessageKind.STAMPED,
+                MessageKind.BULK_QUERY,
+                MessageKind.BULK_ACCEPT)) {
             rpc.answer(kind, (from, head, body) -> handle(from, kind, head));
         }
+        feeds.ifPresent(served -> served.wakeups().start());
     }
 
     private CompletableFuture<Message> handle(NodeId from, MessageKind kind, WireReader head) {
         try {
             RegisterRequest request = RegisterRequest.read(kind, head);
-            return answer(request).thenApply(answer -> {
+            return answer(from, request).thenApply(answer -> {
                 if (answer instanceof Behind) {
                     gate.peerIsAhead(from, request.stage());
                 }
@@ -74,7 +93,7 @@ public record AcceptorServer(
         }
     }
 
-    private CompletableFuture<RegisterAnswer> answer(RegisterRequest request) {
+    private CompletableFuture<RegisterAnswer> answer(NodeId from, RegisterRequest request) {
         if (request instanceof Prepare prepare) {
             return change(request, prepare.key(), row -> Acceptor.prepare(row, prepare.ballot(), prepare.write()));
         } else if (request instanceof Accept accept && accept.deltaOf().isPresent()) {
@@ -93,30 +112,95 @@ public record AcceptorServer(
                     query.withValue(),
                     inStage(request, key.bucket(), tables -> Acceptor.query(tables.register(key), query.withValue())));
         } else if (request instanceof StampedAfter asked) {
-            return look(request, asked.bucket(), tables -> new Stamped(asked.rows(tables)))
-                    .thenCompose(answer ->
-                            answer instanceof Stamped page && asked.marks().isPresent() && run.isPresent()
-                                    ? marked(page.rows(), asked.marks().get(), run.get())
-                                    : completedFuture(answer));
+            return stamped(from, asked)
+                    .thenCompose(answer -> answer instanceof Stamped page
+                                    && asked.marks().isPresent()
+                                    && feeds.isPresent()
+                            ? marked(page, asked.marks().get(), feeds.get().run())
+                            : completedFuture(answer));
+        } else if (request instanceof BulkQuery bulk) {
+            return look(request, bulk.keys().get(0).bucket(), tables -> held(tables, bulk));
+        } else if (request instanceof BulkAccept bulk) {
+            return acceptEach(bulk);
         }
         ListKeys page = (ListKeys) request;
         return look(request, page.bucket(), snapshot -> LocalListing.page(snapshot, page));
+    }
+
+    private CompletableFuture<RegisterAnswer> stamped(NodeId from, StampedAfter asked) {
+        if (asked.filter().isEmpty()) {
+            return look(asked, asked.bucket(), tables -> new Stamped(asked.rows(tables)));
+        }
+        FeedFilter filter = asked.filter().get();
+        boolean wakes = filter.waits()
+                && feeds.isPresent()
+                && feeds.get().wakeups().remember(from, asked.bucket(), filter.prefixes());
+        return look(asked, asked.bucket(), tables -> filter.scan(tables, asked.bucket(), asked.stamp(), wakes));
+    }
+
+    private static Held held(Store.Snapshot tables, BulkQuery bulk) {
+        List<Held.Value> values = new ArrayList<>();
+        int bytes = 0;
+        for (int i = 0; i < bulk.keys().size() && bytes < MAX_BULK_VALUE_BYTES; i++) {
+            RegisterRow row = tables.register(bulk.keys().get(i));
+            Found found = Acceptor.query(row, bulk.withValues());
+            values.add(new Held.Value(found.accepted(), found.voted(), row.value().length, found.value()));
+            bytes += found.value().length;
+        }
+        return new Held(values);
+    }
+
+    /** Each accept follows the rules of a single one. They only share the message and the transaction. */
+    private CompletableFuture<RegisterAnswer> acceptEach(BulkAccept bulk) {
+        List<Accept> accepts = bulk.accepts();
+        String bucket = accepts.get(0).key().bucket();
+        List<RegisterValue> values = accepts.stream()
+                .map(one -> RegisterValue.decodeListed(one.value()))
+                .toList();
+        CompletableFuture<RegisterAnswer> stored = store.write(transaction -> {
+            RegisterAnswer denial = denied(transaction, bulk, bucket);
+            if (denial != null) {
+                return denial;
+            }
+            List<RegisterAnswer> answers = new ArrayList<>();
+            for (int i = 0; i < accepts.size(); i++) {
+                Accept accept = accepts.get(i);
+                RegisterValue value = values.get(i);
+                answers.add(apply(transaction, accept.key(), row -> acceptIfRoom(row, accept, value)));
+            }
+            return new Each(answers);
+        });
+        return stored.thenApply(answer -> {
+            if (answer instanceof Each each) {
+                for (int i = 0; i < accepts.size(); i++) {
+                    wakeFeeds(accepts.get(i).key(), each.answers().get(i));
+                }
+            }
+            return answer;
+        });
+    }
+
+    private RegisterAnswer wakeFeeds(RegisterKey key, RegisterAnswer durable) {
+        if (durable instanceof Accepted && feeds.isPresent()) {
+            feeds.get().wakeups().changed(key);
+        }
+        return durable;
     }
 
     /**
      * New rows take a step of the run, so that a copy of the store from before them lacks the mark. A full disk stops no feed. Another
      * member hears the mark before a cursor gets it. Otherwise a restore of this node alone would look like one of the cluster.
      */
-    private CompletableFuture<RegisterAnswer> marked(List<StampedRegister> rows, List<Run.Mark> known, Run run) {
+    private CompletableFuture<RegisterAnswer> marked(Stamped page, List<Run.Mark> known, Run run) {
         boolean isRestored = !known.stream().allMatch(run::hasPassed);
         CompletableFuture<Run.Mark> mark =
-                rows.isEmpty() ? completedFuture(run.mark()) : run.advance().exceptionally(unwritten -> run.mark());
+                page.movesCursor() ? run.advance().exceptionally(unwritten -> run.mark()) : completedFuture(run.mark());
         return mark.thenCompose(reached -> (isRestored ? rpc.compareRuns() : rpc.shareRun()).thenApply(heard -> {
             if (rpc.hasForgotten(rpc.self())) {
                 throw new CompletionException(
                         new UnavailableException("this node was put back to an earlier state and has yet to heal"));
             }
-            return new Stamped(rows, Optional.of(reached), isRestored);
+            return new Stamped(page.rows(), Optional.of(reached), isRestored, page.scanned());
         }));
     }
 
@@ -154,7 +238,7 @@ public record AcceptorServer(
     /** Refusals are written like promises, because what they report must be durable too. */
     private CompletableFuture<RegisterAnswer> change(
             RegisterRequest request, RegisterKey key, Function<RegisterRow, Acceptor.Step> step) {
-        return store.write(transaction -> {
+        CompletableFuture<RegisterAnswer> stored = store.write(transaction -> {
             RegisterAnswer denial = denied(transaction, request, key.bucket());
             if (denial != null) {
                 return denial;
@@ -162,14 +246,20 @@ public record AcceptorServer(
             if (isDecidedView(transaction, key)) {
                 return new Stale(gate.stage(transaction));
             }
-            RegisterRow row = BallotFloor.register(transaction, key);
-            Acceptor.Step next = step.apply(row);
-            if (next.changed()) {
-                transaction.putRegister(next.row());
-                noteReplaced(transaction, row, next.row());
-            }
-            return next.answer();
+            return apply(transaction, key, step);
         });
+        return stored.thenApply(answer -> wakeFeeds(key, answer));
+    }
+
+    private RegisterAnswer apply(
+            Store.Transaction transaction, RegisterKey key, Function<RegisterRow, Acceptor.Step> step) {
+        RegisterRow row = BallotFloor.register(transaction, key);
+        Acceptor.Step next = step.apply(row);
+        if (next.changed()) {
+            transaction.putRegister(next.row());
+            noteReplaced(transaction, row, next.row());
+        }
+        return next.answer();
     }
 
     /** Continues in {@code files.ReplacedVersionCleanup}, by way of the replication queue. */

@@ -136,6 +136,27 @@ public final class ChangeBatch {
                 from.cluster(), from.stage(), Math.max(from.complete(), complete), positions, from.marks());
     }
 
+    /**
+     * The cursor of the page, when all {@link #changed} registers were passed. It also lies behind the registers that the owners have
+     * left out. So a subscriber of a quiet prefix does not have them scanned again, and its cursor does not expire.
+     */
+    public ChangeCursor end() {
+        assert passed.containsAll(changed.keySet());
+        for (int owner = 0; owner < pages.size(); owner++) {
+            advance(owner, pages.get(owner).rows());
+            long scanned = Math.min(limit, pages.get(owner).scannedUpTo());
+            positions.set(owner, Math.max(positions.get(owner), scanned));
+        }
+        return cursor();
+    }
+
+    /** Whether every owner that has answered will send a {@linkplain FeedWakeups wake-up}. One of them takes part in each write. */
+    public boolean isWokenByOwners() {
+        List<Stamped.Scanned> scans =
+                pages.stream().flatMap(page -> page.scanned().stream()).toList();
+        return !scans.isEmpty() && scans.stream().allMatch(Stamped.Scanned::wakes);
+    }
+
     /** A page without changes, whose cursor skips what was stamped before the subscriber began. */
     public ChangePage skipPast(String bucket) {
         List<Long> behind = new ArrayList<>();

@@ -28,6 +28,7 @@ final class ChangeScan {
     private final int shardCount;
     private final Optional<ChangeCursor> given;
     private final boolean skips;
+    private final Optional<FeedFilter> filter;
     private final Supplier<FormatLevel> level;
     private final long deadline;
     private final CompletableFuture<ChangeBatch> result = new CompletableFuture<>();
@@ -36,6 +37,7 @@ final class ChangeScan {
     /**
      * @param given empty from the beginning
      * @param skips whether the batch is only for {@link ChangeBatch#skipPast}
+     * @param filter present only from format level 5 on
      */
     ChangeScan(
             AcceptorClient acceptors,
@@ -43,6 +45,7 @@ final class ChangeScan {
             int shardCount,
             Optional<ChangeCursor> given,
             boolean skips,
+            Optional<FeedFilter> filter,
             Supplier<FormatLevel> level,
             long deadline) {
         this.level = level;
@@ -51,6 +54,7 @@ final class ChangeScan {
         this.shardCount = shardCount;
         this.given = given;
         this.skips = skips;
+        this.filter = filter;
         this.deadline = deadline;
     }
 
@@ -115,7 +119,12 @@ final class ChangeScan {
                                         .toList())
                         .filter(known -> level.get().has(FormatLevel.TWO));
                 var request = new RegisterRequest.StampedAfter(
-                        cursor.stage(), bucket, position, marks, skips ? cursor.complete() : 0);
+                        cursor.stage(),
+                        bucket,
+                        position,
+                        marks,
+                        skips ? cursor.complete() : 0,
+                        filter.filter(any -> marks.isPresent()));
                 acceptors.ask(owner, request.encode(), deadline, (answer, failure) -> {
                     if (answer instanceof Stamped stamped) {
                         answers.put(owner, stamped);
@@ -133,7 +142,7 @@ final class ChangeScan {
         private Map<NodeId, Run.Mark> marks() {
             Map<NodeId, Run.Mark> marks = new HashMap<>();
             Comparator<NodeId> order = Comparator.comparing((NodeId owner) ->
-                            answers.getOrDefault(owner, Stamped.NONE).rows().isEmpty())
+                            !answers.getOrDefault(owner, Stamped.NONE).movesCursor())
                     .thenComparing(owner -> !cursor.marks().containsKey(owner));
             for (NodeId owner : owners.stream().sorted(order).toList()) {
                 answers.getOrDefault(owner, Stamped.NONE)

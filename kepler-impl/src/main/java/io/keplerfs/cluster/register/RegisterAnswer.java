@@ -24,7 +24,11 @@ import java.util.Optional;
  * 7 found      ballot accepted, bool voted, bool with value, bytes value or none
  * 8 rows       bool more, list of (uint shard, text key, ballot accepted, bytes value)
  * 9 stamped    list of (register, ballot accepted, long stamp)
+ * 10 marked    as 9, then mark, bool restored. From level 2 on
  * 11 lacks the base of a delta, from level 3 on
+ * 12 filtered  as 9, then optional mark, bool restored, long scanned up to, bool more, bool wakes. From level 5 on
+ * 13 held      list of (ballot accepted, bool voted, uint size, bytes value or none). From level 5 on
+ * 14 each      list of the answers 2, 3 and 6. From level 5 on
  * </pre>
  */
 sealed interface RegisterAnswer {
@@ -59,7 +63,13 @@ sealed interface RegisterAnswer {
 
     static RegisterAnswer read(WireReader in) {
         int code = in.u8();
-        RegisterAnswer answer = switch (code) {
+        RegisterAnswer answer = code == 14 ? new Each(in.list(one -> read(one.u8(), one))) : read(code, in);
+        in.end();
+        return answer;
+    }
+
+    private static RegisterAnswer read(int code, WireReader in) {
+        return switch (code) {
             case 1 -> new Promised(in.ballot(), in.bool(), in.bytes(), in.bool(), in.int64(), in.int64());
             case 2 -> new Accepted();
             case 3 -> new Refused(in.ballot(), in.ballot());
@@ -71,10 +81,15 @@ sealed interface RegisterAnswer {
             case 9 -> new Stamped(Stamped.readRows(in));
             case 10 -> new Stamped(Stamped.readRows(in), Optional.of(Run.Mark.read(in)), in.bool());
             case 11 -> new LacksBase();
+            case 12 ->
+                new Stamped(
+                        Stamped.readRows(in),
+                        in.optional(Run.Mark::read),
+                        in.bool(),
+                        Optional.of(new Stamped.Scanned(in.int64(), in.bool(), in.bool())));
+            case 13 -> new Held(in.list(one -> new Held.Value(one.ballot(), one.bool(), one.uint(), one.bytes())));
             default -> throw new MalformedMessageException("no register answer has the code " + code);
         };
-        in.end();
-        return answer;
     }
 
     /** A refusal. The request changed nothing at this owner. */
@@ -200,6 +215,34 @@ sealed interface RegisterAnswer {
         }
     }
 
+    /** What an owner has in the registers of a bulk query, in their order. The list ends early if the values are too large. */
+    record Held(List<Value> values) implements RegisterAnswer {
+        /**
+         * @param voted as in {@link Promised}
+         * @param bytes empty unless the request has asked for the values
+         */
+        record Value(Ballot accepted, boolean voted, int size, byte[] bytes) {}
+
+        @Override
+        public void write(WireWriter out) {
+            out.u8(13)
+                    .list(
+                            values,
+                            (to, one) -> to.ballot(one.accepted())
+                                    .bool(one.voted())
+                                    .uint(one.size())
+                                    .bytes(one.bytes()));
+        }
+    }
+
+    /** The answers to the accepts of a bulk request, in their order. */
+    record Each(List<RegisterAnswer> answers) implements RegisterAnswer {
+        @Override
+        public void write(WireWriter out) {
+            out.u8(14).list(answers, (to, answer) -> answer.write(to));
+        }
+    }
+
     /**
      * A page of keys in byte order.
      *
@@ -217,9 +260,22 @@ sealed interface RegisterAnswer {
      *
      * @param mark only a store that has reached it has these stamps. Empty unless the request has asked for it
      * @param isRestored whether the store has not reached a mark of the request
+     * @param scanned present if the request has a {@link FeedFilter}
      */
-    record Stamped(List<StampedRegister> rows, Optional<Run.Mark> mark, boolean isRestored) implements RegisterAnswer {
+    record Stamped(List<StampedRegister> rows, Optional<Run.Mark> mark, boolean isRestored, Optional<Scanned> scanned)
+            implements RegisterAnswer {
         static final Stamped NONE = new Stamped(List.of());
+
+        /**
+         * @param upTo the last stamp that the owner has looked at, or 0 if the cursor need not move
+         * @param more whether it may have later stamps
+         * @param wakes whether it will send a {@linkplain FeedWakeups wake-up}
+         */
+        record Scanned(long upTo, boolean more, boolean wakes) {}
+
+        Stamped(List<StampedRegister> rows, Optional<Run.Mark> mark, boolean isRestored) {
+            this(rows, mark, isRestored, Optional.empty());
+        }
 
         Stamped(List<StampedRegister> rows) {
             this(rows, Optional.empty(), false);
@@ -229,8 +285,21 @@ sealed interface RegisterAnswer {
             return in.list(row -> new StampedRegister(row.register(), row.ballot(), row.int64()));
         }
 
+        /** The last stamp of a filtered scan, or else 0. */
+        long scannedUpTo() {
+            return scanned.map(Scanned::upTo).orElse(0L);
+        }
+
+        /** Whether a cursor may pass a stamp of this owner with this answer. */
+        boolean movesCursor() {
+            return !rows.isEmpty() || scannedUpTo() > 0;
+        }
+
         /** The owner has no other register up to this stamp. */
         long completeUpTo() {
+            if (scanned.isPresent()) {
+                return scanned.get().more() ? scannedUpTo() : Long.MAX_VALUE;
+            }
             return rows.size() < ChangeBatch.SIZE
                     ? Long.MAX_VALUE
                     : rows.get(rows.size() - 1).stamp();
@@ -238,16 +307,22 @@ sealed interface RegisterAnswer {
 
         @Override
         public void write(WireWriter out) {
-            out.u8(mark.isPresent() ? 10 : 9)
+            int code = mark.isPresent() ? 10 : 9;
+            out.u8(scanned.isPresent() ? 12 : code)
                     .list(
                             rows,
                             (to, row) -> to.register(row.key())
                                     .ballot(row.accepted())
                                     .int64(row.stamp()));
-            mark.ifPresent(reached -> {
-                reached.write(out);
+            if (scanned.isPresent()) {
+                out.optional(mark, (to, reached) -> reached.write(to)).bool(isRestored);
+                out.int64(scannedUpTo())
+                        .bool(scanned.get().more())
+                        .bool(scanned.get().wakes());
+            } else if (mark.isPresent()) {
+                mark.get().write(out);
                 out.bool(isRestored);
-            });
+            }
         }
     }
 

@@ -27,7 +27,10 @@ import java.util.Optional;
  * QUERY       register key, bool with value, [ bool only its summary, from level 2 on ]
  * LIST        text bucket, list of uint shard, text prefix, text delimiter, text after, uint limit, bool with payload,
  *             list of text key, [ bool only visible, from level 2 on ]
- * STAMPED     text bucket, long stamp, [ list of mark, [ long skip below ], from level 2 on ]
+ * STAMPED     text bucket, long stamp, [ list of mark, [ long skip below, [ list of text prefix, bool waits, from level 5 on ] ],
+ *             from level 2 on ]
+ * BULK_QUERY  list of register key, bool with values. From level 5 on
+ * BULK_ACCEPT list of (register key, ballot, bytes value). From level 5 on
  * </pre>
  */
 sealed interface RegisterRequest {
@@ -67,7 +70,13 @@ sealed interface RegisterRequest {
                         in.text(),
                         in.int64(),
                         in.remaining() > 0 ? Optional.of(in.list(Run.Mark::read)) : Optional.empty(),
-                        in.remaining() > 0 ? in.int64() : 0);
+                        in.remaining() > 0 ? in.int64() : 0,
+                        in.remaining() > 0 ? Optional.of(FeedFilter.read(in)) : Optional.empty());
+            case BULK_QUERY -> new BulkQuery(stage, in.list(WireReader::register), in.bool());
+            case BULK_ACCEPT ->
+                new BulkAccept(
+                        stage,
+                        in.list(one -> new Accept(stage, one.register(), one.ballot(), one.bytes(), Ballot.ZERO)));
             default -> throw new IllegalArgumentException("no register request: " + kind);
         };
         in.end();
@@ -164,18 +173,72 @@ sealed interface RegisterRequest {
         }
     }
 
+    /** Asks which values the owner has accepted in these registers, and for their sizes. */
+    record BulkQuery(long stage, List<RegisterKey> keys, boolean withValues) implements RegisterRequest {
+        public BulkQuery {
+            requireFitForBulk(keys);
+        }
+
+        @Override
+        public WireWriter fields() {
+            return begin(MessageKind.BULK_QUERY)
+                    .list(keys, WireWriter::register)
+                    .bool(withValues);
+        }
+    }
+
+    /** Brings the owner {@linkplain Registers#offer late accepts}, which it answers in one transaction. */
+    record BulkAccept(long stage, List<Accept> accepts) implements RegisterRequest {
+        public BulkAccept {
+            requireFitForBulk(accepts.stream().map(Accept::key).toList());
+        }
+
+        @Override
+        public WireWriter fields() {
+            return begin(MessageKind.BULK_ACCEPT)
+                    .list(
+                            accepts,
+                            (out, one) ->
+                                    out.register(one.key()).ballot(one.ballot()).bytes(one.value()));
+        }
+    }
+
+    /** The owner checks the stage once for all registers of a request. Those that decide views have another rule. */
+    private static void requireFitForBulk(List<RegisterKey> keys) {
+        if (keys.isEmpty()
+                || keys.size() > Registers.MAX_BULK_KEYS
+                || keys.stream().anyMatch(key -> key.bucket().equals(OwnerLookup.VIEW_BUCKET))) {
+            throw new MalformedMessageException("a bulk request has 1 to " + Registers.MAX_BULK_KEYS
+                    + " registers that decide no view. This one has " + keys.size() + " registers");
+        }
+    }
+
     /**
      * Asks for the next registers of a bucket above this stamp, for a change feed.
      *
      * @param marks what the cursor knows of the runs of this owner. If present, the owner checks them and answers with a new mark
      * @param skipBelow of the stamps below this one, only the last is of interest. 0 for none. It is sent only with marks
+     * @param filter if present, the owner leaves out other keys, and tells how far it has scanned. It is sent only with marks
      */
-    record StampedAfter(long stage, String bucket, long stamp, Optional<List<Run.Mark>> marks, long skipBelow)
+    record StampedAfter(
+            long stage,
+            String bucket,
+            long stamp,
+            Optional<List<Run.Mark>> marks,
+            long skipBelow,
+            Optional<FeedFilter> filter)
             implements RegisterRequest {
+        StampedAfter(long stage, String bucket, long stamp, Optional<List<Run.Mark>> marks, long skipBelow) {
+            this(stage, bucket, stamp, marks, skipBelow, Optional.empty());
+        }
+
         @Override
         public WireWriter fields() {
             WireWriter out = begin(MessageKind.STAMPED).text(bucket).int64(stamp);
             marks.ifPresent(known -> out.list(known, (to, mark) -> mark.write(to)));
+            if (filter.isPresent()) {
+                return filter.get().write(out.int64(skipBelow));
+            }
             return marks.isPresent() && skipBelow != 0 ? out.int64(skipBelow) : out;
         }
 

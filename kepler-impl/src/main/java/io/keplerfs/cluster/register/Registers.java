@@ -30,6 +30,7 @@ import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -55,8 +56,19 @@ public final class Registers {
         TURNED_AWAY
     }
 
+    /**
+     * The bandwidth limit of {@link Registers#offerNewest}.
+     *
+     * @param portionBytes a message ends before it has more, unless it has only one value
+     * @param turn gets the sizes of the values of a message, on the loop. Completes when they may be sent
+     */
+    public record OfferLimit(long portionBytes, Function<List<Integer>, CompletableFuture<Void>> turn) {}
+
     /** How long a round waits for an owner. A healthy owner answers within an fsync. */
     public static final Duration ROUND_TIMEOUT = Duration.ofSeconds(2);
+
+    /** The most registers of {@link #offerNewest}. With the longest keys, a request about them has half a megabyte. */
+    public static final int MAX_BULK_KEYS = 512;
 
     private static final ChangeFunction KEEP = current -> new ChangeFunction.Keep();
 
@@ -64,6 +76,7 @@ public final class Registers {
     private final HybridClock clock;
     private final AcceptorClient acceptors;
     private final WriteQueues queues;
+    private final FeedWakeups wakeups;
     private final PromiseCache promiseCache = new PromiseCache();
     private final FastestOwners fastest = new FastestOwners();
 
@@ -77,6 +90,11 @@ public final class Registers {
         this.acceptors =
                 new AcceptorClient(loop, rpc, ownerLookup, roundTimeout, new PeerLatencies(loop, rpc, Lane.CONTROL));
         this.queues = new WriteQueues(loop, roundTimeout, this::propose);
+        this.wakeups = new FeedWakeups(loop, rpc);
+    }
+
+    public FeedWakeups wakeups() {
+        return wakeups;
     }
 
     /**
@@ -259,6 +277,17 @@ public final class Registers {
     }
 
     /**
+     * Brings an owner the newest values of many registers in few messages. Needs format level 5. Never fails.
+     *
+     * @param keys at most {@link #MAX_BULK_KEYS}
+     * @return the registers in which that node lacks nothing that was chosen before this call. The others need a {@link #read} and an
+     *     {@link #offer}
+     */
+    public CompletableFuture<Set<RegisterKey>> offerNewest(List<RegisterKey> keys, NodeId to, OfferLimit limit) {
+        return onLoop(() -> new BulkOffer(acceptors, to, limit).run(keys));
+    }
+
+    /**
      * Asks one owner for the ballots that it has accepted. It reads and checks each value for that.
      *
      * @param keys registers of one bucket, at least one
@@ -286,7 +315,7 @@ public final class Registers {
         return acceptors.reachable(node);
     }
 
-    private static OfferResult offered(RegisterAnswer answer, Ballot ballot) {
+    static OfferResult offered(RegisterAnswer answer, Ballot ballot) {
         if (answer instanceof Refused refused) {
             return refused.accepted().compareTo(ballot) >= 0 ? OfferResult.TAKEN : OfferResult.REFUSED;
         }
@@ -330,6 +359,7 @@ public final class Registers {
      * Finds the registers of a bucket that have changed behind a cursor.
      *
      * @param cursor empty from the beginning
+     * @param filter present only from format level 5 on
      * @param level tells the level of the cluster
      */
     public CompletableFuture<ChangeBatch> changes(
@@ -337,10 +367,11 @@ public final class Registers {
             int shardCount,
             Optional<ChangeCursor> cursor,
             boolean skips,
+            Optional<FeedFilter> filter,
             Supplier<FormatLevel> level,
             Duration timeout) {
         long deadline = acceptors.deadline(timeout);
-        ChangeScan scan = new ChangeScan(acceptors, bucket, shardCount, cursor, skips, level, deadline);
+        ChangeScan scan = new ChangeScan(acceptors, bucket, shardCount, cursor, skips, filter, level, deadline);
         return onLoop(() -> cursor.isPresent() ? scan.start() : afterLatestWrite(scan::start));
     }
 

@@ -8,9 +8,11 @@
  *                          HybridClock (makes ballots), PromiseCache, OwnPromise (save a round trip), Round (counts answers),
  *                          AcceptSender (sends a value or its delta)
  *                          ChangeScan → ChangeBatch, ChangeCursor (what has changed in a bucket)
+ *                          BulkOffer (late accepts of many registers)
  * owner:                 AcceptorServer → Acceptor (rules) → Store
  *                          OwnershipStageGate (refuses old stages), BallotFloor, WriteHistory, LocalListing
  *                          DamagedRegisters (replaces damaged rows) → Registers
+ *                          FeedFilter (prefixes of a feed), FeedWakeups → PrefixListeners (who waits for a change)
  * all members:           repair → TombstoneRemovalRpc → Store
  * owners of a key:       OwnerLookup → OwnerSets, implemented by view.Views
  * on the wire:           RegisterRequest, RegisterAnswer

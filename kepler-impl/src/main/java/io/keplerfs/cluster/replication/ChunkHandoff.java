@@ -162,6 +162,11 @@ public final class ChunkHandoff {
         return bandwidth.take(Priority.UNDER_REPLICATED, bytes).thenRun(() -> sent.add(target, bytes, loop.nanoTime()));
     }
 
+    /** The bandwidth limit. Thread-safe. */
+    public long limitBytesPerSecond() {
+        return bandwidth.bytesPerSecond();
+    }
+
     /** The chunk of a task from {@link #hints}. */
     public static ChunkId chunkOf(QueueRow hint) {
         return new WireReader(hint.id()).chunk();

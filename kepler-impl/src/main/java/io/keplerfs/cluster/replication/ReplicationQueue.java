@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +57,7 @@ public final class ReplicationQueue {
     /** The same for this node itself, which fetches from many others. */
     private static final int OWN_BATCH = 12;
     /** Small tasks that are under way to one target at the same time. They share messages and fsyncs. */
-    static final int SMALL_BATCH = 64;
+    public static final int SMALL_BATCH = 64;
     /**
      * A delivery that takes longer counts as failed, so that its lane goes on. Far above any successful one: a fast write of a
      * large file first sends the references of all its chunks.
@@ -88,6 +89,7 @@ public final class ReplicationQueue {
     private final Set<NodeId> failing = new HashSet<>();
 
     private Function<QueueRow, Consumer<@Nullable Throwable>> watcher = task -> failure -> {};
+    private IntSupplier batchForOthers = () -> SMALL_BATCH;
     private long idleLooks;
     private boolean reading;
     private volatile boolean copiesPaused;
@@ -149,6 +151,14 @@ public final class ReplicationQueue {
      */
     public void watch(Function<QueueRow, Consumer<@Nullable Throwable>> value) {
         watcher = value;
+    }
+
+    /**
+     * Sets how many small tasks are under way to another node at the same time. Their handlers get them in one task of the loop.
+     * Called before {@link #start}.
+     */
+    public void batchForOthers(IntSupplier tasks) {
+        batchForOthers = tasks;
     }
 
     /** Starts to deliver. Called once. */
@@ -290,7 +300,7 @@ public final class ReplicationQueue {
             return;
         }
         long now = rows.nowMillis();
-        int most = loop.thresholds().pageRows(SMALL_BATCH);
+        int most = loop.thresholds().pageRows(target.equals(rpc.self()) ? SMALL_BATCH : batchForOthers.getAsInt());
         loop.when(store.read(tables -> tables.due(target, Priority.SMALL, now, most)), (tasks, failure) -> {
             if (tasks == null || tasks.isEmpty()) {
                 busyWithSmall.remove(target);

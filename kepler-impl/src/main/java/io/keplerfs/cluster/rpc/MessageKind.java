@@ -16,6 +16,12 @@ public enum MessageKind {
     TOMBSTONES(5),
     /** Register: which registers of a bucket have you stamped since then. */
     STAMPED(46),
+    /** Register: this key has changed, and one of your change feeds waits for that. */
+    FEED_WAKEUP(110),
+    /** Register: tell what is accepted in each of these. */
+    BULK_QUERY(111),
+    /** Register: accept each of these chosen values. */
+    BULK_ACCEPT(112),
     /** Register: my row is damaged, return yours in any stage, or that it is damaged too. */
     SURVEY(47),
     /** View: here is mine, return yours. */

@@ -171,7 +171,7 @@ public final class ApplicationCalls {
                 : new UnavailableException(whyCutOff(), latch.cause());
     }
 
-    private boolean isClosing() {
+    boolean isClosing() {
         return state != State.OPEN && !hasFailed();
     }
 

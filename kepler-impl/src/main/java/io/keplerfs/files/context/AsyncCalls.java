@@ -11,6 +11,8 @@ import io.keplerfs.values.VersionId;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
@@ -65,6 +67,20 @@ public record AsyncCalls(
 
     public <T> CompletableFuture<T> read(Demand demand, Stages<T> read) {
         return unlessRefused(demand, call -> track(new CompletableFuture<>(), call, inTurn(read)));
+    }
+
+    /**
+     * Reads in its turn, and then waits outside of it, so that the wait holds up no other call.
+     *
+     * @param wait gets what was read, and a test of whether the caller has left or the node closes. It must end soon after that
+     */
+    public <R, T> CompletableFuture<T> readAndWait(
+            Demand demand, Futures.Checked<R> read, BiFunction<R, BooleanSupplier, CompletableFuture<T>> wait) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        Stages<R> reading = inTurn(call -> read.start());
+        Stages<T> both = call -> reading.start(call)
+                .thenCompose(found -> wait.apply(found, () -> result.isDone() || call.isOver() || running.isClosing()));
+        return unlessRefused(demand, call -> track(result, call, both));
     }
 
     /** Reads even while this node is overloaded or {@linkplain ApplicationCalls#refuseWhile refuses calls}. */

@@ -3,7 +3,10 @@ package io.keplerfs.files.context;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.base.Preconditions;
+import com.google.common.collect.Lists;
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.OwnerSets;
@@ -18,16 +21,19 @@ import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
  * Brings the newest value of a register to an owner that lacks it. The value is delivered as a late accept, which is always
- * safe. The content of a small file waits for the bandwidth limit.
+ * safe. The content of a small file waits for the bandwidth limit. From format level 5 on, the hints of a batch share their messages.
  *
  * <pre>
  * queue task "manifest"  id: register
@@ -40,9 +46,85 @@ public record ManifestCatchUp(
     private static final String MANIFEST = "manifest";
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
+    /** A node that returns with another address causes a new view, and each of its two stages ends a bulk offer. */
+    private static final int BULK_ATTEMPTS = 4;
+
+    private static final Duration BULK_PAUSE = Duration.ofMillis(250);
+
+    /** So few hints are not worth the pause before another bulk offer. */
+    private static final int FEW = 16;
+
     /** Delivers the queued values from now on. Called once. */
     public void start() {
-        queue.handleWithoutTimeout(MANIFEST, this::deliver);
+        Map<NodeId, List<Hint>> batches = new HashMap<>();
+        queue.batchForOthers(() -> sendsInBulk() ? Registers.MAX_BULK_KEYS : ReplicationQueue.SMALL_BATCH);
+        queue.handleWithoutTimeout(MANIFEST, task -> {
+            RegisterKey key = new WireReader(task.id()).register();
+            return sendsInBulk() ? collect(batches, key, task.target()) : deliver(key, task.target());
+        });
+    }
+
+    private boolean sendsInBulk() {
+        return views.level().has(FormatLevel.FIVE);
+    }
+
+    private record Hint(RegisterKey key, CompletableFuture<Void> delivered) {}
+
+    /** The queue passes on a whole batch in one task of the loop. So the batch is complete in the next one. */
+    private CompletableFuture<Void> collect(Map<NodeId, List<Hint>> batches, RegisterKey key, NodeId target) {
+        Hint hint = new Hint(key, new CompletableFuture<>());
+        List<Hint> batch = batches.computeIfAbsent(target, first -> new ArrayList<>());
+        batch.add(hint);
+        if (batch.size() == 1) {
+            loop.execute(() -> {
+                batches.remove(target);
+                deliverBatch(batch, target, 1);
+            });
+        }
+        return hint.delivered();
+    }
+
+    /** A hint that the bulk offers leave is delivered by itself, so one register cannot hold up the others. */
+    private void deliverBatch(List<Hint> batch, NodeId target, int attempt) {
+        var limit = new Registers.OfferLimit(handoff.limitBytesPerSecond(), sizes -> turnToSend(target, sizes));
+        CompletableFuture<Set<RegisterKey>> offered = batch.size() == 1
+                ? completedFuture(Set.of())
+                : reader.registers().offerNewest(batch.stream().map(Hint::key).toList(), target, limit);
+        loop.when(offered, (taken, failure) -> {
+            List<Hint> left = new ArrayList<>();
+            for (Hint hint : batch) {
+                if (taken != null && taken.contains(hint.key())) {
+                    hint.delivered().complete(null);
+                } else {
+                    left.add(hint);
+                }
+            }
+            if (left.size() > FEW && attempt < BULK_ATTEMPTS) {
+                loop.schedule(BULK_PAUSE, () -> deliverBatch(left, target, attempt + 1));
+                return;
+            }
+            // Each of these holds its value in memory.
+            var unused = loop.forEach(
+                    Lists.partition(left, ReplicationQueue.SMALL_BATCH),
+                    some -> Futures.all(some, hint -> deliverAlone(hint, target)));
+        });
+    }
+
+    /** Never fails. The hint gets the failure. */
+    private CompletableFuture<?> deliverAlone(Hint hint, NodeId target) {
+        return completedFuture(hint.key())
+                .thenCompose(key -> deliver(key, target))
+                .handle((done, failure) -> failure == null
+                        ? hint.delivered().complete(null)
+                        : hint.delivered().completeExceptionally(failure));
+    }
+
+    private CompletableFuture<Void> turnToSend(NodeId target, List<Integer> sizes) {
+        long limited = sizes.stream()
+                .filter(size -> size > ChunkHandoff.UNLIMITED_VALUE_BYTES)
+                .mapToLong(size -> size)
+                .sum();
+        return limited == 0 ? completedFuture(null) : handoff.turnToSend(target, limited);
     }
 
     /** Records durably that these owners lack the newest value. Thread-safe. */
@@ -90,16 +172,15 @@ public record ManifestCatchUp(
         return new EarlyHints(queue, down, durable);
     }
 
-    private CompletableFuture<Void> deliver(QueueRow task) {
-        RegisterKey key = new WireReader(task.id()).register();
+    private CompletableFuture<Void> deliver(RegisterKey key, NodeId target) {
         // This node's own copy may be older than the value that the owner lacks.
         return reader.read(key).thenCompose(found -> {
             if (found.ballot().isZero()) {
                 return completedFuture(null);
             }
             return found.value().payload().length <= ChunkHandoff.UNLIMITED_VALUE_BYTES
-                    ? offer(key, found, task.target())
-                    : offerInTurn(key, found, task.target());
+                    ? offer(key, found, target)
+                    : offerInTurn(key, found, target);
         });
     }
 

@@ -10,10 +10,13 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.ChangeBatch;
 import io.keplerfs.cluster.register.ChangeCursor;
 import io.keplerfs.cluster.register.ExpiredCursorException;
 import io.keplerfs.cluster.register.ExpiredCursorException.Reason;
+import io.keplerfs.cluster.register.FeedFilter;
+import io.keplerfs.cluster.register.FeedWakeups;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.view.Views;
@@ -25,6 +28,7 @@ import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.StampedRegister;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.FeedQuery;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -35,6 +39,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 
 /**
  * Makes the pages of a bucket's change feed. The owners tell which keys have changed. A linearizable read of each key tells its
@@ -47,7 +52,24 @@ public record ChangeFeed(
     /** A node that has just started may be behind the time of the cluster. It hears that time once a second. */
     private static final Duration TIME_IS_HEARD = Duration.ofSeconds(3);
 
-    public CompletableFuture<ChangePage> page(String bucket, Optional<String> text) throws InvalidRequestException {
+    /** How often a call that waits looks whether it still should. That costs no message. */
+    private static final Duration LOOK_EVERY = Duration.ofMillis(250);
+
+    /** A page, and the wait that may follow it. */
+    @FunctionalInterface
+    public interface Poll {
+        /**
+         * Completes with the page. That is at once, unless it is empty and its {@link FeedQuery} waits.
+         *
+         * @param isOver whether the caller has left, or the node closes
+         */
+        CompletableFuture<ChangePage> hold(BooleanSupplier isOver);
+    }
+
+    /** The caller must call {@link Poll#hold} on the result. */
+    public CompletableFuture<Poll> poll(String bucket, Optional<String> asked) throws InvalidRequestException {
+        FeedQuery query = parse(asked);
+        Optional<String> text = query.cursor();
         boolean skips = text.filter(given -> given.startsWith(ChangePage.SKIP)).isPresent();
         Optional<ChangeCursor> cursor = text.isEmpty()
                 ? Optional.empty()
@@ -61,16 +83,78 @@ public record ChangeFeed(
                         cursor.filter(given -> given.complete() < StampedRegister.stampAt(record.sinceMillis()))
                                         .isPresent()
                                 ? expired(bucket, Reason.DELETED_BUCKET)
-                                : scan(bucket, record, cursor, skips));
+                                : poll(bucket, record, cursor, skips, filterOf(query, skips)));
     }
 
-    private CompletableFuture<ChangePage> scan(
-            String bucket, BucketRecord record, Optional<ChangeCursor> cursor, boolean skips) {
+    private static FeedQuery parse(Optional<String> text) throws InvalidRequestException {
+        try {
+            return FeedQuery.parse(text);
+        } catch (IllegalArgumentException malformed) {
+            throw new InvalidRequestException(
+                    "the prefixes before the cursor are invalid: " + malformed.getMessage(), malformed);
+        }
+    }
+
+    private Optional<FeedFilter> filterOf(FeedQuery query, boolean skips) {
+        return !query.isPlain() && !skips && views.level().has(FormatLevel.FIVE)
+                ? Optional.of(new FeedFilter(query.prefixes(), query.waits()))
+                : Optional.empty();
+    }
+
+    /** The call listens before it scans, because a wake-up may overtake the answer of its owner. */
+    private CompletableFuture<Poll> poll(
+            String bucket,
+            BucketRecord record,
+            Optional<ChangeCursor> cursor,
+            boolean skips,
+            Optional<FeedFilter> filter) {
+        String space = record.space(bucket);
+        CompletableFuture<Void> woken = filter.filter(FeedFilter::waits)
+                .map(waits -> registers.wakeups().next(space, waits.prefixes()))
+                .orElseGet(CompletableFuture::new);
+        BooleanSupplier isOutdated = outdatedFromNow();
         return registers
-                .changes(record.space(bucket), record.shards(), cursor, skips, views::level, TIMEOUT)
-                .thenCompose(batch -> isFromTheFuture(cursor)
-                        ? loop.elapsed(TIME_IS_HEARD).thenApply(heard -> batch)
-                        : completedFuture(batch))
+                .changes(space, record.shards(), cursor, skips, filter, views::level, TIMEOUT)
+                .thenCompose(batch -> checkedPage(bucket, record, cursor, skips, batch)
+                        .<Poll>thenApply(page -> isOver -> {
+                            boolean holds = page.changes().isEmpty() && !page.more() && batch.isWokenByOwners();
+                            cancelWhen(woken, () -> !holds || isOver.getAsBoolean() || isOutdated.getAsBoolean());
+                            return woken.handle((wakeup, cancelled) -> holds && cancelled == null
+                                    ? new ChangePage(List.of(), page.cursor(), true, page.caughtUpAt())
+                                    : page);
+                        }))
+                .whenComplete((poll, failure) -> {
+                    if (failure != null) {
+                        woken.cancel(false);
+                    }
+                });
+    }
+
+    /** Tells when no wake-up can be expected any more: the owners have forgotten the scan, others own the bucket, or it may be gone. */
+    private BooleanSupplier outdatedFromNow() {
+        long endNanos = loop.nanoTime() + FeedWakeups.LONGEST_WAIT.toNanos();
+        long stage = stage();
+        long deletes = buckets.knownDeletes();
+        return () -> loop.nanoTime() - endNanos >= 0 || stage() != stage || buckets.knownDeletes() != deletes;
+    }
+
+    private long stage() {
+        return views.ownership().map(now -> now.stage()).orElse(0L);
+    }
+
+    private void cancelWhen(CompletableFuture<Void> woken, BooleanSupplier isDue) {
+        if (isDue.getAsBoolean()) {
+            woken.cancel(false);
+        } else if (!woken.isDone()) {
+            loop.schedule(LOOK_EVERY, () -> cancelWhen(woken, isDue));
+        }
+    }
+
+    private CompletableFuture<ChangePage> checkedPage(
+            String bucket, BucketRecord record, Optional<ChangeCursor> cursor, boolean skips, ChangeBatch scanned) {
+        return (isFromTheFuture(cursor)
+                        ? loop.elapsed(TIME_IS_HEARD).thenApply(heard -> scanned)
+                        : completedFuture(scanned))
                 .thenCompose(batch -> {
                     long oldest = loop.time().millis() - cursorLife.toMillis();
                     Optional<Reason> problem =
@@ -100,7 +184,7 @@ public record ChangeFeed(
         return isFromTheFuture(cursor) ? Optional.of(Reason.RESTORED) : Optional.empty();
     }
 
-    private static CompletableFuture<ChangePage> expired(String bucket, Reason reason) {
+    private static <T> CompletableFuture<T> expired(String bucket, Reason reason) {
         ExpiredCursorException cause = new ExpiredCursorException(bucket, reason);
         return failedFuture(new PreconditionFailedException(
                 cause.getMessage() + ". Begin again without a cursor, and forget the files that the feed does not name",
@@ -162,6 +246,6 @@ public record ChangeFeed(
                         value.edited()));
             }
         }
-        return new ChangePage(changes, batch.cursor().toText(bucket), batch.hasMore(), batch.caughtUpAt());
+        return new ChangePage(changes, batch.end().toText(bucket), batch.hasMore(), batch.caughtUpAt());
     }
 }

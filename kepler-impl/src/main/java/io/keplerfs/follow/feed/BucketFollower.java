@@ -22,6 +22,7 @@ import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.text.Excerpt;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.FeedQuery;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -386,7 +387,7 @@ public final class BucketFollower implements AutoCloseable {
         private Batch fromFeed(Delivery open) throws IOException {
             ChangePage page;
             try {
-                page = feed.changePage(state.cursor);
+                page = feed.changePage(new FeedQuery(state.cursor, open.prefixes(), false).toText());
             } catch (PreconditionFailedException | InvalidRequestException expired) {
                 return afterExpiry(open, expired);
             }

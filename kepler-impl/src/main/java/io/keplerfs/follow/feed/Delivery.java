@@ -10,6 +10,7 @@ import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetDownException;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.work.Backoff;
+import io.keplerfs.work.FeedQuery;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -76,6 +77,11 @@ public interface Delivery extends AutoCloseable {
      * @param memo is stored with the cursor behind the page
      */
     record Selection(List<Change> changes, String memo) {}
+
+    /** The feed may leave out the keys that begin with none of these. */
+    default List<String> prefixes() {
+        return FeedQuery.ALL;
+    }
 
     /** Runs for each page of the feed, with the memo of the page before it. The first memo is empty. */
     default Selection select(ChangePage page, String memo) {

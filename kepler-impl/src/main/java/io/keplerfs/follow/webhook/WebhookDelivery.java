@@ -19,6 +19,7 @@ import io.keplerfs.follow.targets.TargetDownException;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.follow.webhook.EventJson.Event;
 import io.keplerfs.text.ReservedKeys;
+import io.keplerfs.work.FeedQuery;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.HexFormat;
@@ -83,6 +84,13 @@ public final class WebhookDelivery implements Delivery {
         } catch (KeyRefusedException | Receiver.HungUpException refused) {
             log.warn("the test event of {} has failed, and its other events follow: {}", bucket, refused.getMessage());
         }
+    }
+
+    @Override
+    public List<String> prefixes() {
+        return FeedQuery.covering(options.entries().stream()
+                .map(WebhookOptions.Entry::startOfKeys)
+                .toList());
     }
 
     /** A refused change stays among the failed keys when an edit of its version is left out here. */

@@ -365,13 +365,13 @@ public final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Whether the connection reads during a write, because only a read notices that the client has left. It parses nothing, and stops
+     * Whether the connection reads during a write or a wait, because only a read notices that the client has left. It parses nothing, and stops
      * when bytes of a further request have come.
      */
     boolean watchesClient() {
         return phase == Phase.SERVING
                 && exchange != null
-                && exchange.mayWrite()
+                && (exchange.mayWrite() || exchange.mayWait())
                 && account.isOpen()
                 && !decoder.isPaused();
     }

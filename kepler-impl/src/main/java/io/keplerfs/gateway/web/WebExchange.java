@@ -107,6 +107,11 @@ public abstract class WebExchange {
         return patience;
     }
 
+    /** Whether the node may hold the response for seconds. It should then notice a client that leaves. */
+    protected boolean mayWait() {
+        return false;
+    }
+
     /** Whether the request may change something. */
     boolean mayWrite() {
         return !isHead() && !request.method().equals(HttpMethod.GET);

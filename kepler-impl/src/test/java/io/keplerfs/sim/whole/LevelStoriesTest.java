@@ -12,6 +12,7 @@ import io.keplerfs.admin.Quotas;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.view.LevelStatus;
 import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.View;
@@ -88,6 +89,39 @@ class LevelStoriesTest {
 
         story.assertLevel(FormatLevel.NEWEST);
         assertThat(story.apart.read(story.node(2), "old")).isEqualTo("kept");
+    }
+
+    @Test
+    @Tag("promise")
+    void aClusterOfLevelFourSendsNothingInBulkAndCanBeDowngradedUntilItIsRaised() {
+        Release fourth = new Release("c786ab62", 1, 4);
+        Story story = new Story(fourth, 3);
+        FaultyNetwork network = story.apart.world.network();
+        story.restart(NEW, 0, 1);
+        missFiles(story, "mixed", fourth);
+        story.assertRefused(story.node(0).levels().finish(), "n3 runs release c786ab62");
+        missFiles(story, "updated", NEW);
+        story.restart(fourth, 0, 1, 2);
+        story.restart(NEW, 0, 1, 2);
+        story.assertLevel(FormatLevel.FOUR);
+        assertThat(network.bytes(MessageKind.BULK_QUERY)).isZero();
+
+        story.await(story.node(1).levels().finish());
+        story.assertLevel(FormatLevel.NEWEST);
+        missFiles(story, "raised", NEW);
+
+        assertThat(network.bytes(MessageKind.BULK_QUERY)).isPositive();
+        assertThat(story.apart.read(story.node(2), "mixed 1")).isEqualTo("mixed");
+    }
+
+    /** The third node misses some files, and returns with this release. */
+    private static void missFiles(Story story, String name, Release release) {
+        story.node(2).crash();
+        for (int number = 0; number < 3; number++) {
+            story.apart.put(story.node(0), name + " " + number, name);
+        }
+        story.restart(release, 2);
+        story.apart.world.loop.runUntil(() -> false, Duration.ofSeconds(10));
     }
 
     @Test

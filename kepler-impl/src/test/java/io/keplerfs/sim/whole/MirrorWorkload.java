@@ -28,6 +28,7 @@ import io.keplerfs.follow.mirror.index.IndexFormat;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.sim.SimProcess;
 import io.keplerfs.values.Target;
+import io.keplerfs.work.FeedQuery;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.time.Duration;
@@ -79,6 +80,9 @@ final class MirrorWorkload implements Workload, FaultySite.Faults {
     private final SimFollowers followers;
     private final boolean hasConditions;
     private final boolean keepsVersions;
+    /** The keys that the webhook needs. */
+    private final List<String> hookedPrefixes;
+
     private final Map<WholeNode, Integer> followingLives = new LinkedHashMap<>();
     private final Set<String> events = new HashSet<>();
 
@@ -111,6 +115,7 @@ final class MirrorWorkload implements Workload, FaultySite.Faults {
         followers = new SimFollowers(threads, BUCKET, bug -> world.violation("a follower has ended with " + bug));
         hasConditions = choice("conditions");
         keepsVersions = choice("versions");
+        hookedPrefixes = choice("prefixes") ? List.of("d/", "in-a-batch-", "once-") : FeedQuery.ALL;
     }
 
     private boolean choice(String what) {
@@ -458,7 +463,7 @@ final class MirrorWorkload implements Workload, FaultySite.Faults {
 
     private List<String> versionsWithoutEvent() {
         return client.insist(cluster -> cluster.bucket(BUCKET).changePage(Optional.empty())).changes().stream()
-                .filter(change -> !isDestroyed(change.key()))
+                .filter(change -> !isDestroyed(change.key()) && FeedQuery.matches(hookedPrefixes, change.key()))
                 .map(change -> change.key() + " " + change.version())
                 .filter(event -> !events.contains(event))
                 .toList();
@@ -489,6 +494,11 @@ final class MirrorWorkload implements Workload, FaultySite.Faults {
 
     /** Takes the events of a webhook. */
     private final class Receiver implements Delivery {
+        @Override
+        public List<String> prefixes() {
+            return hookedPrefixes;
+        }
+
         @Override
         public long deliver(Change change) throws IOException {
             senders.put(RECEIVER.name(), threads.life());

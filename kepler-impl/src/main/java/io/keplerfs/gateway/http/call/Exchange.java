@@ -7,6 +7,7 @@ import io.keplerfs.access.Caller;
 import io.keplerfs.access.SignedLink;
 import io.keplerfs.access.UploadLink;
 import io.keplerfs.admin.AccessKey;
+import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.wire.Codec;
 import io.keplerfs.gateway.web.HttpConnection;
 import io.keplerfs.gateway.web.JoinBudget;
@@ -17,6 +18,7 @@ import io.keplerfs.gateway.web.message.Reply;
 import io.keplerfs.gateway.web.message.RequestText;
 import io.keplerfs.gateway.web.message.RequestValidator;
 import io.keplerfs.json.FileJson;
+import io.keplerfs.work.FeedQuery;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpRequest;
@@ -174,6 +176,17 @@ public final class Exchange extends WebExchange {
     /** The cluster for the writes of this request, which end when its client gives up. */
     public KeplerCluster cluster() {
         return patience().bind(gateway.cluster);
+    }
+
+    @Override
+    protected boolean mayWait() {
+        return request().uri().contains("?cursor=" + FeedQuery.WAIT);
+    }
+
+    /** The cluster for a request that waits. The wait also ends when the server closes, which would otherwise wait for the request. */
+    public KeplerCluster clusterUntilClosing() {
+        Patience waits = () -> patience().isOver() || gateway.server.isClosing();
+        return waits.bind(gateway.cluster);
     }
 
     @Override

@@ -42,7 +42,7 @@ record FileRoutes(VersionRoutes versions) {
     void changes(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly("cursor");
         exchange.answer(
-                exchange.cluster()
+                exchange.clusterUntilClosing()
                         .bucket(target.bucket())
                         .changePageAsync(target.query().text("cursor")),
                 FileJson.CHANGES);
