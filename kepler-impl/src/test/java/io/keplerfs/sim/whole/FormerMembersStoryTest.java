@@ -18,6 +18,22 @@ class FormerMembersStoryTest {
     }
 
     @Test
+    void aDeadMemberBecomesAFormerOneWithItsEviction() {
+        story.add();
+        story.awaitSettled(4, 4);
+        story.node(3).crash();
+        story.world.pass(Duration.ofSeconds(20));
+        assertThat(formerMembers()).isEmpty();
+
+        story.world.await(story.views(0).evictAsync(story.node(3).id()));
+        story.awaitSettled(3, 3);
+        story.restart(0);
+        story.world.pass(Duration.ofSeconds(30));
+
+        assertThat(formerMembers()).isEqualTo(Map.of(story.node(3).id(), "n4"));
+    }
+
+    @Test
     void theRemainingNodeNamesTheRemovedOnesAfterAShrinkAndARestart() {
         Map<NodeId, String> removed =
                 Map.of(story.node(1).id(), "n2", story.node(2).id(), "n3");
