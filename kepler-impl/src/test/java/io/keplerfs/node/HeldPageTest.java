@@ -78,6 +78,6 @@ class HeldPageTest {
                         .sum())
                 .as("the node has not held the page to its end")
                 .isPositive()
-                .isLessThan(FeedWakeups.LONGEST_WAIT.toSeconds());
+                .isLessThan((double) FeedWakeups.LONGEST_WAIT.toSeconds());
     }
 }
