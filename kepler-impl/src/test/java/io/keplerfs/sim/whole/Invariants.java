@@ -273,8 +273,7 @@ final class Invariants {
                 world.violation("the cluster does not become redundant: " + obstacle + "; "
                         + ClusterDescription.of(world.nodes));
             }
-            // The jobs of the nodes repeat in whole seconds, and one of them may queue a task each time.
-            world.pass(Duration.ofSeconds(seconds).plusMillis(370));
+            world.pass(Duration.ofSeconds(seconds));
         }
         if (run.plan.cleansUp) {
             requireNone(this::disagreements, AGREED_WITHIN, "owners differ");

@@ -89,7 +89,8 @@ final class Plan {
             plan.orders.remove(Order.UPDATE);
         }
         plan.orders.remove(Order.MERGE);
-        return count > 1 ? plan.with(Order.MERGE) : plan;
+        // Clusters need about 15 s to find each other, and the orders must go on after that.
+        return count > 1 ? plan.with(Order.MERGE).seconds(45) : plan;
     }
 
     /** A source of random numbers for one purpose. */
@@ -112,7 +113,7 @@ final class Plan {
         script(List.copyOf(faults), dice("script of faults"), faultMillis, steps);
         script(List.copyOf(orders), dice("script of orders"), orderMillis, steps);
         if (has(Order.MERGE)) {
-            steps.add(new Step(Order.MERGE, length.multipliedBy(2).dividedBy(3), Duration.ZERO));
+            steps.add(new Step(Order.MERGE, length.dividedBy(3), Duration.ZERO));
         }
         return steps;
     }
