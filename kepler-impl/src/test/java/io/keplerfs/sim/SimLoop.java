@@ -38,6 +38,9 @@ public final class SimLoop {
     private long now;
     private long sequence;
 
+    /** How long a background job waits before its next page. It stands for the thousands of pages of a large store. */
+    public Duration pageTime = Duration.ZERO;
+
     public SimLoop(long seed) {
         random = new SplittableRandom(seed);
     }

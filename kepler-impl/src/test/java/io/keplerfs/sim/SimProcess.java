@@ -91,7 +91,8 @@ public final class SimProcess implements Loop {
     @Override
     public Timer schedule(Duration delay, Runnable task) {
         boolean[] cancelled = {false};
-        world.after(delay, () -> {
+        boolean isNextPage = delay.isZero() && task.getClass().getNestHost() == Scheduler.class;
+        world.after(isNextPage ? world.pageTime : delay, () -> {
             if (!cancelled[0]) {
                 whenAwake(task);
             }

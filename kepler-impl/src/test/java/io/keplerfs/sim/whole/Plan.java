@@ -44,6 +44,9 @@ final class Plan {
     /** Whether each fault waits until a node begins to fetch its new registers, and then strikes that node. */
     boolean strikesMoves;
 
+    /** See {@code SimLoop.pageTime}. */
+    Duration pageTime = Duration.ZERO;
+
     /** Whether drained nodes run on until the faults have ended. No drawn plan has such a patient operator. */
     boolean wipesLate;
 
@@ -77,6 +80,7 @@ final class Plan {
         plan.limits = SimLimits.draw(plan.dice("limits"));
         plan.cleansUp = plan.dice("clean-up").nextInt(20) == 0;
         plan.strikesMoves = plan.dice("moves").nextInt(8) == 0;
+        plan.pageTime = Duration.ofSeconds(plan.draw("pages", 0, 0, 2, 8));
         plan.choose(Feature.values(), 2, plan.features);
         plan.choose(Fault.values(), plan.draw("share of faults", 2, 4, 8), plan.faults);
         plan.choose(Order.values(), plan.draw("share of orders", 2, 2, 3), plan.orders);
@@ -189,7 +193,7 @@ final class Plan {
 
     @Override
     public String toString() {
-        return "nodes %s, features %s%s, faults %s, orders %s, pauses %d/%d/%d ms, %s%s"
+        return "nodes %s, features %s%s, faults %s, orders %s, pauses %d/%d/%d ms, pages of %d s, %s%s"
                 .formatted(
                         clusters,
                         features,
@@ -199,6 +203,7 @@ final class Plan {
                         callMillis,
                         faultMillis,
                         orderMillis,
+                        pageTime.toSeconds(),
                         limits,
                         (cleansUp ? ", clean-up" : "") + (strikesMoves ? ", strikes moves" : ""));
     }

@@ -29,7 +29,7 @@ class PlantedWorldBugsTest {
      */
     @ParameterizedTest
     @CsvSource(textBlock = """
-            DRAIN_FORGETS_FORMER_CLUSTER,        -1
+            DRAIN_FORGETS_FORMER_CLUSTER,      3871
             EVICTION_COUNTS_AS_HANDOVER,        140
             FORCED_VIEW_DROPS_GAINED_REGISTERS,  74
             DAMAGED_REGISTER_STAYS,              13

@@ -93,6 +93,8 @@ final class Simulation {
         repeat(plan.callMillis, files::step);
         others.forEach((feature, workload) -> repeat(WORKLOAD_PAUSE_MILLIS, () -> during(feature, workload.step())));
         plan.script().forEach(step -> world.loop.after(step.at(), () -> take(step)));
+        world.loop.pageTime = plan.pageTime;
+        world.loop.after(plan.length.plusSeconds(15), () -> world.loop.pageTime = Duration.ZERO);
         operator.watch();
         sample();
         world.pass(plan.length);
