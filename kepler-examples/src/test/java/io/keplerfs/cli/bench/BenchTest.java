@@ -96,6 +96,28 @@ class BenchTest {
     }
 
     @Test
+    void aFilerIsListedPageByPage() {
+        String filer = s3.target().replace("s3", "filer") + " bucket=top";
+
+        Terminal.Result result = terminal.run(
+                "bench", "--runs=1", "-w", "1kB ops=get,list files=7 rate=1000 time=3ms warmup=0s", "-t", filer);
+
+        assertThat(result.exitCode()).as(result.toString()).isZero();
+        assertThat(s3.filerPageSizes).containsExactly(3, 3, 1);
+        assertThat(s3.stored).isEmpty();
+    }
+
+    @Test
+    void aFilerReportsTheStepsThatItLacks() {
+        String filer = s3.target().replace("s3", "filer") + " bucket=top";
+
+        Terminal.Result result = terminal.run("bench", "--runs=1", "-w", "1kB ops=copy files=1" + SHORT, "-t", filer);
+
+        assertThat(result.exitCode()).isEqualTo(1);
+        assertThat(result.err()).contains("a filer target cannot copy");
+    }
+
+    @Test
     void filesStayIfAskedFor() {
         assertThat(bench("1kB ops=put files=3" + SHORT, "--keep-files").exitCode())
                 .isZero();
@@ -266,6 +288,7 @@ class BenchTest {
                 "-t=local api=ftp",
                 "-t=local api=s3,s3",
                 "-t=s3",
+                "-t=filer url=http://127.0.0.1:1",
                 "-t=s3 url=http://a:b@c",
                 "-t=http url=http://a pids=x",
                 "-t=s3 url=http://a bucket=a/b",

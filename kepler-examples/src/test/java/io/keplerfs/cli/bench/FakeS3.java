@@ -13,12 +13,13 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** An S3 server in memory that can misbehave. It sends bodies in chunks, and three names on a page. */
+/** An S3 server in memory that can misbehave. It sends bodies in chunks, and three names on a page. It also lists as a filer. */
 final class FakeS3 implements AutoCloseable {
     /** Buckets and files by their paths. */
     final NavigableMap<String, byte[]> stored = new ConcurrentSkipListMap<>();
@@ -31,6 +32,7 @@ final class FakeS3 implements AutoCloseable {
     final AtomicInteger failingPuts = new AtomicInteger();
 
     final AtomicInteger copies = new AtomicInteger();
+    final List<Integer> filerPageSizes = new CopyOnWriteArrayList<>();
     volatile String copyAnswer = "<CopyObjectResult/>";
 
     private final HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -67,11 +69,28 @@ final class FakeS3 implements AutoCloseable {
             }
             default -> {
                 exchange.sendResponseHeaders(200, 0);
-                exchange.getResponseBody()
-                        .write(query == null ? onGet.apply(stored.get(path).clone()) : list(path + "/", query));
+                if (query == null) {
+                    exchange.getResponseBody()
+                            .write(onGet.apply(stored.get(path).clone()));
+                } else {
+                    exchange.getResponseBody()
+                            .write(path.endsWith("/") ? listAsFiler(path, query) : list(path + "/", query));
+                }
             }
         }
         exchange.close();
+    }
+
+    private byte[] listAsFiler(String directory, String query) {
+        List<String> rest = List.copyOf(stored.tailMap(directory + query.replaceAll(".*lastFileName=", ""), false)
+                .keySet());
+        List<String> page = rest.stream().limit(3).toList();
+        filerPageSizes.add(page.size());
+        String entries =
+                page.stream().map(path -> "{\"FullPath\":\"" + path + "\"}").collect(Collectors.joining(","));
+        return "{\"Entries\":[%s],\"LastFileName\":\"%s\",\"ShouldDisplayLoadMore\":%s}"
+                .formatted(entries, page.get(page.size() - 1).substring(directory.length()), rest.size() > page.size())
+                .getBytes(UTF_8);
     }
 
     private byte[] list(String bucket, String query) {

@@ -7,7 +7,7 @@ import java.net.URLEncoder;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What differs between the native HTTP API and S3. Each client has its own instance. */
+/** What differs between the native HTTP API, S3 and a filer. Each client has its own instance. */
 interface HttpApi {
     String bucketPath();
 

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Servers that somebody else has started: a KeplerFS cluster or any S3 endpoint. */
+/** Servers that somebody else has started: a KeplerFS cluster, any S3 endpoint, or a filer of SeaweedFS. */
 final class RunningServers implements Servers {
     private final List<Endpoint> endpoints;
     private final Function<String, HttpApi> apiOfBucket;
@@ -22,6 +22,12 @@ final class RunningServers implements Servers {
         if (line.firstWord().equals("s3")) {
             caFile = Optional.ofNullable(variables.get("AWS_CA_BUNDLE")).map(PathText::setting);
             apiOfBucket = bucket -> new S3Api(bucket, variables);
+        } else if (line.firstWord().equals("filer")) {
+            if (line.text("bucket").isEmpty()) {
+                throw line.invalid("bucket is missing. It names the directory below which the benchmark writes");
+            }
+            caFile = Optional.empty();
+            apiOfBucket = FilerApi::new;
         } else {
             Credentials credentials = Credentials.from(variables);
             caFile = credentials.caFile();

@@ -17,8 +17,8 @@ public interface Servers extends AutoCloseable {
         return switch (line.firstWord()) {
             case "local" -> new LocalServers(line);
             case "embedded" -> new EmbeddedServers(line, environment.starter());
-            case "http", "s3" -> new RunningServers(line, environment.variables());
-            default -> throw line.invalid("a target begins with local, embedded, http or s3");
+            case "http", "s3", "filer" -> new RunningServers(line, environment.variables());
+            default -> throw line.invalid("a target begins with local, embedded, http, s3 or filer");
         };
     }
 
