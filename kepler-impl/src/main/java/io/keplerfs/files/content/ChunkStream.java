@@ -4,14 +4,17 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.Waiting;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.BlockStream;
+import io.keplerfs.base.wire.LendingStream;
 import io.keplerfs.files.context.ApplicationCalls;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
+import java.nio.channels.WritableByteChannel;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntSupplier;
 
 /**
  * Reads a file as a stream. When the node is closed, reads fail instead of waiting. For one caller at a time.
@@ -19,13 +22,13 @@ import java.util.concurrent.CompletableFuture;
  * <p>If the caller does not use up a chunk, the loop takes it back after a while, and the stream fetches the rest again later.
  * So a stream that is open and not read holds nothing that others need.
  */
-final class ChunkStream extends BlockStream implements ReadableByteChannel {
+final class ChunkStream extends BlockStream implements ReadableByteChannel, LendingStream {
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
     private final Loop loop;
     private final ApplicationCalls calls;
 
-    /** The lock is held for a copy in memory at most, never while the caller waits. */
+    /** The lock is held for a copy in memory or to a socket at most, never while the caller waits. */
     @GuardedBy("this")
     private final FileRangeReader reader;
 
@@ -80,20 +83,52 @@ final class ChunkStream extends BlockStream implements ReadableByteChannel {
         return !closed;
     }
 
+    @Override
+    public int awaitBytes() throws IOException {
+        return calls.carryOn(timeout, () -> withPiece(this::available));
+    }
+
+    @Override
+    public synchronized int writeTo(WritableByteChannel target, int mostBytes) throws IOException {
+        if (!current.hasRemaining()) {
+            return -1;
+        }
+        // The JDK copies bytes from the heap into a direct buffer of their size, and keeps that buffer.
+        int most = current.isDirect() ? mostBytes : Math.min(mostBytes, FileRangeReader.SMALL_BYTES);
+        return advance(target.write(current.slice(current.position(), Math.min(most, current.remaining()))));
+    }
+
     private int readPiece(ByteBuffer target) throws IOException {
+        if (target.hasRemaining()) {
+            return withPiece(() -> copyTo(target));
+        }
+        synchronized (this) {
+            checkUsable();
+            return 0;
+        }
+    }
+
+    private synchronized int copyTo(ByteBuffer target) {
+        int bytes = Math.min(target.remaining(), current.remaining());
+        target.put(current.slice(current.position(), bytes));
+        return advance(bytes);
+    }
+
+    @GuardedBy("this")
+    private int advance(int bytes) {
+        current.position(current.position() + bytes);
+        nextOffset += bytes;
+        return bytes;
+    }
+
+    /** Waits until the current piece has bytes, and runs the action under the lock. Returns -1 at the end of the stream. */
+    private int withPiece(IntSupplier action) throws IOException {
         while (true) {
             CompletableFuture<ByteBuffer> next;
             synchronized (this) {
                 checkUsable();
-                if (!target.hasRemaining()) {
-                    return 0;
-                }
                 if (current.hasRemaining()) {
-                    int bytes = Math.min(target.remaining(), current.remaining());
-                    target.put(current.slice(current.position(), bytes));
-                    current.position(current.position() + bytes);
-                    nextOffset += bytes;
-                    return bytes;
+                    return action.getAsInt();
                 }
                 dropPiece();
                 if (nextOffset == end) {

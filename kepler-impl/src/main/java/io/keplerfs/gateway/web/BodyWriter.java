@@ -2,9 +2,12 @@ package io.keplerfs.gateway.web;
 
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.base.async.OutOfMemory;
+import io.keplerfs.base.wire.LendingStream;
+import io.keplerfs.gateway.web.message.GatewayLimits;
 import io.keplerfs.gateway.web.message.Reply;
 import io.keplerfs.text.BodyParts;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.DefaultLastHttpContent;
@@ -22,6 +25,9 @@ import org.slf4j.LoggerFactory;
  * Sends a large response body, no faster than the client reads it. Workers read the file. While the client takes its time, the
  * body has no worker, so slow clients stop no others.
  *
+ * <p>A piece is a copy, unless the stream of the file can lend its memory to the socket ({@link LentPiece}). That is impossible with TLS,
+ * for several ranges, and for a file that is decrypted on its way.
+ *
  * <p>Status and headers go out with the first piece. If the first bytes of a file cannot be read, the client therefore gets the
  * status of that error. Later errors cut the connection, so that the client cannot take part of a file for all of it.
  */
@@ -30,6 +36,9 @@ final class BodyWriter {
 
     /** One piece is being sent while the next one is read. */
     static final int PIECES_IN_FLIGHT = 2;
+
+    /** The connection counts as waiting for its client until a piece has left, so a larger one would make a steady reader look stalled. */
+    private static final int LENT_BYTES = 4 * GatewayLimits.PIECE_BYTES;
 
     private final WebExchange exchange;
     private final HttpConnection connection;
@@ -47,6 +56,7 @@ final class BodyWriter {
     private InputStream part = InputStream.nullInputStream();
     private byte[] prefix = {};
     private long leftOfPart;
+    private boolean mayLend;
     private boolean begun;
     private long sent;
 
@@ -68,6 +78,7 @@ final class BodyWriter {
         this.parts = body.parts().iterator();
         this.pieceBytes = pieceBytes;
         this.suffix = body.suffix();
+        this.mayLend = suffix.length == 0 && connection.server().options.tls().isEmpty();
     }
 
     /** Sends pieces until the client has to catch up, other downloads wait for a worker, or the body ends. Runs on a worker. */
@@ -76,6 +87,12 @@ final class BodyWriter {
             do {
                 if (leftOfPart == 0 && !nextPart()) {
                     end();
+                    return;
+                }
+                if (!ctx.channel().isActive()) {
+                    throw new ClientLost();
+                }
+                if (mayLend && part instanceof LendingStream source && lendPiece(source)) {
                     return;
                 }
                 sendPiece();
@@ -103,13 +120,42 @@ final class BodyWriter {
         return true;
     }
 
-    private void sendPiece() throws IOException {
-        if (!ctx.channel().isActive()) {
-            throw new ClientLost();
+    /** Hands the body to the event loop until the piece has left. Returns false if the stream has too few bytes in memory. */
+    private boolean lendPiece(LendingStream source) throws IOException {
+        int ready = source.awaitBytes();
+        if (ready < Math.min(leftOfPart, GatewayLimits.PIECE_BYTES)) {
+            return false;
         }
+        if (!begun) {
+            begin();
+        }
+        int wanted = (int) Math.min(leftOfPart, Math.min(ready, LENT_BYTES));
+        LentPiece piece = new LentPiece(source, wanted);
+        ChannelFuture written = ctx.writeAndFlush(piece);
+        connection.awaitClient(() -> !written.isDone());
+        written.addListener(connection::closeIfFailed).addListener(done -> {
+            sent += piece.transferred();
+            leftOfPart -= piece.transferred();
+            // A piece that ends early counts as progress, so more of them would keep a client that reads nothing.
+            mayLend = piece.transferred() == wanted;
+            if (leftOfPart == 0) {
+                run(); // the end of the body waits for nothing
+            } else {
+                goOn();
+            }
+        });
+        return true;
+    }
+
+    private void sendPiece() throws IOException {
         ByteBuf piece = readPiece();
         if (!begun) {
-            begin(piece);
+            try {
+                begin();
+            } catch (IOException answered) {
+                piece.release();
+                throw answered;
+            }
         }
         sent += piece.readableBytes();
         ctx.writeAndFlush(new DefaultHttpContent(piece))
@@ -148,9 +194,8 @@ final class BodyWriter {
         return piece.writeBytes(part, most);
     }
 
-    private void begin(ByteBuf first) throws IOException {
+    private void begin() throws IOException {
         if (!exchange.claim()) {
-            first.release();
             throw new IOException("another response was sent already");
         }
         begun = true;
@@ -160,12 +205,16 @@ final class BodyWriter {
     /** The client has taken a piece, or is lost. Called on the event loop. */
     private void taken() {
         if (room.getAndIncrement() == 0) {
-            connection.clientReads();
-            try {
-                readers.goOn(this::run);
-            } catch (RejectedExecutionException closed) {
-                fail(closed);
-            }
+            goOn();
+        }
+    }
+
+    private void goOn() {
+        connection.clientReads();
+        try {
+            readers.goOn(this::run);
+        } catch (RejectedExecutionException closed) {
+            fail(closed);
         }
     }
 
@@ -175,10 +224,10 @@ final class BodyWriter {
             throw new IllegalStateException("the body has " + (sent + suffix.length)
                     + " bytes, but Content-Length says " + head.contentLength());
         }
-        connection.awaitClient(() -> true);
         ByteBuf last = ctx.alloc().buffer(suffix.length).writeBytes(suffix);
-        ctx.writeAndFlush(new DefaultLastHttpContent(last))
-                .addListener(done -> connection.sent(exchange, head.status(), done.isSuccess()));
+        ChannelFuture written = ctx.writeAndFlush(new DefaultLastHttpContent(last));
+        connection.awaitClient(() -> !written.isDone());
+        written.addListener(done -> connection.sent(exchange, head.status(), done.isSuccess()));
     }
 
     /** Sends the failure as the response, or cuts the connection if the status was sent already. */

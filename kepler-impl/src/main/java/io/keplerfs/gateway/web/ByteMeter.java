@@ -39,9 +39,15 @@ final class ByteMeter extends ChannelDuplexHandler {
     @Override
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
         if (message instanceof ByteBuf bytes) {
-            metrics.bytesOut.add(bytes.readableBytes());
-            traffic.sent(bytes.readableBytes());
+            sent(bytes.readableBytes());
+        } else if (message instanceof LentPiece piece) {
+            piece.reportTo(this::sent);
         }
         ctx.write(message, promise);
+    }
+
+    private void sent(int bytes) {
+        metrics.bytesOut.add(bytes);
+        traffic.sent(bytes);
     }
 }
