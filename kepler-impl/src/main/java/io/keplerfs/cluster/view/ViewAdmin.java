@@ -39,7 +39,7 @@ public record ViewAdmin(
 
     /**
      * Gives an order, and makes sure that it holds in the newest view. A node that was paused or cut off may find nothing to change in
-     * the view that it knows. It then asks the voters, and repeats the order if there is a later view.
+     * the view that it knows. It then asks the voters, reads their votes, and repeats the order if there is a later view.
      */
     public CompletableFuture<View> inNewestView(Supplier<CompletableFuture<View>> order) {
         long knownEpoch = views.ownership().map(known -> known.newest().epoch()).orElse(0L);
@@ -62,12 +62,17 @@ public record ViewAdmin(
                         .learnFrom(voter)
                         .thenApply(told -> answered.add(voter) && isMajority.getAsBoolean())
                         .exceptionally(silent -> false));
-        return loop.onLoop(asked).thenCompose(enough -> {
+        CompletableFuture<Boolean> read = loop.onLoop(asked)
+                .thenCompose(enough -> isMajority.getAsBoolean()
+                                && views.newest().filter(isLater).isEmpty()
+                        ? proposer.learnViewAfter(view).handle((learnt, failure) -> failure == null)
+                        : CompletableFuture.completedFuture(false));
+        return loop.onLoop(read).thenCompose(isRead -> {
             if (views.newest().filter(isLater).isPresent()) {
                 return views.await(isLater, TIMEOUT)
                         .thenCompose(later -> later.isPresent() ? inNewestView(order) : unconfirmed(view));
             }
-            return isMajority.getAsBoolean() ? CompletableFuture.completedFuture(view) : unconfirmed(view);
+            return isRead ? CompletableFuture.completedFuture(view) : unconfirmed(view);
         });
     }
 

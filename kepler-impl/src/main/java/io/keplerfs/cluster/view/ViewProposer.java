@@ -299,7 +299,7 @@ public final class ViewProposer {
 
     private void decide(View current, View proposal) {
         deciding = true;
-        RegisterKey register = new RegisterKey(Views.VIEW_BUCKET, 0, Long.toString(current.epoch() + 1));
+        RegisterKey register = registerAfter(current);
         VersionId id =
                 new VersionId(new UUID(loop.random().nextLong(), loop.random().nextLong()));
         loop.when(
@@ -315,6 +315,26 @@ public final class ViewProposer {
                         log.debug("no decision yet: {}", result);
                     }
                 });
+    }
+
+    private static RegisterKey registerAfter(View view) {
+        return new RegisterKey(Views.VIEW_BUCKET, 0, Long.toString(view.epoch() + 1));
+    }
+
+    /**
+     * Reads whether a view was agreed after this one, and adopts it. Its voters do not know that before its proposer has told them.
+     * Completes on the loop, and fails if too few of them answer.
+     */
+    CompletableFuture<Void> learnViewAfter(View view) {
+        return loop.onLoop(registers.read(registerAfter(view), DECIDE_TIMEOUT)).thenAccept(found -> {
+            if (!found.value().absent()) {
+                View decided = View.fromBytes(found.value().payload());
+                if (decided.canFollow(view)) {
+                    // A node proposes only after it has settled the view before.
+                    views.learn(Ownership.settled(view).movingTo(decided));
+                }
+            }
+        });
     }
 
     private static ChangeFunction decideOnce(View proposal) {

@@ -24,6 +24,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -283,9 +284,13 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
             int partition = view.ring().partitionOf(key.bucket(), key.shard());
             return new OwnerSets(view.clusterId(), now.stage(), now.ownerSets(partition));
         }
-        boolean decidable = key.key().equals(Long.toString(view.epoch() + 1));
-        return new OwnerSets(
-                view.clusterId(), now.stage(), decidable ? List.of(view.ring().voters(Ring.MAX_VOTERS)) : List.of());
+        // Other nodes may have settled the newest view, and have decided on the one after it.
+        List<List<NodeId>> voters = Stream.of(view, now.newest())
+                .filter(before -> key.key().equals(Long.toString(before.epoch() + 1)))
+                .map(before -> before.ring().voters(Ring.MAX_VOTERS))
+                .limit(1)
+                .toList();
+        return new OwnerSets(view.clusterId(), now.stage(), voters);
     }
 
     @Override
