@@ -129,6 +129,19 @@ public record FollowRule(
         return write(settings, Stream.concat(others(settings, target), Stream.of(this)));
     }
 
+    /** Adds the rules of the source for those targets that have none in the settings, as far as they fit. A user's own note stays. */
+    public static BucketSettings addMissing(BucketSettings source, BucketSettings settings) {
+        List<FollowRule> own = allIn(settings);
+        if (own.isEmpty() && settings.notes().containsKey(ReservedNotes.FOLLOWERS)) {
+            return settings;
+        }
+        List<FollowRule> missing = allIn(source).stream()
+                .filter(rule -> in(settings, rule.target).isEmpty())
+                .limit(Math.max(0, MAX_RULES - own.size()))
+                .toList();
+        return missing.isEmpty() ? settings : write(settings, Stream.concat(own.stream(), missing.stream()));
+    }
+
     public static BucketSettings removeFrom(BucketSettings settings, String target) {
         return in(settings, target).isEmpty() ? settings : write(settings, others(settings, target));
     }

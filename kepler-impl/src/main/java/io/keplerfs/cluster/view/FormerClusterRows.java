@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * cluster. They lie in pages, so that no transaction is large and the tables hold only registers of the present cluster.
  *
  * <p>Each register has several owners, and each of them has a rank. The pages begin with the registers for which this
- * node comes first. So the owners share the work, and find it done when they come to the rest.
+ * node comes first. So the owners share the work, and find it done when they come to the rest. The records of buckets
+ * come first on every owner, because all files wait for them.
  *
  * <pre>
  * setting "former rows"        long first page | long end, exclusive
@@ -28,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FormerClusterRows {
     private static final String PAGES = "former rows";
+
+    /** The reserved bucket with the records of buckets. Its name sorts before all others, so its registers begin the pages. */
+    private static final String BUCKET_RECORDS = "$buckets";
 
     private FormerClusterRows() {}
 
@@ -102,7 +106,7 @@ public final class FormerClusterRows {
             if (turn < 0 || (end.isSynced(partition) && !end.synced().contains(self))) {
                 // Other owners have the newest version. This one may have been replaced or deleted without this node.
                 tables.setAsideRegister(row.key());
-            } else if (turn == from.rank()) {
+            } else if (turn == from.rank() || row.key().bucket().equals(BUCKET_RECORDS)) {
                 moved.add(row);
                 tables.removeRegister(row.key());
             }

@@ -126,7 +126,8 @@ public final class BucketChanges {
         NameRules.checkSettings(BucketSettings.DEFAULTS, settings);
         return checkReserved(BucketSettings.DEFAULTS, settings)
                 .thenCompose(allowed -> node.views().awaitOwnership(call.left()))
-                .thenCompose(joined -> createUnlessPresent(name, settings, write, call));
+                .thenCompose(joined ->
+                        createUnlessPresent(name, settings, node.loop().wallMillis(), write, call));
     }
 
     /** Older nodes would neither honour nor guard the notes that the cluster acts on. */
@@ -159,8 +160,7 @@ public final class BucketChanges {
 
     /** As {@link #create}, for a name and settings that are known to be valid. */
     public CompletableFuture<BucketInfo> createUnlessPresent(
-            String name, BucketSettings settings, VersionId write, Patience patience) {
-        long createdMillis = node.loop().wallMillis();
+            String name, BucketSettings settings, long createdMillis, VersionId write, Patience patience) {
         return shardsOfNew(name, false)
                 .thenCompose(shards ->
                         createUnlessPresent(name, new BucketRecord(createdMillis, shards, settings), write, patience));
@@ -299,8 +299,10 @@ public final class BucketChanges {
     /**
      * Takes over the record of a bucket of a former cluster. Several nodes do that, and the register takes it once. Completes with the
      * bucket in this cluster, unless it was deleted since.
+     *
+     * @param standInMillis a bucket with this time of creation only stands in for that one, whose files have come before its record
      */
-    public CompletableFuture<Optional<BucketRecord>> takeOver(String name, RegisterValue former) {
+    public CompletableFuture<Optional<BucketRecord>> takeOver(String name, RegisterValue former, long standInMillis) {
         BucketRecord stored = BucketRecord.fromBytes(former.payload());
         BucketRecord brought = stored.withShards(
                 Math.min(stored.shards(), BucketRecord.shardsAt(node.views().level())));
@@ -310,7 +312,9 @@ public final class BucketChanges {
             if (own.isEmpty()) {
                 return begin(theirs, current, former.ancestors());
             }
-            BucketRecord merged = own.get().mergedWith(theirs, former.isLaterThan(current));
+            BucketRecord merged = own.get().createdMillis() == standInMillis
+                    ? own.get().completedBy(theirs)
+                    : own.get().mergedWith(theirs, former.isLaterThan(current));
             return own.get().equals(merged) ? new Keep() : new Write(merged.toBytes(), false, 0, former.ancestors());
         };
         return commit(name, () -> committer.repeat(BucketRecord.registerOf(name), former.id(), merge, TIMEOUT))
@@ -326,13 +330,24 @@ public final class BucketChanges {
                 });
     }
 
-    /** Completes when no node can overwrite a file of this bucket unseen any more. Fails while the bucket keeps no versions. */
+    /**
+     * Completes when no node can overwrite a file of this bucket unseen any more. Fails while the bucket keeps no versions.
+     *
+     * <p>From level 2 on, the histories of a former cluster come after the record of their bucket, unless that is lost or very late.
+     * Versioning is then turned on in its place.
+     */
     public CompletableFuture<?> awaitVersioning(String space) {
         String name = BucketNames.bucketOf(space);
         if (spread.contains(space) && buckets.known(space).keepsVersions()) {
             return completedFuture(null);
         }
-        return commit(name, () -> committer.commit(BucketRecord.registerOf(name), current -> new Keep(), TIMEOUT))
+        boolean isRecordDue = node.views().level().has(FormatLevel.TWO);
+        ChangeFunction turnOn = current -> BucketRecord.of(current)
+                .filter(record -> isRecordDue && record.hasSpace(space) && !record.keepsVersions() && !record.isLost())
+                .map(record -> record.with(record.settings().withVersioning(Versioning.ON)))
+                .<Decision>map(record -> new Write(record.toBytes(), false))
+                .orElseGet(Keep::new);
+        return commit(name, () -> committer.commit(BucketRecord.registerOf(name), turnOn, TIMEOUT))
                 .thenCompose(value -> BucketRecord.of(value)
                                 .filter(BucketRecord::keepsVersions)
                                 .isPresent()

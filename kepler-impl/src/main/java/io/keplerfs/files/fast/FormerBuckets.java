@@ -47,10 +47,10 @@ public record FormerBuckets(
     }
 
     /** @param former the value of the bucket's register in that cluster, which may be a tombstone */
-    CompletableFuture<?> takeOver(UUID cluster, String name, RegisterValue former) {
+    CompletableFuture<?> takeOver(UUID cluster, long beganMillis, String name, RegisterValue former) {
         Optional<BucketRecord> theirs = BucketRecord.of(former);
         CompletableFuture<Optional<BucketRecord>> merged =
-                theirs.isPresent() ? changes.takeOver(name, former) : completedFuture(Optional.empty());
+                theirs.isPresent() ? changes.takeOver(name, former, beganMillis) : completedFuture(Optional.empty());
         return merged.thenCompose(ours -> {
             WireWriter spaces = new WireWriter()
                     .text(ours.flatMap(exists -> theirs)
@@ -83,15 +83,19 @@ public record FormerBuckets(
         });
     }
 
-    /** In doubt the files count, and get a bucket. Its settings are merged if its record still arrives. */
+    /**
+     * In doubt the files count, and get a stand-in for their bucket. It takes the settings of the record if that still arrives. Its time of
+     * creation is {@link #beganMillis}, which tells it from a bucket that a client has made.
+     */
     private CompletableFuture<String> withoutRecord(UUID cluster, String name) {
         return beganMillis(cluster)
                 .thenCompose(began -> node.nowMillis() - began < PATIENCE.toMillis()
                         ? failedFuture(
                                 new UnavailableException("the record of bucket '" + name + "' has yet to arrive"))
-                        : committer.newId())
-                .thenCompose(
-                        write -> changes.createUnlessPresent(name, BucketSettings.DEFAULTS, write, Patience.ENDLESS))
+                        : committer
+                                .newId()
+                                .thenCompose(write -> changes.createUnlessPresent(
+                                        name, BucketSettings.DEFAULTS, began, write, Patience.ENDLESS)))
                 .thenCompose(created -> buckets.spaceOf(name, TIMEOUT));
     }
 

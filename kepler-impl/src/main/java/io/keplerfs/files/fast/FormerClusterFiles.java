@@ -59,6 +59,9 @@ public final class FormerClusterFiles {
 
     private long lastPageNanos;
 
+    /** So many pending writes do not count as a backlog. They have not left in time, and may wait for a page or for the end. */
+    private int stuck;
+
     public FormerClusterFiles(
             NodeContext node,
             HybridClock clock,
@@ -97,17 +100,20 @@ public final class FormerClusterFiles {
         if (!isHandingOver || (!isMember() && started - idleNanos < PATIENCE.toNanos())) {
             return completedFuture(false);
         }
+        int counted = stuck + MOST_PENDING;
         return node.loop()
                 .onLoop(node.store()
                         .read(tables -> new Left(
                                 FormerClusterRows.first(tables),
-                                tables.pendingKeysAfter(null, MOST_PENDING).size())))
+                                tables.pendingKeysAfter(null, counted).size())))
                 .thenCompose(left -> {
                     long now = node.loop().nanoTime();
-                    if (left.page().isEmpty() && (left.pending() == 0 || now - lastPageNanos > PATIENCE.toNanos())) {
+                    boolean hasWaited = now - lastPageNanos > PATIENCE.toNanos();
+                    stuck = hasWaited ? left.pending() : Math.min(stuck, left.pending());
+                    if (left.page().isEmpty() && (left.pending() == 0 || hasWaited)) {
                         node.views().former().handedOver();
                     } else if (left.page().isPresent()
-                            && left.pending() < node.loop().thresholds().longBacklog(MOST_PENDING)) {
+                            && left.pending() - stuck < node.loop().thresholds().longBacklog(MOST_PENDING)) {
                         lastPageNanos = now;
                         return handOver(left.page().get()).thenApply(done -> true);
                     }
@@ -128,7 +134,7 @@ public final class FormerClusterFiles {
         page.rows().forEach(row -> clock.observe(row.accepted().time()));
         Map<String, Optional<String>> spaces = new ConcurrentHashMap<>();
         return buckets.beganMillis(page.cluster())
-                .thenCompose(began -> takeOverBuckets(page)
+                .thenCompose(began -> takeOverBuckets(page, began)
                         .thenCompose(taken -> findSpaces(page, spaces))
                         .thenCompose(found -> Futures.all(page.rows(), row -> copyRecord(row, spaces, began)))
                         .thenCompose(copied -> node.disk().write(tables -> {
@@ -141,12 +147,14 @@ public final class FormerClusterFiles {
                 .thenAccept(done -> node.queue().wakeUp());
     }
 
-    private CompletableFuture<Void> takeOverBuckets(Page page) {
+    private CompletableFuture<Void> takeOverBuckets(Page page, long beganMillis) {
         List<RegisterRow> records = page.rows().stream()
                 .filter(row -> row.key().bucket().equals(BucketRecord.BUCKETS) && row.value().length > 0)
                 .toList();
         return Futures.all(
-                records, row -> buckets.takeOver(page.cluster(), row.key().key(), RegisterValue.decode(row.value())));
+                records,
+                row -> buckets.takeOver(
+                        page.cluster(), beganMillis, row.key().key(), RegisterValue.decode(row.value())));
     }
 
     /** Notes for each former space in the page which one it has become. */

@@ -5,6 +5,7 @@ import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.admin.Quota;
+import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.WireReader;
@@ -209,7 +210,7 @@ public record BucketRecord(
     /**
      * The record after a former cluster has brought its own. The bucket keeps versions and allows holds if either did. If both
      * clusters had made the bucket, the notes of this one stay in force, because notes say who may do what. The others remain under
-     * names that begin with {@code former/}.
+     * names that begin with {@code former/}. Only their mirrors and webhooks are added, so that no backup ends unseen.
      *
      * @param isLater whether the other record was written later. It counts if both are of the same bucket
      */
@@ -226,8 +227,28 @@ public record BucketRecord(
         }
         boolean on = settings.versioning() == Versioning.ON || theirs.versioning() == Versioning.ON;
         Versioning versioning = on ? Versioning.ON : keepsVersions() ? settings.versioning() : theirs.versioning();
-        return with(new BucketSettings(versioning, settings.holds() || theirs.holds(), notes))
+        BucketSettings merged = new BucketSettings(versioning, settings.holds() || theirs.holds(), notes);
+        return with(same ? merged : FollowRule.addMissing(theirs, merged))
                 .withQuota(same && isLater ? other.quota : quota);
+    }
+
+    /**
+     * This record of a stand-in, after the real record of its bucket has arrived from a former cluster. It becomes that bucket, and its
+     * files stay where they are. A note or a quota that somebody has given to the stand-in stays in force.
+     */
+    public BucketRecord completedBy(BucketRecord real) {
+        Map<String, String> notes = new HashMap<>(real.settings.notes());
+        notes.putAll(settings.notes());
+        BucketSettings modes = mergedWith(real, false).settings;
+        BucketSettings both = new BucketSettings(modes.versioning(), modes.holds(), notes);
+        return new BucketRecord(
+                real.createdMillis,
+                shards,
+                FollowRule.addMissing(real.settings, both),
+                sinceMillis,
+                hasOwnSpace,
+                false,
+                quota.isNone() ? real.quota : quota);
     }
 
     /** About the bytes of memory that the notes take. */
