@@ -7,6 +7,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeFunction;
+import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.ReadResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.commit.HistoryEdit;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -68,23 +70,36 @@ final class HistoryMerge {
     /** @param isFormer whether it was written in a former cluster */
     CompletableFuture<?> run(boolean isFormer) {
         return reader.read(key).thenApply(ReadResult::value).thenCompose(current -> {
-            boolean knowsWrite = current.id().equals(written.id()) || current.descendsFrom(written.id());
-            if (knowsWrite && !(isFormer && wasWrittenHereToo(current))) {
+            if (isFormer ? hasHistory(current) : knows(current, written.id())) {
                 return completedFuture(null);
             }
             return writer.loop
                     .forEach(arriving(current, isFormer), this::merge)
-                    .thenCompose(
-                            merged -> writer.committer.repeat(key, written.id(), this::recordAsDelivered, TIMEOUT));
+                    .thenCompose(merged -> recordAsDelivered(written.id()))
+                    .thenCompose(done -> !isFormer || hasHistory(done.value())
+                            ? completedFuture(done)
+                            : recordAsDelivered(receipt()));
         });
     }
 
-    /** A write that was under way when the clusters met, or was repeated, can be in both. It has not brought the older versions. */
-    private boolean wasWrittenHereToo(RegisterValue current) {
-        return History.of(current)
-                .versions()
-                .anyMatch(version -> version.id().equals(written.id())
-                        && !version.manifest().written().isTakenOver());
+    /**
+     * Whether the history of a former cluster was merged. Its last write does not prove that: any write that was under way when the
+     * clusters met, or was repeated, can be in both, and has not brought the older versions.
+     */
+    private boolean hasHistory(RegisterValue current) {
+        return knows(current, receipt())
+                || (knows(current, written.id())
+                        && written.ancestors().stream().allMatch(earlier -> knows(current, earlier.id())));
+    }
+
+    /** The id under which a merge is recorded if the register has the write already, or has no room for its ancestors. */
+    private VersionId receipt() {
+        UUID id = written.id().uuid();
+        return new VersionId(new UUID(id.getMostSignificantBits(), ~id.getLeastSignificantBits()));
+    }
+
+    private static boolean knows(RegisterValue current, VersionId write) {
+        return current.id().equals(write) || current.descendsFrom(write);
     }
 
     /** The versions with the pages between them. A delete becomes a marker, unless its cluster did not know the file. */
@@ -166,11 +181,15 @@ final class HistoryMerge {
      * Changes no version. The register remembers the write and its ancestors, so that an owner that hands over the same history
      * or an older one brings back no version that was removed.
      */
-    private ChangeFunction.Decision recordAsDelivered(RegisterValue current) {
+    private CompletableFuture<ChangeResult.Done> recordAsDelivered(VersionId write) {
+        return writer.committer.repeat(key, write, current -> sameVersions(current, write), TIMEOUT);
+    }
+
+    private ChangeFunction.Decision sameVersions(RegisterValue current, VersionId write) {
         OptionalLong token = WriteCondition.highest(Manifest.tokenOf(current), Manifest.tokenOf(written));
         byte[] payload = current.absent()
                 ? Manifest.tombstone(token, WriteTime.now(writer.loop))
-                : HistoryFormat.toBytes(History.of(current), written.id(), HistoryFormat.intactSince(current));
+                : HistoryFormat.toBytes(History.of(current), write, HistoryFormat.intactSince(current));
         return new ChangeFunction.Write(payload, current.absent(), token.orElse(0), written.ancestors());
     }
 
