@@ -4,6 +4,7 @@ import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Lists;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Pages;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.repair.compare.AntiEntropy;
 import io.keplerfs.cluster.repair.compare.ComparisonStoppedException;
 import io.keplerfs.cluster.repair.compare.DigestClient;
@@ -173,7 +174,10 @@ public final class Handover {
 
     /** Those of the chunks of which the owners have just hashed good copies, or need none. Fails if the stage has ended. */
     CompletableFuture<List<ChunkRow>> verified(Ownership settled, List<ChunkRow> rows) {
-        return confirmed(settled, rows, ChunkRow::id, (owner, owned) -> owner.verify(owned, true));
+        // An owner would try to fetch a damaged replica after each pass, and report the chunk as lost each time.
+        boolean tellsDamage = settled.current().level().has(FormatLevel.FIVE);
+        Predicate<ChunkRow> offers = row -> !tellsDamage || row.state() != ChunkRow.State.QUARANTINE;
+        return confirmed(settled, rows, ChunkRow::id, (owner, owned) -> owner.verify(owned, true, offers));
     }
 
     /** Asks each owner about its share of the items, and returns those that the informed owners do not lack. */

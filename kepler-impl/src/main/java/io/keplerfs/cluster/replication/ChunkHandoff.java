@@ -102,7 +102,7 @@ public final class ChunkHandoff {
     }
 
     /**
-     * Whether no copy has found this chunk lost within the last hour. A former owner with a damaged replica has the copy queued again and
+     * Whether no copy has found this chunk lost within the last hour. Below level 5, a former owner with a damaged replica has the copy queued again and
      * again while any reference is left, and each report makes all members search all their files.
      */
     boolean isNewlyLost(ChunkId chunk) {

@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -119,8 +120,13 @@ public final class DigestClient {
 
     /** Has an owner {@linkplain ReferenceRepair#verify verify} its copies. */
     public CompletableFuture<Lacking> verify(List<ChunkRow> chunks, boolean hash) {
+        return verify(chunks, hash, chunk -> true);
+    }
+
+    /** @param offers accepts the chunks that the owner may fetch from this node. The others get the size 0, which needs level 5 */
+    public CompletableFuture<Lacking> verify(List<ChunkRow> chunks, boolean hash, Predicate<ChunkRow> offers) {
         WireWriter out = question(Question.VERIFY, DigestKind.CHUNKS).bool(hash);
-        out.list(chunks, (writer, chunk) -> writer.chunk(chunk.id()).uint(chunk.sizeBytes()));
+        out.list(chunks, (writer, chunk) -> writer.chunk(chunk.id()).uint(offers.test(chunk) ? chunk.sizeBytes() : 0));
         return ask(out, Lane.BULK, SLOW_TIMEOUT, Lacking::read);
     }
 

@@ -200,7 +200,8 @@ public record ReferenceRepair(
     }
 
     /**
-     * Checks this node's copies of those chunks to which it knows a reference, and queues the ones that it lacks.
+     * Checks this node's copies of those chunks to which it knows a reference, and queues the ones that it lacks. The size 0 says that
+     * the caller has only a damaged replica, so no copy is queued.
      *
      * @param hash whether to hash even copies that were hashed in the last {@link Store#TRUSTED_FOR}
      */
@@ -222,7 +223,7 @@ public record ReferenceRepair(
                 .thenCompose(whole -> whole
                         ? CompletableFuture.completedFuture(true)
                         : node.store()
-                                .write(tables -> queueCopy(tables, chunk, 0))
+                                .write(tables -> chunk.sizeBytes() > 0 && queueCopy(tables, chunk, 0))
                                 .thenApply(queued -> lacking.add(chunk.id())));
         return node.loop().forEach(needed, check).thenApply(done -> new Lacking(lacking, hashed));
     }
