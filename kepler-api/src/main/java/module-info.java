@@ -50,6 +50,7 @@ module io.keplerfs {
     exports io.keplerfs.nio;
     exports io.keplerfs.profile;
     exports io.keplerfs.restore to
+            io.keplerfs.cli,
             io.keplerfs.impl;
     exports io.keplerfs.settings to
             io.keplerfs.cli,

@@ -63,6 +63,20 @@ public final class RestorePlan {
             Map.entry(S3Notes.LOCK, "object lock"),
             Map.entry(REGION, "region"));
 
+    /** Why the operator's flag does not change a setting. A released record cannot grow, so the text of a difference ends with it. */
+    private enum Fixed {
+        POLICY("A bucket with another name never gets the policy"),
+        ENCRYPTION("A restore never turns it off"),
+        RULES("A point-in-time restore never changes rules"),
+        VERSIONING("That cannot be undone");
+
+        private final String ending;
+
+        Fixed(String sentence) {
+            this.ending = ". " + sentence;
+        }
+    }
+
     /** The command that restores. */
     public enum Tool {
         MIRROR_RESTORE,
@@ -180,21 +194,26 @@ public final class RestorePlan {
 
     /** Says for each setting to report, by its name for people, how it differs from the backup, and why no flag changes that. */
     public Map<String, String> differences(BucketSettings after) {
-        Map<String, String> reasons = new HashMap<>();
+        Map<String, Fixed> reasons = new HashMap<>();
         if (hasOtherName) {
-            reasons.put(nameOf(S3Notes.POLICY), "A bucket with another name never gets the policy");
+            reasons.put(nameOf(S3Notes.POLICY), Fixed.POLICY);
         }
         if (!keepingEncryption(after, original).equals(original)) {
-            reasons.put(nameOf(S3Notes.ENCRYPTION), "A restore never turns it off");
+            reasons.put(nameOf(S3Notes.ENCRYPTION), Fixed.ENCRYPTION);
         }
         for (String rules : backup.isPast ? List.of(ExpiryNote.RULES, S3Notes.LIFECYCLE) : List.<String>of()) {
-            reasons.put(nameOf(rules), "A point-in-time restore never changes rules");
+            reasons.put(nameOf(rules), Fixed.RULES);
         }
         BucketSettings nearest = only(withVersioning(original, after), original, note -> true);
-        compare(original, nearest).forEach((fixed, how) -> reasons.put(fixed, "That cannot be undone"));
+        compare(original, nearest).forEach((fixed, how) -> reasons.put(fixed, Fixed.VERSIONING));
         Map<String, String> differing = backup.settings.isPresent() ? compare(original, after) : new TreeMap<>();
-        reasons.forEach((setting, why) -> differing.computeIfPresent(setting, (same, how) -> how + ". " + why));
+        reasons.forEach((setting, why) -> differing.computeIfPresent(setting, (same, how) -> how + why.ending));
         return differing;
+    }
+
+    /** Whether the operator's flag removes a difference that a restore has reported. Names of files in it must be in quotes. */
+    public static boolean canApply(String difference) {
+        return Stream.of(Fixed.values()).noneMatch(fixed -> difference.endsWith(fixed.ending));
     }
 
     /** The notes of the backup that the bucket lacks, or has in another form. A rebuild reports them as lost. */

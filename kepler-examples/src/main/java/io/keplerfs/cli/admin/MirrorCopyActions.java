@@ -16,6 +16,7 @@ import io.keplerfs.cli.console.ExpiryWarning;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Visible;
+import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.settings.Settings;
 import io.keplerfs.text.PathText;
 import io.keplerfs.text.TimeText;
@@ -183,8 +184,7 @@ final class MirrorCopyActions {
             output.line("set as in the backup: " + Visible.name(String.join(", ", report.appliedSettings())));
         }
         report.differingSettings().forEach((name, how) -> output.line(Visible.name(name + " differs: " + how)));
-        // A second sentence says why no flag changes that setting.
-        boolean flagHelps = report.differingSettings().values().stream().anyMatch(how -> !how.contains(". "));
+        boolean flagHelps = report.differingSettings().values().stream().anyMatch(RestorePlan::canApply);
         if (flagHelps && !flags.applySettings) {
             output.note("The settings above differ from the backup, so the files may be less protected than they were."
                     + " To take the settings of the backup, run this command again with --apply-settings.");

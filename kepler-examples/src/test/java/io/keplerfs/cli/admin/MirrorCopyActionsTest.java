@@ -10,6 +10,8 @@ import io.keplerfs.DeleteOptions;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.Notes;
+import io.keplerfs.PutOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.MirrorOptions;
@@ -27,6 +29,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -112,6 +115,33 @@ class MirrorCopyActionsTest {
                         .contains("The restore is incomplete", "run this command again")
                         .doesNotContain("has finished", "--apply-settings");
                 assertThat(restored.exitCode()).isEqualTo(ExitCode.FAILED.code());
+            }
+        }
+    }
+
+    @Test
+    void theNameOfAFileDoesNotHideTheAdviceToApplySettings(@TempDir Path folder) throws IOException {
+        try (KeplerNode offsite = KeplerNode.start(options("offsite").build())) {
+            versionedPhotos(offsite);
+            Path file = targetsFile(folder, offsite.httpUri().orElseThrow().toString());
+            try (KeplerNode node =
+                    KeplerNode.start(options("a").targetsFile(file).build())) {
+                String key = "1. That cannot be undone";
+                Bucket photos = versionedPhotos(node);
+                photos.put(key, new byte[] {1}, PutOptions.defaults().withNotes(Notes.NONE.with("s3.acl", "READ:bob")));
+                Mirrors mirrors = ClusterAdmin.of(node.cluster()).mirrors();
+                mirrors.add("photos", "offsite", MirrorOptions.defaults());
+                await().atMost(Duration.ofMinutes(1))
+                        .until(() -> mirrors.list().get(0).lag().isPresent());
+                mirrors.pause("photos", "offsite");
+                photos.annotate(key, Optional.empty(), notes -> notes.without("s3.acl"));
+
+                var restored = new Terminal()
+                        .calling(node)
+                        .run("mirror", "restore", "offsite", "photos", "--overwrite", "--targets=" + file);
+
+                assertThat(restored.out()).contains("ACL of files differs");
+                assertThat(restored.err()).contains("--apply-settings");
             }
         }
     }
