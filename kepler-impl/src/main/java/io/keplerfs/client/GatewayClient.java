@@ -238,10 +238,13 @@ final class GatewayClient implements AutoCloseable {
         return async(() -> send(request.call(), reader));
     }
 
-    /** As {@link #fetch}, for a request that a gateway may hold. Cancelling the future frees its thread and its connection. */
-    <T> CompletableFuture<T> fetchCancellable(Callable<GatewayRequest> request, ResponseReader<T> reader) {
+    /**
+     * As {@link #fetch}, for a request that a gateway may hold for seconds. It gets a thread of its own, so that other calls do not wait
+     * behind it. Cancelling the future frees that thread and its connection.
+     */
+    <T> CompletableFuture<T> fetchHeld(Callable<GatewayRequest> request, ResponseReader<T> reader) {
         CompletableFuture<Boolean> givenUp = new CompletableFuture<>();
-        CompletableFuture<T> result = async(() -> {
+        CompletableFuture<T> result = run(new CompletableFuture<>(), callers, () -> {
             GatewayRequest built = request.call();
             return open(built, deadline(built.timeout()), closing(reader), givenUp);
         });

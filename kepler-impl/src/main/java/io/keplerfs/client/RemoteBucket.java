@@ -38,6 +38,7 @@ import io.keplerfs.base.expiry.ExpiryDryRun;
 import io.keplerfs.json.FileJson;
 import io.keplerfs.text.FileKinds;
 import io.keplerfs.work.Batches;
+import io.keplerfs.work.FeedQuery;
 import io.keplerfs.work.StreamPair;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -284,7 +285,10 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
 
     @Override
     public CompletableFuture<ChangePage> changePageAsync(Optional<String> cursor) {
-        return client.fetchCancellable(() -> requests.changes(name, cursor), as(FileJson.CHANGES));
+        Callable<GatewayRequest> request = () -> requests.changes(name, cursor);
+        return cursor.filter(text -> text.startsWith(FeedQuery.WAIT)).isPresent()
+                ? client.fetchHeld(request, as(FileJson.CHANGES))
+                : client.fetch(request, as(FileJson.CHANGES));
     }
 
     @Override

@@ -14,9 +14,11 @@ import io.keplerfs.work.FeedQuery;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -63,6 +65,17 @@ class HeldPageTest {
 
         assertThat(held.get(30, SECONDS).changes()).isEmpty();
         assertThat(embedded.get(30, SECONDS).changes()).isEmpty();
+    }
+
+    /** The subscribers of a bucket that the application has wrapped make async calls. A client has 64 threads for all other such calls. */
+    @Test
+    void heldCallsLeaveTheThreadsOfAClientToOtherCalls() {
+        Bucket bucket = remote.bucket("quiet");
+        List<CompletableFuture<ChangePage>> many =
+                Stream.generate(() -> bucket.changePageAsync(waits)).limit(70).toList();
+
+        await().atMost(30, SECONDS).until(() -> metrics().contains("kepler_http_requests_in_flight 72"));
+        many.forEach(call -> call.cancel(false));
     }
 
     @Test
