@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 
 class RegisterCodecTest {
     private static final RegisterKey KEY = new RegisterKey("photos", 3, "köln.jpg");
+    private static final RegisterKey OTHER_KEY = new RegisterKey("music", 300, "b");
     private static final Ballot BALLOT = new Ballot(77L << 16, new NodeId(new UUID(1, 2)));
     private static final VersionId ID = new VersionId(new UUID(3, 4));
     private static final byte[] BYTES = {1, 2, 3};
@@ -44,6 +45,14 @@ class RegisterCodecTest {
             new RegisterRequest.StampedAfter(6, "photos", 99, Optional.empty(), 0),
             new RegisterRequest.StampedAfter(6, "photos", 99, Optional.of(List.of()), 0),
             new RegisterRequest.StampedAfter(6, "photos", 99, Optional.of(List.of(new Run.Mark(1, 2, 3))), 120),
+            new RegisterRequest.StampedAfter(
+                    6, "photos", 99, Optional.of(List.of()), 0, Optional.of(new FeedFilter(List.of("kö", "x/"), true))),
+            new RegisterRequest.BulkQuery(6, List.of(KEY, OTHER_KEY), true),
+            new RegisterRequest.BulkAccept(
+                    6,
+                    List.of(
+                            new RegisterRequest.Accept(6, KEY, BALLOT, BYTES, Ballot.ZERO),
+                            new RegisterRequest.Accept(6, OTHER_KEY, BALLOT, new byte[] {4}, Ballot.ZERO))),
             new RegisterRequest.ListKeys(
                     6, "photos", List.of(0, 300), new Fold("k", "/"), "kö", 1000, true, List.of(), true),
             new RegisterRequest.ListKeys(
@@ -59,6 +68,18 @@ class RegisterCodecTest {
             new RegisterAnswer.Unfit("why"),
             new RegisterAnswer.Stamped(List.of(new StampedRegister(KEY, BALLOT, 99))),
             new RegisterAnswer.Stamped(List.of(), Optional.of(new Run.Mark(1, 2, 3)), true),
+            new RegisterAnswer.Stamped(
+                    List.of(new StampedRegister(KEY, BALLOT, 99)),
+                    Optional.of(new Run.Mark(1, 2, 3)),
+                    false,
+                    Optional.of(new RegisterAnswer.Stamped.Scanned(120, true, false))),
+            new RegisterAnswer.Held(List.of(
+                    new RegisterAnswer.Held.Value(BALLOT, true, 3, BYTES),
+                    new RegisterAnswer.Held.Value(Ballot.ZERO, false, 300, new byte[0]))),
+            new RegisterAnswer.Each(List.of(
+                    new RegisterAnswer.Accepted(),
+                    new RegisterAnswer.Refused(BALLOT, Ballot.ZERO),
+                    new RegisterAnswer.Unfit("why"))),
             new RegisterAnswer.Found(BALLOT, false, true, BYTES),
             new RegisterAnswer.Found(BALLOT, true, false, new byte[0]),
             new RegisterAnswer.Rows(true, List.of(new RegisterAnswer.Row(3, "k", BALLOT, BYTES))));
