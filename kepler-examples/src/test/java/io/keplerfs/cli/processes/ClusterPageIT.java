@@ -42,7 +42,9 @@ class ClusterPageIT {
             browser.open(nodes.b().url() + "/#/cluster")
                     .awaitText("h1", CALM)
                     .awaitText(".headline", "5 of 5 nodes in 3 zones answer");
-            browser.awaitText(".heart", "62.9 MB").awaitText(".upgrade", "Format level 5. Release ");
+            int newest =
+                    ClusterAdmin.of(cluster).upgrade().status().members().get(0).newestLevel();
+            browser.awaitText(".heart", "62.9 MB").awaitText(".upgrade", "Format level " + newest + ". Release ");
             Daemon victim = nodes.all().get(3);
             dieAndReturn(browser, victim);
             evict(browser, nodes, victim);
