@@ -114,6 +114,14 @@ final class Connections implements AutoCloseable {
         client.connectionPool().evictAll();
     }
 
+    /**
+     * Lets the next requests connect anew. Pooled connections that a gateway has closed come in groups: after its restart, and after
+     * responses that were read to their end only when the gateway had long taken their connections for idle.
+     */
+    void closeIdle() {
+        client.connectionPool().evictAll();
+    }
+
     int idle() {
         return client.connectionPool().idleConnectionCount();
     }

@@ -175,6 +175,7 @@ final class FailoverCall<T> {
         }
         boolean maybeAnOldConnection = attempt.connected() && !(cause instanceof SocketTimeoutException);
         if (maybeAnOldConnection && triedTwice.add(attempt.gateway())) {
+            connections.closeIdle();
             candidates.addLast(attempt.gateway());
         }
         String where = attempt.connected() ? "lost the connection to " : "could not connect to ";

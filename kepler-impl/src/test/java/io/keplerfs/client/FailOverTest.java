@@ -1,6 +1,7 @@
 package io.keplerfs.client;
 
 import static io.keplerfs.client.GatewaysOnLoopback.ETAG;
+import static io.keplerfs.client.GatewaysOnLoopback.file;
 import static io.keplerfs.client.GatewaysOnLoopback.head;
 import static io.keplerfs.client.GatewaysOnLoopback.problem;
 import static io.keplerfs.client.GatewaysOnLoopback.request;
@@ -32,6 +33,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -263,6 +265,27 @@ class FailOverTest {
     void anOldConnectionThatBreaksIsReplaced() throws Exception {
         try (GatewaysOnLoopback one = new GatewaysOnLoopback(1)) {
             one.a().enqueue(RESPONSE_LOST);
+            one.a().enqueue(head(5).build());
+
+            assertThat(one.reports().find("q3").orElseThrow().sizeBytes()).isEqualTo(5);
+        }
+    }
+
+    @Test
+    void theSecondAttemptMeetsNoFurtherOldConnection() throws Exception {
+        try (GatewaysOnLoopback one = new GatewaysOnLoopback(1)) {
+            List<InputStream> readLate = new ArrayList<>();
+            while (readLate.size() < 3) {
+                one.a()
+                        .enqueue(file("hello")
+                                .onResponseEnd(new SocketEffect.CloseSocket())
+                                .build());
+                readLate.add(one.reports().open("q3"));
+            }
+            for (InputStream in : readLate) {
+                assertThat(in).hasContent("hello");
+            }
+            assertThat(one.connections.idle()).isEqualTo(3);
             one.a().enqueue(head(5).build());
 
             assertThat(one.reports().find("q3").orElseThrow().sizeBytes()).isEqualTo(5);
