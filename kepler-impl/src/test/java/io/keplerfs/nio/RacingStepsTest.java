@@ -176,6 +176,35 @@ class RacingStepsTest {
         assertThat(INSTANCES.keys()).containsExactly("b");
     }
 
+    /** A put without a condition wipes out the proof that the copy has happened, unless the bucket keeps that version. */
+    @ParameterizedTest
+    @CsvSource({"EMBEDDED, true", "REMOTE, true", "VERSIONED, false"})
+    void theSourceOfADeadMoverIsKeptIfNobodyCanTellThatItWasCopied(Instances.Setup setup, boolean isKept)
+            throws IOException {
+        Path root = INSTANCES.begin(setup);
+        put("a", "");
+        crashInMove("delete", "a", "b");
+        assertThat(root.resolve("b")).hasContent("a");
+
+        put("b", "");
+
+        assertThat(TestFiles.names(root)).isEqualTo(isKept ? List.of("a", "b") : List.of("b"));
+        assertThat(root.resolve("b")).hasContent("b");
+        Files.writeString(root.resolve("a"), "!", CREATE, APPEND);
+        assertThat(root.resolve("a")).hasContent(isKept ? "a!" : "!");
+    }
+
+    @Test
+    void aFileSystemDeletesTheSourceOfADeadMoverBeforeItReplacesTheCopy() throws IOException {
+        Path root = INSTANCES.begin(Instances.Setup.EMBEDDED);
+        put("a", "");
+        crashInMove("delete", "a", "b");
+
+        Files.writeString(root.resolve("b"), "newer");
+
+        assertThat(INSTANCES.keys()).containsExactly("b");
+    }
+
     @Test
     void aSlowMoverDoesNotDeleteASourceThatHasComeBack() throws IOException {
         Path root = INSTANCES.begin(Instances.Setup.VERSIONED);
