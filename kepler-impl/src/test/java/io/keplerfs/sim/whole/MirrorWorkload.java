@@ -17,6 +17,7 @@ import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.cluster.register.ChangeCursor;
 import io.keplerfs.follow.feed.Delivery;
 import io.keplerfs.follow.mirror.IndexCheck;
 import io.keplerfs.follow.mirror.KeplerSite;
@@ -97,7 +98,9 @@ final class MirrorWorkload implements Workload, FaultySite.Faults {
     /** Why each follower has asked for an operator. */
     private final Map<Target, String> stops = new LinkedHashMap<>();
 
-    private Optional<UUID> firstCluster = Optional.empty();
+    /** The clusters in which the mirror was added. After a merge has ended one of them, the mirror may ask for a command. */
+    private final Set<UUID> homes = new HashSet<>();
+
     private boolean hasSource;
     private boolean hasFaults = true;
     private boolean targetsAreSlow;
@@ -126,7 +129,6 @@ final class MirrorWorkload implements Workload, FaultySite.Faults {
     public void begin() {
         target.start();
         client.insist(cluster -> client.connect(target).createBucket(BUCKET, VERSIONED));
-        firstCluster = Simulation.clusterOf(client.someNode());
         world.failureOf(client.attempt(this::createSource));
         startFollowers();
     }
@@ -136,6 +138,7 @@ final class MirrorWorkload implements Workload, FaultySite.Faults {
         if (!hasSource) {
             cluster.createBucket(BUCKET, keepsVersions ? VERSIONED : BucketSettings.DEFAULTS);
             String now = cluster.bucket(BUCKET).changePage(Optional.empty()).cursor();
+            homes.add(ChangeCursor.parse(BUCKET, now).cluster());
             FollowRule mirror = FollowRule.mirror(OFFSITE.name(), 1, MirrorOptions.defaults());
             FollowRule webhook = FollowRule.webhook(RECEIVER.name(), 1, now, Map.of());
             cluster.changeBucket(BUCKET, settings -> mirror.addTo(webhook.addTo(settings)));
@@ -400,7 +403,7 @@ final class MirrorWorkload implements Workload, FaultySite.Faults {
     private void followAdvice(Target stopped) {
         String why = stops.get(stopped);
         if (!run.losses.any()
-                && firstCluster.filter(run.invariants::hasEnded).isEmpty()
+                && homes.stream().noneMatch(run.invariants::hasEnded)
                 && world.nodes.stream().allMatch(node -> forcedEpoch(node) == 0)) {
             world.violation("a follower has stopped, although the cluster has lost nothing: " + why);
         }
