@@ -241,8 +241,17 @@ class AppendStoriesTest {
 
     /** An owner misses an append and the fast write against which that loses. It then replaces its older version by the fast write. */
     private boolean keepsTheConflictOfAMissedAppend(Release ofLastNode) {
-        cluster = new ClustersApart(
-                1, List.of(4), Duration.ofDays(100), number -> number == 3 ? ofLastNode : Release.THIS);
+        // An older release cannot join a cluster that this one has founded, so the others are updated.
+        cluster = new ClustersApart(1, List.of(4), Duration.ofDays(100), number -> ofLastNode);
+        for (WholeNode node : cluster.nodes.subList(0, 3)) {
+            if (!node.release.equals(Release.THIS)) {
+                node.crash();
+                node.release = Release.THIS;
+                node.start();
+                cluster.until(node::isServing);
+                cluster.pass(Duration.ofSeconds(20));
+            }
+        }
         put(3 * WholeNode.CHUNK);
         cluster.pass(Duration.ofSeconds(1));
         List<WholeNode> owners = cluster.nodes.stream()
