@@ -78,10 +78,13 @@ public final class Releases {
     }
 
     /**
-     * Whether every member has announced that it knows shared uploads. It does not wait. It asks the members that have not been heard
-     * for a while, so that a later call knows more.
+     * Whether every member knows shared uploads. Below level 5, each must have announced that. It does not wait. It asks the members
+     * that have not been heard for a while, so that a later call knows more.
      */
     public boolean allKnowSharedUploads() {
+        if (views.level().has(FormatLevel.FIVE)) {
+            return true;
+        }
         Set<NodeId> others = views.ownership()
                 .<Set<NodeId>>map(known -> Sets.difference(known.allMembers(), Set.of(rpc.self())))
                 .orElse(Set.of());

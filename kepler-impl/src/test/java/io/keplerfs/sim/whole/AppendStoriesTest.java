@@ -356,6 +356,23 @@ class AppendStoriesTest {
         assertContent();
     }
 
+    @Test
+    void anUploadIsExtendedByANodeThatHasNeverHeardOneOfTheMembers() {
+        put(2 * WholeNode.CHUNK);
+        append(LINE);
+        VersionId upload = manifest().upload();
+        node(2).crash();
+        node(0).crash();
+        node(0).start();
+        cluster.until(() -> node(0).isServing());
+        cluster.pass(Duration.ofSeconds(20));
+
+        append(LINE);
+
+        assertThat(manifest().upload()).isEqualTo(upload);
+        assertContent();
+    }
+
     /** A restore of the metadata can bring a version back whose upload the owners have released. */
     @Test
     void anUploadThatWasReleasedIsRenewed() {
