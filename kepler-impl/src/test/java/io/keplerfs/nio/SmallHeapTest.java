@@ -53,7 +53,6 @@ class SmallHeapTest {
 
     @Test
     @Tag("long")
-    @Tag("busy")
     void aThousandRemoteChannelsReadALargeFileThatIsDeleted(@TempDir Path directory) throws Exception {
         assertThat(run(directory, "remote and large")).contains("all reads are right");
     }
