@@ -222,12 +222,12 @@ public final class Round {
         }
         try {
             PathCaller caller = healthy(PathCaller::new);
-            return Stream.concat(
-                            files.stream().map(caller::read),
-                            Stream.concat(Stream.of(""), DIRECTORIES.stream()).map(caller::list))
-                    .toList()
-                    .stream()
-                    .noneMatch(call -> call.is(Outcome.REFUSED) || call.is(Outcome.UNKNOWN));
+            // A read of a file completes its crashed move, so one listing comes before most reads.
+            List<Call> calls =
+                    new ArrayList<>(List.of(caller.read(files.get(0)), caller.list(ModelState.parentOf(files.get(1)))));
+            files.forEach(file -> calls.add(caller.read(file)));
+            Stream.concat(Stream.of(""), DIRECTORIES.stream()).forEach(name -> calls.add(caller.list(name)));
+            return calls.stream().noneMatch(call -> call.is(Outcome.REFUSED) || call.is(Outcome.UNKNOWN));
         } catch (KeplerException noNode) {
             return false;
         }

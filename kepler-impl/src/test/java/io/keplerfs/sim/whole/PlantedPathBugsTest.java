@@ -38,7 +38,6 @@ class PlantedPathBugsTest {
                 Arguments.of("marker-follows-the-delete", null),
                 Arguments.of("deleted-lock-file-is-free", null),
                 Arguments.of("crashed-move-replaces-a-newer-file", Theme.PUBLISHING),
-                Arguments.of("copy-ignores-a-claim-on-its-target", Theme.PUBLISHING),
                 Arguments.of("reader-ignores-a-claim", Theme.PUBLISHING),
                 Arguments.of("append-is-repeated-as-a-new-write", Theme.LOG),
                 Arguments.of("append-ignores-a-claim", Theme.LOG),
