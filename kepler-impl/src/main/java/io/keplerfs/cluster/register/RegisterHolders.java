@@ -23,6 +23,11 @@ public record RegisterHolders(
         boolean hasEnded,
         boolean takesWrites) {
 
+    /** For a row of this node on which no node relies. */
+    public static RegisterHolders none(UUID cluster, long stage) {
+        return new RegisterHolders(cluster, stage, List.of(), Set.of(), Set.of(), false, false);
+    }
+
     boolean isOwner(NodeId node) {
         return ownerSets.stream().anyMatch(owners -> owners.contains(node));
     }

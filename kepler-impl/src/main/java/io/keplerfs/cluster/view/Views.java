@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -203,14 +202,22 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
         if (entered == null) {
             return Optional.empty();
         } else if (!key.bucket().equals(VIEW_BUCKET)) {
-            return Optional.of(refused.orElse(entered).holdersOf(key, refused.isEmpty()));
+            Ownership latest = refused.orElse(entered);
+            // A new membership sets all rows aside. A node that was put back cannot even ask the others before that.
+            boolean joinsAnew = latest.member(self).isPresent()
+                    && !latest.member(self)
+                            .map(ViewMember::joinedEpoch)
+                            .equals(entered.member(self).map(ViewMember::joinedEpoch));
+            return Optional.of(
+                    joinsAnew
+                            ? RegisterHolders.none(latest.current().clusterId(), latest.stage())
+                            : latest.holdersOf(key, refused.isEmpty()));
         }
         // A node votes no more on a view that it has settled, so nobody needs that vote.
         boolean mayVote = key.key().equals(Long.toString(entered.current().epoch() + 1)) && !entered.hasEnded();
         return mayVote
                 ? Optional.empty()
-                : Optional.of(new RegisterHolders(
-                        entered.current().clusterId(), entered.stage(), List.of(), Set.of(), Set.of(), false, false));
+                : Optional.of(RegisterHolders.none(entered.current().clusterId(), entered.stage()));
     }
 
     void suspend(Optional<String> reason) {

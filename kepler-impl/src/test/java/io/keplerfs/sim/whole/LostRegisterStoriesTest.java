@@ -249,6 +249,30 @@ class LostRegisterStoriesTest {
         story.assertReadable(0);
     }
 
+    /** It finds one damaged row after the other, and the other owners end the move without it meanwhile. */
+    @Test
+    void aNodeThatWasPutBackHealsAlthoughSeveralOfItsRowsAreDamaged() {
+        MoveStory story = new MoveStory(3);
+        story.putSmallFiles(8);
+        WholeNode node = story.node(2);
+        DiskContent snapshot = node.diskContent.copy();
+        story.put(2, "later", "content");
+        story.within(Duration.ofMinutes(3), () -> FaultInjector.allKnowMore(story.world.nodes, node, snapshot));
+        long since = FaultInjector.memberSince(node);
+
+        node.crash();
+        node.diskContent.restore(snapshot);
+        node.storeWrapper = disk -> {
+            TroubledStore store = new TroubledStore(node, disk);
+            IntStream.range(0, 8).forEach(number -> store.damage("small " + number));
+            return store;
+        };
+        node.start();
+
+        story.within(Duration.ofMinutes(10), () -> FaultInjector.memberSince(node) > since);
+        story.assertReadable(2);
+    }
+
     @Test
     void aDamagedVoteOnAnEarlierViewDoesNotHoldUpTheGrowth() {
         MoveStory story = new MoveStory(1);
