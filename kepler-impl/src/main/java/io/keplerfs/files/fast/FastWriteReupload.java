@@ -7,7 +7,6 @@ import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.replication.ChunkHandoff;
-import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.cluster.replication.ReplicationQueue;
 import io.keplerfs.files.content.ChunkOffsets;
 import io.keplerfs.files.content.ChunkOwners;
@@ -23,6 +22,7 @@ import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.Priority;
+import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * other nodes ({@link FormerClusterFiles#mayNeed}). Thread-safe.
  */
 record FastWriteReupload(
-        NodeContext node, HybridClock clock, PendingWriteIndex index, Map<ChunkRef, Long> lostSinceNanos) {
+        NodeContext node, HybridClock clock, PendingWriteIndex index, Map<VersionId, Long> lostSinceNanos) {
     private static final String REASON = "fast write that waited too long";
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     /** The other nodes of a former cluster have become members by then, and may have brought a missing index chunk. */
@@ -52,7 +52,7 @@ record FastWriteReupload(
                 index,
                 CacheBuilder.newBuilder()
                         .maximumSize(10_000)
-                        .<ChunkRef, Long>build()
+                        .<VersionId, Long>build()
                         .asMap());
     }
 
@@ -90,7 +90,7 @@ record FastWriteReupload(
             Manifest manifest = old.withUpload(upload);
             Pin pin = new Pin(upload, key.bucket(), key.key());
             ChunkOffsets chunks = new ChunkOffsets(node.chunkReader(), manifest, pin, GetOptions.defaults())
-                    .givingUp(this::staysLost);
+                    .givingUp(indexChunk -> staysLost(old.upload()));
             return node.views()
                     .awaitOwnership(TIMEOUT)
                     .thenCompose(now -> chunks.hintAll(
@@ -101,11 +101,11 @@ record FastWriteReupload(
 
     /**
      * A write with a lost index chunk is delivered too, so that its file is reported as missing and can be deleted. If that chunk returns,
-     * the audit pins the chunks that it lists.
+     * the audit pins the chunks that it lists. The write waits once for all its index chunks.
      */
-    private boolean staysLost(ChunkRef indexChunk) {
+    private boolean staysLost(VersionId upload) {
         long now = node.loop().nanoTime();
-        return now - lostSinceNanos.computeIfAbsent(indexChunk, first -> now) >= LOST_FOR.toNanos();
+        return now - lostSinceNanos.computeIfAbsent(upload, first -> now) >= LOST_FOR.toNanos();
     }
 
     /**
