@@ -85,8 +85,8 @@ public final class ClusterFounding implements ClusterEntry {
     private volatile String progress = "";
     /** The member at which this node has met its cluster. Null if it founded the cluster, or has restarted since. */
     private volatile @Nullable NodeId metAt;
-    /** Whether the cluster that this node has met there cannot dissolve. */
-    private boolean isChoiceLasting;
+    /** Whether the cluster that this node has met there cannot dissolve. That is assumed of the choice of an earlier run. */
+    private boolean isChoiceLasting = true;
     /** When this node last began to look for a cluster or to wait for the view of one, or was last refused by a seed. */
     private long waitingSinceNanos;
     /** Since when this node has been elected without a break. */
