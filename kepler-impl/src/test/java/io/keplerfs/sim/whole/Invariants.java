@@ -71,6 +71,8 @@ final class Invariants {
     }
 
     private void observeViews() {
+        // An owner has no view while it leaves, so a node without data may be the first to show the end.
+        world.nodes.forEach(node -> node.formerCluster().ifPresent(ended::add));
         for (WholeNode node : run.owners()) {
             node.lastOwnership().ifPresent(known -> {
                 UUID before = clusters.put(node, known.newest().clusterId());

@@ -401,6 +401,11 @@ public class WholeNode {
         return Optional.ofNullable(ownership()).or(() -> knownAtCrash);
     }
 
+    /** The cluster that it has left last, while it runs. */
+    Optional<UUID> formerCluster() {
+        return parts == null ? Optional.empty() : parts.views().former().latest();
+    }
+
     /** Whether it still brings files of its former cluster. */
     boolean isHandingOver() {
         return parts == null || parts.views().former().isHandingOver();
