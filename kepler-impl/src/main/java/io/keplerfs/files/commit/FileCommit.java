@@ -18,6 +18,7 @@ import io.keplerfs.files.lookup.BucketCatalog;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 
 /** Commits one put or delete at the owners of its file. {@link #run} lists the stages. Each passes on an outcome that is not for it. */
 public final class FileCommit {
@@ -26,6 +27,7 @@ public final class FileCommit {
     private final CommitRequest request;
     private final NewVersion edit;
     private final Deadline deadline;
+    private final BooleanSupplier hasMoved;
 
     public FileCommit(BucketCatalog buckets, HistoryWriter history, CommitRequest request) {
         this.buckets = buckets;
@@ -33,6 +35,7 @@ public final class FileCommit {
         this.request = request;
         this.edit = new NewVersion(buckets, history.loop, history.date, request);
         this.deadline = Deadline.after(history.loop, request.terms().timeout());
+        this.hasMoved = history.committer.watchCluster();
     }
 
     /** Fails with the public exception type of the outcome. */
@@ -85,7 +88,7 @@ public final class FileCommit {
 
     /** A failure on the way to the register says nothing about the attempt of the owner. */
     private CommitOutcome afterUntoldAttempt(CommitOutcome outcome) {
-        if (outcome instanceof Failed failed && failed.result().isUnavailable()) {
+        if (outcome instanceof Failed failed && (failed.result().isUnavailable() || hasMoved.getAsBoolean())) {
             return untold("It may still appear");
         } else if (outcome instanceof Committed done
                 && edit.isGuess(done)

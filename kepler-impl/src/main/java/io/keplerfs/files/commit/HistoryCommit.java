@@ -28,6 +28,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -79,12 +80,13 @@ final class HistoryCommit implements ChangeFunction {
 
     /** Never completes with NeedsPreparation. */
     CompletableFuture<ChangeResult> run() {
+        BooleanSupplier hasMoved = writer.committer.watchCluster();
         return attempt().thenCompose(first -> {
             if (!(first instanceof ChangeResult.Indeterminate unknown) || !settlesDoubt || deadline.isOver()) {
                 return completedFuture(first);
             }
             doubt = unknown;
-            return attempt().thenApply(second -> second.isUnavailable() ? first : second);
+            return attempt().thenApply(second -> second.isUnavailable() || hasMoved.getAsBoolean() ? first : second);
         });
     }
 

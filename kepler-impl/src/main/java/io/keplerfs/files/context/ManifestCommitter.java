@@ -26,9 +26,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 
 /** Makes a value the newest of its register, and turns the result into the outcome that callers are promised. Thread-safe. */
 public record ManifestCommitter(
@@ -36,6 +39,12 @@ public record ManifestCommitter(
 
     public CompletableFuture<VersionId> newId() {
         return registers.newVersion();
+    }
+
+    /** Tells from now on whether this node has moved to another cluster. Its owners cannot tell what became of an earlier attempt. */
+    public BooleanSupplier watchCluster() {
+        Optional<UUID> before = views.clusterId();
+        return () -> before.isPresent() && !views.clusterId().equals(before);
     }
 
     /** Commits a change of a record under a new id, which the caller need not know. */

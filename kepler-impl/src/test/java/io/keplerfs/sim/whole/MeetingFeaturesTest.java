@@ -5,23 +5,32 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.CorruptFileException;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.backend.memory.DiskTables;
+import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.async.Thresholds;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.VersionId;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tells short stories in which two features, faults or orders meet. The drawn plans of {@link WorldTest} reach them only rarely. */
 @Tag("long")
@@ -66,6 +75,75 @@ class MeetingFeaturesTest {
     }
 
     @Test
+    void aNewNodeKeepsItsClusterWhenItRestarts() {
+        ClustersApart apart = new ClustersApart(1, List.of(1, 1));
+        WholeNode first = apart.nodes.get(0);
+        WholeNode second = apart.nodes.get(1);
+        apart.put(first, "one", "1");
+        apart.put(second, "other", "2");
+        apart.pass(Duration.ofSeconds(2));
+        FaultyNetwork network = apart.world.network();
+        WholeNode fresh = apart.newNode(false);
+        network.cut(second.machine(), fresh.machine());
+        network.cut(fresh.machine(), second.machine());
+        // The first cluster lets the node in, but cannot tell it so.
+        network.gate = (from, to, kind) ->
+                first.ownership().next().isPresent() && (from.equals(first.id()) || to.equals(first.id()));
+        fresh.start();
+        apart.until(() -> first.ownership().next().isPresent());
+
+        fresh.crash();
+        network.mend(second.machine(), fresh.machine());
+        network.mend(fresh.machine(), second.machine());
+        fresh.start();
+        apart.pass(Duration.ofSeconds(10));
+        network.gate = (from, to, kind) -> false;
+        apart.meet();
+        apart.pass(Duration.ofMinutes(1));
+
+        assertThat(ClustersApart.isOne(apart.nodes))
+                .as(ClusterDescription.of(apart.nodes))
+                .isTrue();
+    }
+
+    /** The appends compete, so some are in doubt when the cluster ends. */
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2})
+    void noAppendThatFailsDuringAMergeAppearsLater(long seed) {
+        ClustersApart apart = new ClustersApart(seed, List.of(4, 3));
+        apart.put(apart.nodes.get(0), "other", "1");
+        List<WholeNode> small = apart.clusters.get(1);
+        apart.await(small.get(0)
+                .cluster()
+                .changeBucketAsync(World.BUCKET, settings -> settings.withVersioning(Versioning.ON)));
+        apart.put(small.get(0), "log", "");
+        Set<String> failed = new HashSet<>();
+        small.forEach(node -> appendUntilMoved(apart, node, Simulation.clusterOf(node), 0, failed));
+
+        apart.meet();
+        apart.until(() -> ClustersApart.isOne(apart.nodes));
+        apart.pass(Duration.ofSeconds(20));
+
+        assertThat(apart.read(apart.nodes.get(0), "log").lines()).isNotEmpty().noneMatch(failed::contains);
+    }
+
+    private static void appendUntilMoved(
+            ClustersApart apart, WholeNode node, Optional<UUID> home, int number, Set<String> failed) {
+        String line = node.name() + number;
+        InputStream bytes = new ByteArrayInputStream((line + "\n").getBytes(StandardCharsets.UTF_8));
+        apart.world.when(
+                ((AsyncAppends) ClustersApart.files(node))
+                        .appendAsync("log", bytes, PutOptions.defaults(), AsyncAppends.Guard.OPEN),
+                (file, failure) -> {
+                    if (failure != null && !(failure instanceof IndeterminateException)) {
+                        failed.add(line);
+                    } else if (Simulation.clusterOf(node).equals(home)) {
+                        appendUntilMoved(apart, node, home, number + 1, failed);
+                    }
+                });
+    }
+
+    @Test
     void aNodeThatReturnsWithDamagedRowsJoinsOnceTheyAreRepaired() {
         MoveStory story = new MoveStory(2);
         story.put(0, "small", "in its manifest");
@@ -83,14 +161,15 @@ class MeetingFeaturesTest {
         story.assertReadable(0);
     }
 
-    @Test
-    void aMergedFileWithALostIndexChunkIsDamagedAndNotMissing() {
+    @ParameterizedTest
+    @ValueSource(ints = {800, 20_000})
+    void aMergedFileWithLostIndexChunksIsDamagedAndNotMissing(int numbers) {
         ClustersApart apart = new ClustersApart(1, List.of(2, 1));
         WholeNode small = apart.nodes.get(2);
         small.limits = new SimLimits(new Thresholds(ANY, ANY, ANY, ANY, 1), 64, 64, Duration.ofDays(100));
         restart(apart, small);
         apart.put(apart.nodes.get(0), "other", "1");
-        apart.put(small, "large", IntStream.range(0, 800).boxed().toList().toString());
+        apart.put(small, "large", IntStream.range(0, numbers).boxed().toList().toString());
         destroy(List.of(small), "large");
 
         apart.meet();
