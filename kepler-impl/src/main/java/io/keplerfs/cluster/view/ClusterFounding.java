@@ -373,7 +373,8 @@ public final class ClusterFounding implements ClusterEntry {
         }
         change(Optional.of(theirId), () -> {
             metAt = other.id();
-            isChoiceLasting = !isEmpty(theirs);
+            // A node without data does not tell whether its cluster has any.
+            isChoiceLasting = !isEmpty(theirs) || !other.ownsData();
             log.info("joining cluster {}, met at {}", theirId, other.label());
         });
     }

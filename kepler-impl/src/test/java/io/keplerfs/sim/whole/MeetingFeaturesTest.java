@@ -74,36 +74,57 @@ class MeetingFeaturesTest {
                 .isTrue();
     }
 
-    @Test
-    void aNewNodeKeepsItsClusterWhenItRestarts() {
+    @ParameterizedTest
+    @ValueSource(strings = {"it restarts", "it has met a node without data"})
+    void aNewNodeKeepsTheClusterThatHasLetItInAlthough(String trouble) {
         ClustersApart apart = new ClustersApart(1, List.of(1, 1));
         WholeNode first = apart.nodes.get(0);
         WholeNode second = apart.nodes.get(1);
         apart.put(first, "one", "1");
         apart.put(second, "other", "2");
+        boolean restarts = trouble.equals("it restarts");
+        if (!restarts) {
+            WholeNode visitor = apart.newNode(false);
+            visitor.ownsData = false;
+            link(apart, visitor, second, false);
+            visitor.start();
+        }
         apart.pass(Duration.ofSeconds(2));
-        FaultyNetwork network = apart.world.network();
         WholeNode fresh = apart.newNode(false);
-        network.cut(second.machine(), fresh.machine());
-        network.cut(fresh.machine(), second.machine());
+        link(apart, fresh, first, restarts);
+        link(apart, fresh, second, false);
         // The first cluster lets the node in, but cannot tell it so.
-        network.gate = (from, to, kind) ->
+        apart.world.network().gate = (from, to, kind) ->
                 first.ownership().next().isPresent() && (from.equals(first.id()) || to.equals(first.id()));
         fresh.start();
+        apart.pass(Duration.ofMillis(500));
+        link(apart, fresh, first, true);
         apart.until(() -> first.ownership().next().isPresent());
 
-        fresh.crash();
-        network.mend(second.machine(), fresh.machine());
-        network.mend(fresh.machine(), second.machine());
+        if (restarts) {
+            fresh.crash();
+        }
+        link(apart, fresh, second, true);
         fresh.start();
         apart.pass(Duration.ofSeconds(10));
-        network.gate = (from, to, kind) -> false;
+        apart.world.network().gate = (from, to, kind) -> false;
         apart.meet();
         apart.pass(Duration.ofMinutes(1));
 
-        assertThat(ClustersApart.isOne(apart.nodes))
+        assertThat(ClustersApart.isOne(List.of(first, second, fresh)))
                 .as(ClusterDescription.of(apart.nodes))
                 .isTrue();
+    }
+
+    private static void link(ClustersApart apart, WholeNode one, WholeNode other, boolean works) {
+        FaultyNetwork network = apart.world.network();
+        if (works) {
+            network.mend(one.machine(), other.machine());
+            network.mend(other.machine(), one.machine());
+        } else {
+            network.cut(one.machine(), other.machine());
+            network.cut(other.machine(), one.machine());
+        }
     }
 
     /** The appends compete, so some are in doubt when the cluster ends. */
