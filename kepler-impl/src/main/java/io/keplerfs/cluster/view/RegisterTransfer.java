@@ -190,7 +190,9 @@ public final class RegisterTransfer {
             if (othersDecide || moving.withWithdrawn(rpc.self()).next().isEmpty()) {
                 views.withdraw(moving, "its disk is full, with " + store.usage().freeBytes() + " bytes free");
             }
-        } else if (fails && moving.allMembers().stream().allMatch(rpc::reachable)) {
+        } else if (fails
+                && moving.allMembers().stream().allMatch(member -> rpc.reachable(member) || rpc.hasForgotten(member))) {
+            // A member that was put back is not worth waiting for, because it heals only after this move.
             if (pace.isAwaited()) {
                 views.withdraw(moving, "it cannot copy the registers, and the next view waits");
             } else if (store.awaitsRepair() && failingNanos >= DAMAGED_FOR.toNanos()) {

@@ -273,6 +273,29 @@ class LostRegisterStoriesTest {
         story.assertReadable(2);
     }
 
+    /** The row waits for the node, which waits for the end of the move, which waits for the row. */
+    @Test
+    void aMoveEndsAlthoughTheLastGoodRowIsOnANodeThatWasPutBack() {
+        MoveStory story = new MoveStory(3);
+        story.put(0, KEY, "content");
+        WholeNode node = story.node(2);
+        DiskContent snapshot = node.diskContent.copy();
+        story.put(2, "later", "content");
+        story.within(Duration.ofMinutes(3), () -> FaultInjector.allKnowMore(story.world.nodes, node, snapshot));
+        long since = FaultInjector.memberSince(node);
+        node.crash();
+        story.store(0).damage(KEY);
+        story.store(1).damage(KEY);
+        story.add();
+        story.within(
+                Duration.ofMinutes(1), () -> story.node(0).ownership().next().isPresent());
+
+        node.diskContent.restore(snapshot);
+        node.start();
+
+        story.within(Duration.ofMinutes(10), () -> FaultInjector.memberSince(node) > since);
+    }
+
     @Test
     void aDamagedVoteOnAnEarlierViewDoesNotHoldUpTheGrowth() {
         MoveStory story = new MoveStory(1);
