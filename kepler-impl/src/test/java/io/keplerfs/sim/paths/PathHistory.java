@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * of states that an order can lead to.
  */
 final class PathHistory {
-    /** A few seconds of a search. One that succeeds needs some thousands. */
-    private static final int MOST_STEPS = 200_000;
+    /** About half a minute of a search. Most that succeed need some thousands, unless a stalled call overlaps all others. */
+    private static final int MOST_STEPS = 2_000_000;
 
     private final List<Call> calls = new ArrayList<>();
     private long time;
