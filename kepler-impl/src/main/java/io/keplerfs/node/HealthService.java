@@ -164,7 +164,8 @@ record HealthService(
         boolean serves = answeringShare > 0;
         View view = ownership.newest();
         String members = guard.advice()
-                .orElse(reason(view, answering, full) + (answeringShare < 1 ? wayToMajority(view, answering) : ""));
+                .orElse(reason(view, answering, full)
+                        + (ownership.lacksMajority(answering) ? wayToMajority(view, answering) : ""));
         String reason = outage().map(own -> own + "; " + members).orElse(members);
         Optional<String> missing = provisioning.obstacle();
         if (serves && missing.isPresent()) {

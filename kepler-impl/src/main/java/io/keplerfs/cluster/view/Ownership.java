@@ -169,6 +169,11 @@ public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
                 isEntered && !hasEnded());
     }
 
+    /** Whether these nodes are too few to write some partition, or to agree on the next view. */
+    public boolean lacksMajority(Set<NodeId> nodes) {
+        return !isMajority(current.ring().voters(Ring.MAX_VOTERS), nodes::contains) || writableShare(nodes) < 1;
+    }
+
     /** Share of the partitions that can be written while only these nodes answer, 0 to 1. */
     public double writableShare(Set<NodeId> answering) {
         if (answering.containsAll(allMembers())) {

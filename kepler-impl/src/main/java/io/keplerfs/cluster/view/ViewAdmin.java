@@ -238,7 +238,7 @@ public record ViewAdmin(
     /** Whether the members that have not forgotten are a majority everywhere. If not, only a forced view helps. */
     public boolean canRemoveForgetful() {
         return views.ownership()
-                .filter(known -> !isMajorityLost(known, remembering(known.allMembers())))
+                .filter(known -> !known.lacksMajority(remembering(known.allMembers())))
                 .isPresent();
     }
 
@@ -351,7 +351,7 @@ public record ViewAdmin(
         boolean isLeftToTheDead = known.canBeCancelled()
                 && !named.containsAll(known.newest().owners())
                 && !known.canSettleWith(Sets.difference(named, full));
-        if (!isMajorityLost(known, remembering(named)) && !isLeftToTheDead) {
+        if (!known.lacksMajority(remembering(named)) && !isLeftToTheDead) {
             throw new PreconditionFailedException(views.suspension()
                     .map(why -> "Run the command on the survivor, not on this replacement: " + why)
                     .orElse(
@@ -371,11 +371,6 @@ public record ViewAdmin(
             }
         }
         return "";
-    }
-
-    private static boolean isMajorityLost(Ownership known, Set<NodeId> named) {
-        List<NodeId> voters = known.current().ring().voters(Ring.MAX_VOTERS);
-        return !Ownership.isMajority(voters, named::contains) || known.writableShare(named) < 1;
     }
 
     private boolean isDead(NodeId node) {

@@ -7,6 +7,7 @@ import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.ListOptions;
+import io.keplerfs.NodeHealth;
 import io.keplerfs.PutOptions;
 import io.keplerfs.backend.memory.DiskTables;
 import io.keplerfs.base.async.AsyncAppends;
@@ -162,6 +163,26 @@ class MeetingFeaturesTest {
                         appendUntilMoved(apart, node, home, number + 1, failed);
                     }
                 });
+    }
+
+    /** Each file still has two replicas in the other zones, but no view can be agreed. */
+    @Test
+    void healthNamesTheForcedViewIfALostZoneHadHalfOfTheVoters() {
+        ClustersApart apart = new ClustersApart(1, List.of(4));
+        for (WholeNode node : apart.nodes) {
+            node.zone = "zone " + apart.nodes.indexOf(node) % 3;
+            restart(apart, node);
+        }
+        apart.pass(Duration.ofSeconds(30));
+        apart.nodes.get(0).crash();
+        apart.nodes.get(3).crash();
+        apart.pass(Duration.ofSeconds(15));
+
+        NodeHealth health =
+                apart.await(apart.nodes.get(1).cluster().statusAsync()).health();
+
+        assertThat(health.writableShare()).isEqualTo(1);
+        assertThat(health.reason()).contains("kepler force-view");
     }
 
     @Test
