@@ -32,16 +32,16 @@ class MirrorSimulationTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = ';', textBlock = """
-            CURSOR_BEFORE_DELIVERY; 30; at rest|no event
-            NO_SECOND_READ; 17; at rest
-            HEALED_NODE_IS_A_WITNESS; -1; a follower has stopped
+            CURSOR_BEFORE_DELIVERY; 13; at rest|no event
+            NO_SECOND_READ; 20; at rest
+            HEALED_NODE_IS_A_WITNESS; 20; a follower has stopped
             IGNORE_CLAIM; 1; the backup has lost
             IGNORE_MARKS; 5; the backup has lost .* put back
             PAUSE_IS_NOT_AWAITED; 0; after the pause, a running node
             PERMIT_NEVER_ENDS; 4; after the pause, a frozen node
             """)
     void aPlantedBugIsFound(String bug, long knownSeed, String violation) {
-        PlantedWorldBugsTest.assumeChosen(bug, knownSeed);
+        PlantedWorldBugsTest.assumeChosen(bug);
         Patch.named(bug)
                 .plant()
                 .inPlace()

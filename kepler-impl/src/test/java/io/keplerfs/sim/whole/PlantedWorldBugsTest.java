@@ -35,7 +35,7 @@ class PlantedWorldBugsTest {
             DAMAGED_REGISTER_STAYS,              13
             """)
     void aDrawnPlanFindsTheBug(String bug, long recorded) {
-        assumeChosen(bug, recorded);
+        assumeChosen(bug);
         PatchedCode planted = Patch.named(bug).plant().inPlace();
         Seeds.hunt(bug, recorded, MOST_SEEDS, seed -> {
             List<String> found = planted.call(() -> new Simulation(Plan.of(seed)).run());
@@ -65,7 +65,7 @@ class PlantedWorldBugsTest {
             DRAIN_TRUSTS_REGISTERS,           3, SHRINK DAMAGED_ROW,                38, is lost|does not end
             NO_REPAIR_FROM_DRAINING_NODES,    3, SHRINK DAMAGED_ROW,                 2, is lost|does not end
             CANCEL_DROPS_THE_GOOD_REPLICA,    2, CANCEL DAMAGED_ROW,                 4, is lost|does not end
-            DRAINED_NODE_KEEPS_FAST_WRITES,   3, SHRINK FAST_WRITES SLOW_PEER hasty, 7, not linearizable: fast
+            DRAINED_NODE_KEEPS_FAST_WRITES,   3, SHRINK FAST_WRITES SLOW_PEER hasty, 13, not linearizable: fast
             ORDER_TRUSTS_AN_OLD_VIEW,         4, CANCEL PAUSE PARTITION,             0, a cancel is agreed
             SKIPPED_OWNER_IS_NOT_ASKED,       3, STOP HICCUP,                        0, a put fails although
             EXPIRY_TRUSTS_THE_ID,             3, EXPIRY CLOCK_JUMP,                  0, is lost|not linearizable
@@ -78,7 +78,7 @@ class PlantedWorldBugsTest {
             SUMMARY_AT_LEVEL_ONE,             5, OLD_RELEASE UPDATE CONDITIONS,      0, old release
             """)
     void aFixedPlanFindsTheBug(String bug, int nodes, String subjects, long recorded, String violation) {
-        assumeChosen(bug, recorded);
+        assumeChosen(bug);
         Optional<PatchedCode> planted = nodeBug(bug) == PlantedNodeBug.NONE
                 ? Optional.of(Patch.named(bug).plant().inPlace())
                 : Optional.empty();
@@ -96,9 +96,8 @@ class PlantedWorldBugsTest {
         });
     }
 
-    /** {@code -Dbug=REGEX} runs only some of the bugs. A bug with the seed -1 is not found yet, and runs only in a search. */
-    static void assumeChosen(String bug, long recorded) {
-        Assumptions.assumeTrue(recorded >= 0 || Boolean.getBoolean("seeds.search"), "no seed is known to find " + bug);
+    /** {@code -Dbug=REGEX} runs only some of the bugs. */
+    static void assumeChosen(String bug) {
         Assumptions.assumeTrue(bug.matches(System.getProperty("bug", ".*")));
     }
 
