@@ -3,8 +3,11 @@ package io.keplerfs.base.wire;
 import com.google.common.collect.Maps;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import com.google.gson.stream.JsonWriter;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -12,18 +15,18 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Writes and reads the JSON of one type. Writing builds no tree, because a page has a thousand files. Immutable. */
 public final class Codec<T> {
-    public static final Codec<String> TEXT = new Codec<>(JsonText::value, JsonElement::getAsString);
-    public static final Codec<Boolean> BOOLEAN =
-            new Codec<>((out, flag) -> out.json(flag.toString()), JsonElement::getAsBoolean);
+    public static final Codec<String> TEXT = new Codec<>(JsonWriter::value, JsonElement::getAsString);
+    public static final Codec<Boolean> BOOLEAN = new Codec<>(JsonWriter::value, JsonElement::getAsBoolean);
     public static final Codec<Integer> INT =
             new Codec<>((out, number) -> out.value(number.longValue()), JsonElement::getAsInt);
     public static final Codec<Long> LONG =
             new Codec<>((out, number) -> out.value(number.longValue()), JsonElement::getAsLong);
     public static final Codec<Double> DOUBLE =
-            new Codec<>((out, number) -> out.json(number.toString()), JsonElement::getAsDouble);
+            new Codec<>((out, number) -> out.jsonValue(number.toString()), JsonElement::getAsDouble);
     public static final Codec<Map<String, String>> PAIRS = new Codec<>(Codec::writePairs, Codec::readPairs);
     public static final Codec<Map<String, String>> SORTED_PAIRS = PAIRS.map(TreeMap::new, pairs -> pairs);
     public static final Codec<Instant> TIME = TEXT.map(JsonTime::format, Instant::parse);
@@ -35,7 +38,7 @@ public final class Codec<T> {
 
     /** Writes one value. */
     public interface Writer<T> {
-        void write(JsonText out, T value);
+        void write(JsonWriter out, T value) throws IOException;
     }
 
     public Codec(Writer<T> writer, Function<JsonElement, T> reader) {
@@ -56,7 +59,8 @@ public final class Codec<T> {
     /** An object that is converted as a tree, such as one that requests also carry, and whose reader is strict. */
     public static <T> Codec<T> ofTree(Function<T, JsonObject> writer, Function<JsonObject, T> reader) {
         return new Codec<>(
-                (out, value) -> out.json(writer.apply(value).toString()), json -> reader.apply(json.getAsJsonObject()));
+                (out, value) -> out.jsonValue(writer.apply(value).toString()),
+                json -> reader.apply(json.getAsJsonObject()));
     }
 
     /** A constant as a word such as {@code anti-entropy}. */
@@ -100,9 +104,10 @@ public final class Codec<T> {
 
     /** Returns the JSON as one line, with its line feed. */
     public String write(T value) {
-        JsonText text = new JsonText();
-        write(text, value);
-        return text.endLine();
+        TextWriter text = new TextWriter();
+        write(new JsonWriter(text), null, value);
+        text.write('\n');
+        return text.toString();
     }
 
     /** As {@link #write(Object)}, without the line feed. */
@@ -129,11 +134,16 @@ public final class Codec<T> {
         return reader.apply(json);
     }
 
-    void write(JsonText out, T value) {
-        writer.write(out, value);
+    /** @param name of the field, or null for a value that stands alone */
+    void write(JsonWriter out, @Nullable String name, T value) {
+        try {
+            writer.write(name == null ? out : out.name(name), value);
+        } catch (IOException impossible) {
+            throw new UncheckedIOException("text in memory cannot fail to be written", impossible);
+        }
     }
 
-    private static void writePairs(JsonText out, Map<String, String> pairs) {
+    private static void writePairs(JsonWriter out, Map<String, String> pairs) throws IOException {
         out.beginObject();
         for (Map.Entry<String, String> pair : pairs.entrySet()) {
             out.name(pair.getKey()).value(pair.getValue());

@@ -1,6 +1,7 @@
 package io.keplerfs.base.wire;
 
 import com.google.gson.JsonObject;
+import com.google.gson.stream.JsonWriter;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -37,18 +38,18 @@ public interface Fields<T> {
         }
     }
 
-    record Writing<T>(JsonText out, T value) implements Fields<T> {
+    record Writing<T>(JsonWriter out, T value) implements Fields<T> {
         @Override
         public <V> V field(String name, Function<T, V> getter, Codec<V> codec) {
             V part = getter.apply(value);
-            codec.write(out.name(name), part);
+            codec.write(out, name, part);
             return part;
         }
 
         @Override
         public <V> Optional<V> optional(String name, Function<T, Optional<V>> getter, Codec<V> codec) {
             Optional<V> part = getter.apply(value);
-            part.ifPresent(present -> codec.write(out.name(name), present));
+            part.ifPresent(present -> codec.write(out, name, present));
             return part;
         }
 
