@@ -31,7 +31,7 @@ class PlantedWorldBugsTest {
     @CsvSource(textBlock = """
             DRAIN_FORGETS_FORMER_CLUSTER,      3871
             EVICTION_COUNTS_AS_HANDOVER,        140
-            FORCED_VIEW_DROPS_GAINED_REGISTERS,  74
+            FORCED_VIEW_DROPS_GAINED_REGISTERS, 601
             DAMAGED_REGISTER_STAYS,              13
             """)
     void aDrawnPlanFindsTheBug(String bug, long recorded) {
