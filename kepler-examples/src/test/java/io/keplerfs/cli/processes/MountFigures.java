@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Measures the same calls of one thread on a bucket, through the remote client, and on a {@link SeaweedMount}. Each has three nodes.
- * The two alternate within each round. It needs the program {@code weed}, Linux and FUSE, and takes about four minutes.
+ * The two alternate within each round. It needs the program {@code weed}, Linux and FUSE, and takes more than five minutes.
  *
  * <p>Options: {@code -Drounds=5 -Dcalls=150 -Dwarmups=5 -Drows=write,append}. A round makes so many calls for each row. The bucket gets
  * so many rounds to warm up, and the mount, which has no JIT compiler, gets one. All rows run by default. {@code -Djvm} adds options
