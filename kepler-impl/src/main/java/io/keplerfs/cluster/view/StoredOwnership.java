@@ -24,9 +24,9 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>A node whose membership was interrupted ({@link ViewMember#joinedEpoch} differs) sets all its registers aside. From
  *       the first page on it answers in no earlier stage, not even after a restart.
- *   <li>A survivor of a forced view keeps all its registers, because their owners may be the nodes that were lost.
+ *   <li>A member keeps all its registers in a forced view and when another member is lost, because their owners may be gone.
  *   <li>Any other node removes the registers of the partitions that it gains. Its present stage needs none of them, and their
- *       owners have them since the view settled that moved them. It sets them aside if such an owner may be lost.
+ *       owners have them since the view settled that moved them. A node that was no member before sets them aside.
  * </ul>
  */
 final class StoredOwnership {
@@ -93,13 +93,12 @@ final class StoredOwnership {
             Store.Transaction tables, @Nullable Ownership before, Ownership after, @Nullable RegisterKey cursor) {
         if (before == null || before.stage() != after.stage()) {
             Optional<ViewMember> me = after.member(self);
-            boolean mayBeLastCopy = before == null
-                    || me.filter(member -> member.joinedEpoch() == memberSince(tables))
-                            .isEmpty()
-                    || mayHaveLostMember(before, after);
-            Optional<RegisterKey> next = me.filter(member -> wasInterrupted(tables, member) || !keepsAll(after))
+            Optional<Ownership> asMember = me.filter(member -> member.joinedEpoch() == memberSince(tables))
+                    .flatMap(member -> Optional.ofNullable(before));
+            boolean keepsAll = keepsAll(asMember, after);
+            Optional<RegisterKey> next = me.filter(member -> wasInterrupted(tables, member) || !keepsAll)
                     .flatMap(member -> outdated(tables, member, before, after))
-                    .flatMap(partitions -> clear(tables, after, partitions, mayBeLastCopy, cursor));
+                    .flatMap(partitions -> clear(tables, after, partitions, asMember.isEmpty(), cursor));
             if (next.isPresent()) {
                 return next;
             }
@@ -122,9 +121,13 @@ final class StoredOwnership {
     /**
      * Whether this node keeps its registers of the partitions that it gains, because they may be the only good replicas. None of them
      * outlives a tombstone, because a member removes its row when it agrees to a sweep.
+     *
+     * @param before the last stage of this node, if it has been a member ever since
      */
-    private boolean keepsAll(Ownership after) {
-        return after.current().isBridge() || returnsToSoleOwner(after);
+    private boolean keepsAll(Optional<Ownership> before, Ownership after) {
+        return after.current().isBridge()
+                || returnsToSoleOwner(after)
+                || before.filter(known -> mayHaveLostMember(known, after)).isPresent();
     }
 
     /** Whether a drain is cancelled that has left one replica of each register. The owner may not have read its own yet. */

@@ -114,9 +114,9 @@ class StoredOwnershipTest {
     }
 
     @Test
-    void aMemberThatMissedViewsKeepsOwnedRowsAndSetsAsideThoseItGains() {
+    void aMemberKeepsOwnedRowsAndRemovesThoseThatItGainsInADrain() {
         Ownership before = Ownership.settled(view(3, 2, 1, 2, 3, 4, 5, 6));
-        Ownership after = Ownership.settled(view(6, 2, 1, 3, 4, 6));
+        Ownership after = draining(before, 2, 5);
         enter(null, before);
         fill();
 
@@ -129,32 +129,55 @@ class StoredOwnershipTest {
         assertThat(kept()).hasSizeLessThan(65);
     }
 
-    /** Enters the stage, and returns how many rows that has set aside. */
-    private long setAsideBy(Ownership before, Ownership after) {
+    private static Ownership draining(Ownership settled, long... numbers) {
+        List<ViewMember> members = settled.current().members().stream()
+                .map(member -> member.withDraining(
+                        LongStream.of(numbers).anyMatch(number -> member.id().equals(id(number)))))
+                .toList();
+        return settled.movingTo(settled.current().successor(members));
+    }
+
+    @Test
+    void rowsOfPartitionsThatComeBackInADrainAreNotSetAside() {
+        Ownership before = Ownership.settled(view(3, 2, 1, 2, 3, 4));
         enter(null, before);
         fill();
+
         long aside = store.write(tables -> {
                     Store.Transaction watched = mock(Store.Transaction.class, delegatesTo(tables));
-                    assertThat(stored.enter(watched, before, after, null)).isEmpty();
+                    assertThat(stored.enter(watched, before, draining(before, 1), null))
+                            .isEmpty();
                     return mockingDetails(watched).getInvocations().stream()
                             .filter(call -> call.getMethod().getName().equals("setAsideRegister"))
                             .count();
                 })
                 .join();
+
         assertThat(kept()).hasSizeLessThan(65);
-        return aside;
+        assertThat(aside).isZero();
     }
 
     @Test
-    void rowsOfPartitionsThatComeBackAreSetAsideOnlyIfAnOwnerMayBeLost() {
-        View four = view(3, 2, 1, 2, 3, 4);
-        Ownership before = Ownership.settled(four);
-        List<ViewMember> drained = four.members().stream()
-                .map(member -> member.withDraining(member.id().equals(id(1))))
-                .toList();
+    void aMemberKeepsTheRowsThatItGainsFromAnEvictedNode() {
+        Ownership before = Ownership.settled(view(3, 2, 1, 2, 3, 4));
+        enter(null, before);
+        fill();
 
-        assertThat(setAsideBy(before, before.movingTo(four.successor(drained)))).isZero();
-        assertThat(setAsideBy(before, before.movingTo(view(4, 2, 2, 3, 4)))).isPositive();
+        enter(before, before.movingTo(view(4, 2, 2, 3, 4)));
+
+        assertThat(kept()).hasSize(65);
+    }
+
+    /** One of these views may have evicted an owner. */
+    @Test
+    void aMemberThatMissedViewsKeepsTheRowsThatItGains() {
+        Ownership before = Ownership.settled(view(3, 2, 1, 2, 3, 4, 5, 6));
+        enter(null, before);
+        fill();
+
+        enter(before, draining(Ownership.settled(view(6, 2, 1, 2, 3, 4, 5, 6)), 2, 5));
+
+        assertThat(kept()).hasSize(65);
     }
 
     @Test
@@ -202,9 +225,9 @@ class StoredOwnershipTest {
     }
 
     @Test
-    void aMemberSetsGainedShardsAsideInPagesAndAnswersInItsOldStageMeanwhile() {
+    void aMemberRemovesGainedShardsInPagesAndAnswersInItsOldStageMeanwhile() {
         Ownership before = Ownership.settled(view(3, 2, 1, 2, 3, 4, 5, 6));
-        Ownership after = Ownership.settled(view(6, 2, 1, 3, 4, 6));
+        Ownership after = draining(before, 2, 5);
         enter(null, before);
         fillShards();
         List<RegisterKey> staying = kept().stream()

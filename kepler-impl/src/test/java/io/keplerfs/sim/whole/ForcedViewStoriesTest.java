@@ -72,6 +72,26 @@ class ForcedViewStoriesTest {
         assertThat(story.wrongFiles(survivors.get(0))).isEmpty();
     }
 
+    /** The eviction gives the former owner some partitions back, but too few of their owners are left to copy them from. */
+    @Test
+    void aFormerOwnerKeepsItsFilesIfAnEvictionComesBeforeTheForcedView() {
+        Story story = new Story(3);
+        story.join();
+        story.join();
+        story.world.awaitOne(story.world.nodes);
+        List<WholeNode> survivors = story.nodes(0, 1);
+        story.nodes(3, 5).forEach(WholeNode::crash);
+        story.world.pass(Duration.ofMinutes(1));
+        // It has freed the registers of which a majority of the owners still answers.
+        story.files.keySet().retainAll(story.keysOn(survivors));
+        var unused = views(story.node(0)).evictAsync(story.node(4).id());
+        story.until(survivors, known -> known.next().isPresent());
+
+        story.loseAllBut(survivors);
+
+        assertThat(story.wrongFiles(survivors.get(0))).isEmpty();
+    }
+
     @Test
     void theOutdatedRowsOfADrainingSurvivorUndoNoWriteThatAnotherSurvivorHas() {
         Story story = new Story(3);
