@@ -3,6 +3,7 @@ package io.keplerfs.sim.whole;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.reflect.Reflection;
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.DiskFullException;
 import io.keplerfs.spi.ForwardingStore;
@@ -10,6 +11,8 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -113,12 +116,17 @@ final class TroubledStore extends ForwardingStore {
 
     @Override
     public <T> CompletableFuture<T> write(Function<Transaction, T> transaction) {
-        return super.write(tables -> transaction.apply(checking(Transaction.class, tables)));
+        return asOnDisk(super.write(tables -> transaction.apply(checking(Transaction.class, tables))));
     }
 
     @Override
     public <T> CompletableFuture<T> read(Function<Snapshot, T> query) {
-        return super.read(tables -> query.apply(checking(Snapshot.class, tables)));
+        return asOnDisk(super.read(tables -> query.apply(checking(Snapshot.class, tables))));
+    }
+
+    /** The store on disk reports damage as an IOException. */
+    private static <T> CompletableFuture<T> asOnDisk(CompletableFuture<T> call) {
+        return call.exceptionallyCompose(Futures.translate(UncheckedIOException.class, UncheckedIOException::getCause));
     }
 
     @Override
@@ -137,7 +145,7 @@ final class TroubledStore extends ForwardingStore {
         }
         return Reflection.newProxy(type, (proxy, method, arguments) -> {
             if (failsScans && method.getName().equals("registersAfter")) {
-                throw new IllegalStateException("meta.db cannot be read");
+                throw new UncheckedIOException(new IOException("meta.db cannot be read"));
             }
             try {
                 Object found = method.invoke(tables, arguments);
@@ -154,7 +162,7 @@ final class TroubledStore extends ForwardingStore {
             all.forEach(this::check);
         } else if (found instanceof RegisterRow row && damaged.containsKey(row.key())) {
             noticed.add(row.key());
-            throw new IllegalStateException("the row of " + row.key() + " does not match its checksum");
+            throw new UncheckedIOException(new IOException("the row of " + row.key() + " does not match its checksum"));
         }
     }
 
