@@ -230,9 +230,12 @@ record HealthService(
         }
         if (view.owners().stream().anyMatch(full::contains)
                 && view.owners().size() < view.members().size()) {
-            reasons.add(
-                    "a drain cannot end while an owner has no room. Make room, or keep all nodes with: kepler shrink --keep "
-                            + view.members().stream().map(ViewMember::label).collect(Collectors.joining(",")));
+            // The same move would be cancelled again.
+            String otherWay = views.isAfterCancel(view)
+                    ? ""
+                    : ", or keep all nodes with: kepler shrink --keep "
+                            + view.members().stream().map(ViewMember::label).collect(Collectors.joining(","));
+            reasons.add("a drain cannot end while an owner has no room. Make room" + otherWay);
         }
         return reasons.isEmpty() ? "all members answer" : String.join("; ", reasons);
     }

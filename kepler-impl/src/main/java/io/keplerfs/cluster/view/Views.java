@@ -69,6 +69,7 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     private volatile @Nullable Ownership applied;
 
     private volatile @Nullable View viewBefore;
+    private volatile @Nullable View viewAfterCancel;
     private volatile @Nullable UUID clusterId;
     private volatile Optional<String> suspension = Optional.empty();
     private volatile CompletableFuture<Ownership> whenKnown = new CompletableFuture<>();
@@ -257,6 +258,11 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     /** Returns the cluster that this node is in or wants to join. Empty if there is none. Thread-safe. */
     public Optional<UUID> clusterId() {
         return Optional.ofNullable(clusterId);
+    }
+
+    /** Whether this view has ended a move that was cancelled. False after a restart. Thread-safe. */
+    public boolean isAfterCancel(View view) {
+        return view.equals(viewAfterCancel);
     }
 
     /** The owners in the view before the current one, which may still have its chunks. Empty after a restart. Thread-safe. */
@@ -563,6 +569,7 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
                     now.newest().level().number());
         }
         if (before != null && before.canBeCancelled() && now.current().equals(before.viewAfterCancel())) {
+            viewAfterCancel = now.current();
             log.warn(
                     "the move to {} is cancelled, because new owners cannot take their data. Their logs tell why. Nodes that were "
                             + "joining leave the cluster, and join again when they are restarted",

@@ -206,6 +206,18 @@ class StuckMoveStoriesTest {
         assertServes(story);
     }
 
+    @Test
+    void healthDoesNotAdviseTheJoinThatWasJustCancelled() {
+        MoveStory story = withFiles(1);
+        story.add();
+        story.within(Duration.ofSeconds(30), () -> known(story, 0).next().isPresent());
+        story.store(0).fillUpTo(NO_ROOM);
+        story.store(1).fillUpTo(NO_ROOM);
+        story.awaitSettled(1, 2);
+
+        assertThat(story.health(0).reason()).contains("a drain cannot end").doesNotContain("--keep");
+    }
+
     /** A join of a full node, during which an owner dies that could have settled the view instead. */
     private static MoveStory joinLeftToDeadOwner() {
         MoveStory story = withFiles(3);
