@@ -133,15 +133,19 @@ final class Losses {
                 .forEach(row -> excuse(forgotten, nameOf(row.key())));
     }
 
-    /** Fast writes, and the files of a former cluster. The other owners of those may have set theirs aside. */
+    /** The other owners of a former cluster may have set their registers aside. */
     private void excuseUndelivered(WholeNode node) {
-        Stream.concat(
-                        pendingOf(node).stream().map(PendingWriteRow::key),
-                        formerRowsOf(node).map(RegisterRow::key))
-                .forEach(key -> excuse(forgotten, nameOf(key)));
+        undeliveredBy(node).forEach(key -> excuse(forgotten, nameOf(key)));
     }
 
-    private Stream<RegisterRow> formerRowsOf(WholeNode node) {
+    /** Fast writes, and the files of a former cluster. */
+    Stream<RegisterKey> undeliveredBy(WholeNode node) {
+        return Stream.concat(
+                pendingOf(node).stream().map(PendingWriteRow::key),
+                formerRowsOf(node).map(RegisterRow::key));
+    }
+
+    Stream<RegisterRow> formerRowsOf(WholeNode node) {
         List<RegisterRow> rows = new ArrayList<>();
         if (Simulation.clusterOf(node).filter(run.invariants::hasEnded).isPresent()) {
             rows.addAll(rowsOf(node));
@@ -163,10 +167,12 @@ final class Losses {
         return rows.stream();
     }
 
+    /** A replica that no file references is garbage, which its node may collect at any time. */
     private void excuseChunk(List<WholeNode> lost, ChunkId chunk) {
         boolean isElsewhere = run.owners().stream()
                 .anyMatch(other -> !lost.contains(other)
                         && other.diskContent.hasGood(chunk)
+                        && !other.onDisk(tables -> tables.pins(chunk)).isEmpty()
                         && run.newestAround(other)
                                 .filter(known -> known.newest().departed().contains(other.id()))
                                 .isEmpty()

@@ -3,6 +3,7 @@ package io.keplerfs.sim.whole;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
 import io.keplerfs.Bucket;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
@@ -12,6 +13,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.spi.RegisterKey;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -23,6 +25,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 
 /**
  * Empties a bucket, deletes it and makes it anew, while clients write to it. Each write has a key of its own.
@@ -113,12 +116,14 @@ final class NamesakeWorkload implements Workload {
         if (phase == Phase.DELETING) {
             boolean separates =
                     client.nodes().stream().allMatch(node -> node.level().has(FormatLevel.TWO));
+            Set<String> unseen = yetToArrive();
             delete(cluster);
             world.note("bucket deleted", BUCKET);
             write(2);
-            ofNamesakes = Set.copyOf(
+            ofNamesakes = Set.copyOf(Sets.difference(
                     Maps.filterValues(writes, write -> separates && write.call().isDone())
-                            .keySet());
+                            .keySet(),
+                    unseen));
             phase = Phase.CREATING;
         }
         if (phase == Phase.CREATING) {
@@ -129,6 +134,20 @@ final class NamesakeWorkload implements Workload {
             writeEverywhere();
         }
         return true;
+    }
+
+    /** The files of nodes that were stopped during a merge. They arrive in whichever bucket has the name, or bring their own. */
+    private Set<String> yetToArrive() {
+        return run.owners().stream()
+                .flatMap(node -> run.losses.undeliveredBy(node).filter(key -> isOfMerge(node, key.key())))
+                .map(RegisterKey::key)
+                .collect(Collectors.toSet());
+    }
+
+    private boolean isOfMerge(WholeNode node, String key) {
+        return writes.containsKey(key)
+                && (writes.get(key).cluster().filter(run.invariants::hasEnded).isPresent()
+                        || run.losses.formerRowsOf(node).findAny().isPresent());
     }
 
     private void delete(KeplerCluster cluster) throws IOException {
