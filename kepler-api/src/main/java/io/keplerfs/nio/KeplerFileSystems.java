@@ -33,8 +33,9 @@ public final class KeplerFileSystems {
     private KeplerFileSystems() {}
 
     /**
-     * Makes a thread-safe file system over a bucket of a node or of a remote client. Does no I/O. Closing it discards what open
-     * writers have written, and leaves the node or the client open. Its URIs and URLs work in this JVM while it is open.
+     * Makes a thread-safe file system over a bucket of a node or of a remote client. Does no I/O. Closing it stores the bytes of open
+     * appenders, discards what other open writers have written, and leaves the node or the client open. Its URIs and URLs work in this JVM
+     * while it is open.
      */
     public static FileSystem of(Bucket bucket) {
         return new BucketFileSystem("", bucket);
