@@ -345,13 +345,18 @@ final class MirrorWorkload implements Workload, FaultySite.Faults {
             snapshots.keySet().forEach(WholeNode::start);
         }
         stops.clear();
-        skipAWeek();
-        boolean hasStopped = world.becomesTrue(() -> stops.containsKey(OFFSITE), AT_REST_WITHIN);
+        // A comparison that had begun before the snapshot may have passed the newer copies already.
+        boolean hasStopped = stopsAfterAWeek() || stopsAfterAWeek();
         if (!copies().entrySet().containsAll(before.entrySet())) {
             world.violation("the backup has lost a file to a cluster that was " + how);
         } else if (!hasStopped) {
             world.violation("the mirror of a cluster that was " + how + " has not stopped");
         }
+    }
+
+    private boolean stopsAfterAWeek() {
+        skipAWeek();
+        return world.becomesTrue(() -> stops.containsKey(OFFSITE), AT_REST_WITHIN);
     }
 
     /** A follower whose target is down reads no page, so it misses the view that lacks the node. */
