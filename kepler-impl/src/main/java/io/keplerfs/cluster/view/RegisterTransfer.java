@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -190,9 +191,7 @@ public final class RegisterTransfer {
             if (othersDecide || moving.withWithdrawn(rpc.self()).next().isEmpty()) {
                 views.withdraw(moving, "its disk is full, with " + store.usage().freeBytes() + " bytes free");
             }
-        } else if (fails
-                && moving.allMembers().stream().allMatch(member -> rpc.reachable(member) || rpc.hasForgotten(member))) {
-            // A member that was put back is not worth waiting for, because it heals only after this move.
+        } else if (fails && !lacksOwner(moving)) {
             if (pace.isAwaited()) {
                 views.withdraw(moving, "it cannot copy the registers, and the next view waits");
             } else if (store.awaitsRepair() && failingNanos >= DAMAGED_FOR.toNanos()) {
@@ -200,6 +199,12 @@ public final class RegisterTransfer {
                 views.withdraw(moving, "it cannot copy the registers before its damaged metadata is repaired");
             }
         }
+    }
+
+    /** A draining member takes no part in the move. One that was put back is not worth waiting for, because it heals only afterwards. */
+    private boolean lacksOwner(Ownership moving) {
+        return Stream.concat(moving.current().owners().stream(), moving.newest().owners().stream())
+                .anyMatch(owner -> !rpc.reachable(owner) && !rpc.hasForgotten(owner));
     }
 
     private boolean hasLostPatience() {

@@ -43,6 +43,27 @@ class DamagedRowStoryTest {
         story.assertReadable(0);
     }
 
+    /** The dead node may have the only good replica of the row, so nobody gives the row up until that node is evicted. */
+    @Test
+    void aDeadDrainingNodeCanBeEvictedWhileTheRowOfTheSoleOwnerHoldsUpAMove() {
+        MoveStory story = new MoveStory(2);
+        story.putSmallFiles(1);
+        story.store(0).damage("small 0");
+        story.views(0).drainAsync(story.node(1).id());
+        story.awaitSettled(1, 2);
+        story.node(1).crash();
+        story.add();
+        story.within(
+                Duration.ofSeconds(30), () -> story.node(0).ownership().next().isPresent());
+        story.world.pass(Duration.ofSeconds(30));
+
+        story.views(0).evictAsync(story.node(1).id());
+
+        story.within(
+                Duration.ofMinutes(2),
+                () -> !story.node(0).ownership().newest().has(story.node(1).id()));
+    }
+
     @Test
     void aCancelledDrainKeepsTheReplicaThatTheSoleOwnerNeeds() {
         MoveStory story = new MoveStory(2);

@@ -411,7 +411,9 @@ final class FileWorkload implements Workload {
     private CompletableFuture<?> written(Call call, CompletableFuture<?> answer) {
         KeyHistory file = call.file;
         return track(answer, (result, failure) -> {
-            end(call, resultOf(call, failure));
+            Result outcome = resultOf(call, failure);
+            // In the other cluster, a condition does not see a file that has yet to arrive.
+            end(call, outcome == Result.REFUSED && !isAtHome(file.home) ? Result.NOTHING : outcome);
             call.wasApart = run.areApart();
             // The call may have taken effect in the other cluster, which has not seen the earlier writes yet.
             file.hasRivals |= !isAtHome(file.home)
