@@ -48,6 +48,9 @@ final class NamesakeWorkload implements Workload {
     /** The writes that had begun when the present bucket was found created. */
     private Set<String> earlier = Set.of();
 
+    /** Whether an attempt to delete the last bucket has begun below level 2. */
+    private boolean isDeletedAtLevelOne;
+
     private enum Phase {
         CREATING,
         IN_USE,
@@ -114,8 +117,8 @@ final class NamesakeWorkload implements Workload {
     /** Goes on from where the last attempt has failed, until the bucket is in use. */
     private boolean advance(KeplerCluster cluster) throws IOException {
         if (phase == Phase.DELETING) {
-            boolean separates =
-                    client.nodes().stream().allMatch(node -> node.level().has(FormatLevel.TWO));
+            boolean separates = client.nodes().stream().allMatch(NamesakeWorkload::separatesNamesakes);
+            isDeletedAtLevelOne |= !separates;
             Set<String> unseen = yetToArrive();
             delete(cluster);
             world.note("bucket deleted", BUCKET);
@@ -130,10 +133,19 @@ final class NamesakeWorkload implements Workload {
             cluster.createBucket(BUCKET);
             world.note("bucket created", BUCKET);
             earlier = Set.copyOf(writes.keySet());
+            if (isDeletedAtLevelOne && client.nodes().stream().anyMatch(NamesakeWorkload::separatesNamesakes)) {
+                // The puts that raced with the delete have succeeded, and the new bucket does not inherit them.
+                deleted.addAll(earlier);
+            }
+            isDeletedAtLevelOne = false;
             phase = Phase.IN_USE;
             writeEverywhere();
         }
         return true;
+    }
+
+    private static boolean separatesNamesakes(WholeNode node) {
+        return node.level().has(FormatLevel.TWO);
     }
 
     /** The files of nodes that were stopped during a merge. They arrive in whichever bucket has the name, or bring their own. */
