@@ -28,6 +28,7 @@ public final class Ring {
     private final int replication;
     private final int partitionBits;
     private final List<List<NodeId>> owners;
+    private final byte[] rangeLengths;
     private final Map<NodeId, Double> shares;
     private final List<NodeId> voters;
 
@@ -37,6 +38,7 @@ public final class Ring {
         this.partitionBits = partitionBits;
         RingWalk walk = new RingWalk(members);
         this.owners = owners(walk);
+        this.rangeLengths = rangeLengths();
         this.shares = shares();
         this.voters = walk.pick(0, Math.min(MAX_VOTERS, members.size()));
     }
@@ -82,6 +84,15 @@ public final class Ring {
         return table;
     }
 
+    private byte[] rangeLengths() {
+        byte[] lengths = new byte[partitions()];
+        for (int at = lengths.length - 1; at >= 0; at--) {
+            boolean goesOn = at + 1 < lengths.length && owners.get(at + 1).equals(owners.get(at));
+            lengths[at] = (byte) (goesOn ? Math.min(64, lengths[at + 1] + 1) : 1);
+        }
+        return lengths;
+    }
+
     private Map<NodeId, Double> shares() {
         Map<NodeId, Integer> copies = new HashMap<>();
         owners.forEach(list -> list.forEach(owner -> copies.merge(owner, 1, Integer::sum)));
@@ -107,11 +118,7 @@ public final class Ring {
 
     /** Returns the first partition after this one that has other owners. It looks no further than 64 partitions. */
     public int rangeEnd(int partition) {
-        int end = partition + 1;
-        while (end < Math.min(partitions(), partition + 64) && owners(end).equals(owners(partition))) {
-            end++;
-        }
-        return end;
+        return partition + rangeLengths[partition];
     }
 
     /** Returns the partition of a chunk. */
