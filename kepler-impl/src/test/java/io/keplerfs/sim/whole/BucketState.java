@@ -3,6 +3,7 @@ package io.keplerfs.sim.whole;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
@@ -10,6 +11,7 @@ import io.keplerfs.ForbiddenException;
 import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.io.InputStream;
@@ -41,11 +43,23 @@ record BucketState(BucketSettings settings, Map<String, List<Version>> histories
         }
     }
 
+    /** A node that was cut off may have missed the end of a restore. A listing does not come from its cache, but may leave out long notes. */
+    private static BucketSettings settingsOf(KeplerCluster cluster, String name) throws IOException {
+        BucketInfo cached = cluster.bucketInfo(name);
+        List<BucketInfo> listed =
+                cached.settings().notes().containsKey(RestorePlan.RESTORING) ? cluster.buckets() : List.of();
+        return listed.stream()
+                .filter(bucket -> bucket.name().equals(name))
+                .findFirst()
+                .orElse(cached)
+                .settings();
+    }
+
     /** A missing bucket has no settings and no files. */
     static BucketState of(KeplerCluster cluster, String name) throws IOException {
         BucketSettings settings;
         try {
-            settings = cluster.bucketInfo(name).settings();
+            settings = settingsOf(cluster, name);
         } catch (NotFoundException missing) {
             return new BucketState(BucketSettings.DEFAULTS, Map.of());
         }

@@ -62,6 +62,7 @@ final class Invariants {
     /** Runs twice a second, and after each wipe that a report has allowed. */
     void always() {
         observeViews();
+        run.losses.excuseDamageAtMerge();
         run.files.checkChunksExist();
         if (levels != null) {
             levels.check();
@@ -175,6 +176,7 @@ final class Invariants {
     }
 
     private boolean isAtRest() {
+        run.losses.excuseDamageAtMerge();
         Set<NodeId> living = run.owners().stream().map(WholeNode::id).collect(Collectors.toSet());
         return isOneCluster()
                 && run.owners().stream()

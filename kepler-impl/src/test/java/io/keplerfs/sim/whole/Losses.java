@@ -4,6 +4,7 @@ import com.google.common.collect.Sets;
 import io.keplerfs.backend.memory.DiskTables;
 import io.keplerfs.cluster.register.OwnerLookup;
 import io.keplerfs.cluster.view.FormerClusterRows;
+import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.PendingWriteRow;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -80,6 +82,26 @@ final class Losses {
         if (!isElsewhere(List.of(node), node, row)) {
             excuse(unreadable, nameOf(row.key()));
         }
+    }
+
+    /** When a cluster ends, its draining members set their rows aside. They no longer repair those of a sole owner. */
+    void excuseDamageAtMerge() {
+        for (WholeNode node : run.owners()) {
+            Optional<TroubledStore> store = run.storeOf(node).filter(TroubledStore::isDamaged);
+            if (store.isPresent() && isSoleOwnerOfEndedCluster(node)) {
+                rowsOf(node).stream()
+                        .map(RegisterRow::key)
+                        .filter(store.get()::isDamaged)
+                        .forEach(key -> excuse(unreadable, nameOf(key)));
+            }
+        }
+    }
+
+    private boolean isSoleOwnerOfEndedCluster(WholeNode node) {
+        return node.lastOwnership()
+                .map(Ownership::current)
+                .filter(view -> view.owners().equals(List.of(node.id())) && run.invariants.hasEnded(view.clusterId()))
+                .isPresent();
     }
 
     /** Call it before these disks are destroyed or put back without an all-clear. */
