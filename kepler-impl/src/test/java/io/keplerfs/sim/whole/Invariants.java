@@ -62,7 +62,7 @@ final class Invariants {
     /** Runs twice a second, and after each wipe that a report has allowed. */
     void always() {
         observeViews();
-        run.losses.excuseDamageAtMerge();
+        run.losses.excuseDamageBeyondRepair();
         run.files.checkChunksExist();
         if (levels != null) {
             levels.check();
@@ -176,7 +176,7 @@ final class Invariants {
     }
 
     private boolean isAtRest() {
-        run.losses.excuseDamageAtMerge();
+        run.losses.excuseDamageBeyondRepair();
         Set<NodeId> living = run.owners().stream().map(WholeNode::id).collect(Collectors.toSet());
         return isOneCluster()
                 && run.owners().stream()

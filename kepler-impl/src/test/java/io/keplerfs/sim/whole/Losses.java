@@ -5,6 +5,7 @@ import io.keplerfs.backend.memory.DiskTables;
 import io.keplerfs.cluster.register.OwnerLookup;
 import io.keplerfs.cluster.view.FormerClusterRows;
 import io.keplerfs.cluster.view.Ownership;
+import io.keplerfs.cluster.view.View;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.PendingWriteRow;
@@ -17,7 +18,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -36,6 +36,9 @@ final class Losses {
     private final Set<String> unreadable = new TreeSet<>();
     /** When a replica of a chunk or a register was last damaged. */
     private final Map<Object, Long> damagedNanos = new HashMap<>();
+
+    /** A node has no view while it leaves its cluster. */
+    private final Map<WholeNode, View> lastViews = new HashMap<>();
 
     private long lastLossNanos = -1;
 
@@ -84,24 +87,38 @@ final class Losses {
         }
     }
 
-    /** When a cluster ends, its draining members set their rows aside. They no longer repair those of a sole owner. */
-    void excuseDamageAtMerge() {
+    /**
+     * Excuses the damaged rows whose good replicas will be set aside: on an evicted node, or on the draining members of a cluster that
+     * has ended. Call it often.
+     */
+    void excuseDamageBeyondRepair() {
         for (WholeNode node : run.owners()) {
-            Optional<TroubledStore> store = run.storeOf(node).filter(TroubledStore::isDamaged);
-            if (store.isPresent() && isSoleOwnerOfEndedCluster(node)) {
-                rowsOf(node).stream()
-                        .map(RegisterRow::key)
-                        .filter(store.get()::isDamaged)
-                        .forEach(key -> excuse(unreadable, nameOf(key)));
-            }
+            node.lastOwnership().ifPresent(known -> lastViews.put(node, known.current()));
+            run.storeOf(node)
+                    .filter(TroubledStore::isDamaged)
+                    .ifPresent(store -> rowsOf(node).stream()
+                            .filter(row -> store.isDamaged(row.key()))
+                            .filter(row -> isSoleOwnerOfEndedCluster(node)
+                                    || (isOnEvictedNode(node, row) && !isElsewhere(List.of(node), node, row)))
+                            .forEach(row -> excuse(unreadable, nameOf(row.key()))));
         }
     }
 
     private boolean isSoleOwnerOfEndedCluster(WholeNode node) {
-        return node.lastOwnership()
-                .map(Ownership::current)
-                .filter(view -> view.owners().equals(List.of(node.id())) && run.invariants.hasEnded(view.clusterId()))
-                .isPresent();
+        View last = lastViews.get(node);
+        return last != null && last.owners().equals(List.of(node.id())) && run.invariants.hasEnded(last.clusterId());
+    }
+
+    private boolean isOnEvictedNode(WholeNode member, RegisterRow row) {
+        return run.newestAround(member).map(Ownership::newest).stream()
+                .flatMap(view -> run.owners().stream()
+                        .filter(other ->
+                                !view.has(other.id()) && !view.departed().contains(other.id())))
+                .anyMatch(evicted -> has(evicted, row));
+    }
+
+    private static boolean has(WholeNode node, RegisterRow row) {
+        return node.onDisk(tables -> tables.register(row.key())).accepted().compareTo(row.accepted()) >= 0;
     }
 
     /** Call it before these disks are destroyed or put back without an all-clear. */
@@ -219,10 +236,7 @@ final class Losses {
                         .filter(other -> run.storeOf(other)
                                 .filter(store -> store.isDamaged(row.key()))
                                 .isEmpty())
-                        .anyMatch(other -> other.onDisk(tables -> tables.register(row.key()))
-                                        .accepted()
-                                        .compareTo(row.accepted())
-                                >= 0);
+                        .anyMatch(other -> has(other, row));
     }
 
     private void excuse(Set<String> as, String name) {
