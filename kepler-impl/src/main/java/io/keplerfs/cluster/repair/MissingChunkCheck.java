@@ -6,6 +6,7 @@ import com.google.common.collect.Lists;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.admin.MissingFiles;
 import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.repair.AuditRpc.Holding;
@@ -34,12 +35,15 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Checks for some registers whether any member has a copy of each chunk that their versions need. It changes nothing. An object
+ * Checks for some registers whether any member has a copy of each chunk that their versions need. An object
  * serves one check, on the loop.
  *
  * <p>It begins with the manifests, because the references of a chunk are lost together with its owners. A chunk is missing only if
  * every member says that it has no copy. A version counts only if a majority of its register's owners still has it, so an upload
  * that was never committed does not.
+ *
+ * <p>After a forced view, a chunk may have survived only for another file that shares it. So the check can also run a
+ * {@link VersionAudit} of each whole version, which restores its references. Otherwise it changes nothing.
  */
 final class MissingChunkCheck {
     /** Versions that are reported for one key, which can have any number. */
@@ -85,16 +89,22 @@ final class MissingChunkCheck {
     private final VersionChunks versionChunks;
     private final Ownership ownership;
     private final Map<RegisterKey, Finding> earlier;
+    private final boolean audits;
     private final SortedMap<RegisterKey, List<Candidate>> troubled = new TreeMap<>();
 
     /** @param earlier results of earlier checks. A version that lacked data then still does, unless a copy is found */
     MissingChunkCheck(
-            RepairContext node, VersionChunks versionChunks, Ownership ownership, Map<RegisterKey, Finding> earlier) {
+            RepairContext node,
+            VersionChunks versionChunks,
+            Ownership ownership,
+            Map<RegisterKey, Finding> earlier,
+            boolean audits) {
         this.node = node;
         this.loop = node.loop();
         this.versionChunks = versionChunks;
         this.ownership = ownership;
         this.earlier = earlier;
+        this.audits = audits;
     }
 
     /** Completes on the loop with the registers that lack data or are in doubt. Skips rows that this node does not own. */
@@ -129,7 +139,20 @@ final class MissingChunkCheck {
                 .thenCompose(absent -> loop.forEach(candidates, one -> {
                     one.supply = worst(one.namedChunks, absent);
                     return checkListed(one).thenCompose(checked -> note(one));
-                }));
+                }))
+                .thenCompose(checked -> audit(candidates));
+    }
+
+    private CompletableFuture<Void> audit(List<Candidate> candidates) {
+        List<Candidate> whole = candidates.stream()
+                .filter(one -> audits && one.supply == Supply.FOUND && !one.namedChunks.isEmpty())
+                .toList();
+        AuditRpc rpc = new AuditRpc(node);
+        return whole.isEmpty()
+                ? completedFuture(null)
+                : loop.onLoop(Futures.all(
+                                whole, one -> new VersionAudit(node, rpc, one.version, ownership.newest()).run()))
+                        .thenAccept(audited -> {});
     }
 
     /** Reads the index chunks of a large file or a page of older versions, unless those are missing themselves. */

@@ -113,6 +113,9 @@ public final class MissingFileSearch {
 
         long unwatchedMissing;
 
+        /** The forced view after which this search restores references, or 0. */
+        long lineage;
+
         Pass(long beganNanos) {
             this.beganNanos = beganNanos;
         }
@@ -146,6 +149,9 @@ public final class MissingFileSearch {
     private long nextRecheckNanos;
     /** The count of the run before. It holds until this run knows better. */
     private long inherited;
+
+    /** The last forced view after which a whole search of this run has restored references. */
+    private long auditedLineage;
 
     private boolean anyInDoubt;
     private volatile long count;
@@ -288,6 +294,7 @@ public final class MissingFileSearch {
         if (search == null && (due || lastSearch.unwatched > 0) && mayBegin) {
             due = false;
             search = new Pass(nowNanos);
+            search.lineage = ownership.next().isEmpty() ? ownership.current().lineage() : 0;
         }
         return Optional.ofNullable(search).map(pass -> searchPage(ownership, pass));
     }
@@ -307,6 +314,7 @@ public final class MissingFileSearch {
             if (pass.cursor == null) {
                 search = null;
                 lastSearch = pass;
+                auditedLineage = pass.lineage == 0 ? auditedLineage : pass.lineage;
                 nextSearchNanos = afterRest(pass);
             }
         });
@@ -314,8 +322,10 @@ public final class MissingFileSearch {
 
     private CompletableFuture<Page> pageAfter(@Nullable RegisterKey cursor, Ownership ownership) {
         int limit = loop.thresholds().pageRows(PAGE);
+        long lineage = ownership.current().lineage();
+        boolean audits = lineage != 0 && lineage != auditedLineage;
         return loop.onLoop(node.store().read(tables -> tables.registersAfter(cursor, limit)))
-                .thenCompose(rows -> check(rows, ownership).thenApply(findings -> {
+                .thenCompose(rows -> check(rows, ownership, audits).thenApply(findings -> {
                     List<RegisterKey> keys = rows.stream().map(RegisterRow::key).toList();
                     return new Page(keys, findings, keys.size() < limit ? null : Iterables.getLast(keys));
                 }));
@@ -331,7 +341,7 @@ public final class MissingFileSearch {
             return completedFuture(null);
         }
         return loop.onLoop(node.store().read(tables -> rowsOf(tables, keys)))
-                .thenCompose(rows -> check(rows, ownership))
+                .thenCompose(rows -> check(rows, ownership, false))
                 .thenAccept(findings -> {
                     keys.forEach(watched::remove);
                     watched.putAll(findings);
@@ -350,8 +360,9 @@ public final class MissingFileSearch {
         return cursor == null ? watched : watched.tailMap(cursor, false);
     }
 
-    private CompletableFuture<SortedMap<RegisterKey, Finding>> check(List<RegisterRow> rows, Ownership ownership) {
-        return new MissingChunkCheck(node, versionChunks, ownership, watched).run(rows);
+    private CompletableFuture<SortedMap<RegisterKey, Finding>> check(
+            List<RegisterRow> rows, Ownership ownership, boolean audits) {
+        return new MissingChunkCheck(node, versionChunks, ownership, watched, audits).run(rows);
     }
 
     private long afterRest(Pass pass) {

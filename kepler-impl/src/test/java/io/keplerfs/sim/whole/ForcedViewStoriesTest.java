@@ -8,8 +8,10 @@ import io.keplerfs.Durability;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterViews;
+import io.keplerfs.backend.memory.DiskTables;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.sim.Patch;
+import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
@@ -90,6 +92,38 @@ class ForcedViewStoriesTest {
         story.loseAllBut(survivors);
 
         assertThat(story.wrongFiles(survivors.get(0))).isEmpty();
+    }
+
+    /** The survivor has the chunks of one file only because its twin was stored there. */
+    @Test
+    void aFileKeepsTheChunksThatItSharesWithAnotherOneAlthoughItsReferencesAreLost() {
+        Story story = new Story(3);
+        WholeNode survivor = story.node(0);
+        story.put(survivor, "twin", story.files.get("large 0"));
+        story.world.pass(Duration.ofSeconds(5));
+        story.world.nodes.forEach(WholeNode::crash);
+        forgetReferences(survivor, "large 0");
+        survivor.start();
+        story.loseAllBut(List.of(survivor));
+
+        story.world.await(ClustersApart.files(survivor).deleteAsync("twin"));
+        story.files.remove("twin");
+        story.world.pass(Duration.ofMinutes(1));
+
+        assertThat(story.wrongFiles(survivor)).isEmpty();
+    }
+
+    private static void forgetReferences(WholeNode node, String key) {
+        DiskTables.Changes changes = new DiskTables.Changes(0);
+        List<Reference> all = node.onDisk(tables -> tables.referencesAfter(null, Integer.MAX_VALUE));
+        node.diskContent.tables.change(
+                tables -> {
+                    all.forEach(reference -> tables.removeReferences(reference.chunk(), Integer.MAX_VALUE));
+                    all.stream().filter(other -> !other.pin().key().equals(key)).forEach(tables::copyReference);
+                    return true;
+                },
+                changes);
+        node.diskContent.tables.persist(changes);
     }
 
     @Test
