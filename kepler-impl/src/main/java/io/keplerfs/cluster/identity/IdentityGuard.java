@@ -211,7 +211,16 @@ public final class IdentityGuard {
             return Optional.empty();
         }
         return Optional.of("this node was put back to an earlier state, and serves nothing until it has healed. "
-                + advice().orElse("It becomes a new member as soon as a majority of the others answers"));
+                + advice().orElseGet(this::wayToHeal));
+    }
+
+    /** The members that could advise a forced view may be the ones that are lost. */
+    private String wayToHeal() {
+        boolean isAlone = views.ownership().stream()
+                .flatMap(known -> known.allMembers().stream())
+                .noneMatch(member -> !member.equals(rpc.self()) && rpc.reachable(member));
+        return "It becomes a new member as soon as a majority of the others answers"
+                + (isAlone ? ". Only if they have lost their disks for good, see 'kepler force-view --help'" : "");
     }
 
     /** What the operator must do because too many members have forgotten. Empty if they heal by themselves. */

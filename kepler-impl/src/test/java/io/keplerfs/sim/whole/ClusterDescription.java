@@ -33,11 +33,9 @@ final class ClusterDescription {
 
     private static String described(QueueRow task) {
         WireReader id = new WireReader(task.id());
-        boolean ofChunk = task.kind().equals("chunk") || task.kind().equals("move");
+        boolean hasPin = task.kind().equals("chunk");
         return task.kind() + ">" + FaultyNetwork.shortName(task.target()) + " " + task.reason() + " x" + task.attempts()
-                + (ofChunk
-                        ? " " + id.chunk() + " +" + id.uint() + " of " + id.version() + " " + id.text() + "/"
-                                + id.text()
-                        : "");
+                + (hasPin || task.kind().equals("move") ? " " + id.chunk() + " +" + id.uint() : "")
+                + (hasPin ? " of " + id.version() + " " + id.text() + "/" + id.text() : "");
     }
 }

@@ -122,6 +122,24 @@ class RecoveryAdviceTest {
     }
 
     @Test
+    void theOnlySurvivorNamesTheForcedViewAlthoughItWasPutBack() {
+        MoveStory story = withFile(3);
+        DiskContent old = copyOf(story.node(0));
+        story.put(0, "second", "on all three");
+        story.world.pass(Duration.ofSeconds(5));
+        story.node(2).crash();
+        startWith(story, List.of(old));
+        story.node(1).crash();
+        story.world.pass(UNTIL_DEAD);
+
+        assertThat(story.health(0).reason()).contains("this node was put back", "kepler force-view");
+
+        story.world.await(story.views(0).forceAsync(List.of(story.node(0).id())));
+        story.awaitSettled(1, 1);
+        assertThat(story.health(0).ready()).isTrue();
+    }
+
+    @Test
     void aDrainedNodeIsKeptWithTheCommandThatItNames() {
         MoveStory story = withFile(4);
         NodeId drained = story.node(3).id();
