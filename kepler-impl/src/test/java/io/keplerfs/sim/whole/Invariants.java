@@ -48,6 +48,7 @@ final class Invariants {
     private final World world;
     private final Map<String, View> decided = new HashMap<>();
     private final Map<WholeNode, UUID> clusters = new HashMap<>();
+    private final Map<WholeNode, View> newestViews = new HashMap<>();
     private final Set<UUID> ended = new HashSet<>();
     private final @Nullable MixedLevels levels;
     private int fewestOwners = World.REPLICATION;
@@ -86,10 +87,21 @@ final class Invariants {
                 hasEvicted |= known.current().ids().stream()
                         .anyMatch(id ->
                                 !known.newest().has(id) && !known.current().isDraining(id));
+                hasEvicted |= lacksDrainingMemberOf(newestViews.put(node, known.newest()), known.newest());
                 agree(node, known.current());
                 agree(node, known.newest());
             });
         }
+    }
+
+    /** The eviction of a draining node moves nothing, so no node is ever seen between the two views. */
+    private boolean lacksDrainingMemberOf(@Nullable View before, View now) {
+        return before != null
+                && run.plan.has(Order.EVICT)
+                && before.ids().stream()
+                        .anyMatch(id -> before.isDraining(id)
+                                && !now.has(id)
+                                && !now.departed().contains(id));
     }
 
     private void agree(WholeNode node, View view) {

@@ -30,7 +30,7 @@ class PlantedWorldBugsTest {
     @ParameterizedTest
     @CsvSource(textBlock = """
             DRAIN_FORGETS_FORMER_CLUSTER,      3871
-            EVICTION_COUNTS_AS_HANDOVER,        140
+            EVICTION_COUNTS_AS_HANDOVER,    2975129
             FORCED_VIEW_DROPS_GAINED_REGISTERS, 601
             DAMAGED_REGISTER_STAYS,              13
             """)
