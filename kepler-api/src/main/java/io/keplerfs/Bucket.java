@@ -163,7 +163,7 @@ public interface Bucket {
      *
      * <p>The new version keeps the content type, metadata, notes and encryption of the old one, and the options add to these. It keeps
      * neither the tag, nor the hold, nor a checksum. A condition is about the version that the bytes would follow. For example, {@link
-     * PutOptions#withIfPresent()} creates no file.
+     * PutOptions#withIfPresent()} creates no file. An empty stream makes a new version too.
      *
      * <p>A node runs the call, and neither reads nor copies the old bytes (docs/reference/nio.md#cost). For a node that lacks the call, the
      * client {@linkplain #join joins} the version and the bytes.
