@@ -419,7 +419,7 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     /** Tells that the file was deleted through this file system. */
     final synchronized void unlink() {
         become(Event.UNLINK);
-        draft.orphan();
+        draft.orphan(request.reads());
         endReservation();
     }
 

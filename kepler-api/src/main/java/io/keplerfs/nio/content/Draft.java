@@ -415,8 +415,13 @@ public final class Draft implements Closeable {
         }
     }
 
-    /** Tells that the draft will never be stored. If nobody can read the parts that were sent, it drops them. */
-    public void orphan() {
+    /**
+     * Tells that the draft will never be stored. If nobody can read the parts that were sent, it drops them.
+     *
+     * @param isRead whether its channel reads. Otherwise a write no longer fetches the rest of its block from the deleted version
+     */
+    public void orphan(boolean isRead) {
+        baseBytes = isRead ? baseBytes : 0;
         if (isBeyondReach(0)) {
             abortUpload();
         }
