@@ -346,7 +346,7 @@ final class MirrorWorkload implements Workload, FaultySite.Faults {
         }
         stops.clear();
         // A comparison that had begun before the snapshot may have passed the newer copies already.
-        boolean hasStopped = stopsAfterAWeek() || stopsAfterAWeek();
+        boolean hasStopped = stopsWithinWeeks(2);
         if (!copies().entrySet().containsAll(before.entrySet())) {
             world.violation("the backup has lost a file to a cluster that was " + how);
         } else if (!hasStopped) {
@@ -354,9 +354,10 @@ final class MirrorWorkload implements Workload, FaultySite.Faults {
         }
     }
 
-    private boolean stopsAfterAWeek() {
+    private boolean stopsWithinWeeks(int weeks) {
         skipAWeek();
-        return world.becomesTrue(() -> stops.containsKey(OFFSITE), AT_REST_WITHIN);
+        return world.becomesTrue(() -> stops.containsKey(OFFSITE), AT_REST_WITHIN)
+                || (weeks > 1 && stopsWithinWeeks(weeks - 1));
     }
 
     /** A follower whose target is down reads no page, so it misses the view that lacks the node. */
