@@ -94,7 +94,7 @@ class HealIT {
                     .as("damaged copies")
                     .isEmpty();
 
-            joinOne(daemons, unique);
+            joinOne(daemons, chunks, unique);
             readBack(daemons, stored);
 
             empty(daemons, stored);
@@ -178,7 +178,8 @@ class HealIT {
         print("repair.mb_per_second_of_a_cap_of_200", bytes / 1_000_000 / Math.max(1, seconds(evicted)));
     }
 
-    private void joinOne(Daemons daemons, long unique) throws Exception {
+    /** The share is counted in chunks. Five of them have almost half of the bytes, and a node with a random id may own none of these. */
+    private void joinOne(Daemons daemons, Set<String> chunks, long unique) throws Exception {
         long start = System.nanoTime();
         Daemon joined = daemons.join("node-f");
         awaitMembers(daemons, 5);
@@ -188,9 +189,9 @@ class HealIT {
                 () -> await("the new node has its share")
                         .atMost(PATIENCE)
                         .pollInterval(LOOK)
-                        .untilAsserted(
-                                () -> assertThat(ChunkFiles.of(List.of(joined)).bytes())
-                                        .isGreaterThan(unique * 3 / 5 * 6 / 10)));
+                        .untilAsserted(() -> assertThat(chunks.size()
+                                        - ChunkFiles.of(List.of(joined)).withFewerThan(1, chunks))
+                                .isGreaterThan(chunks.size() * 3 / 5 * 6 / 10)));
         print("join.share_after_seconds", seconds(start));
         await("old copies are gone and everything is there three times")
                 .atMost(PATIENCE)
