@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -206,19 +207,27 @@ final class Losses {
         return rows.stream();
     }
 
-    /** A replica that no file references is garbage, which its node may collect at any time. */
+    /** A replica that no file references is garbage, which its node may collect. It does not save the files that still need the chunk. */
     private void excuseChunk(List<WholeNode> lost, ChunkId chunk) {
-        boolean isElsewhere = run.owners().stream()
-                .anyMatch(other -> !lost.contains(other)
+        List<WholeNode> holders = run.owners().stream()
+                .filter(other -> !lost.contains(other)
                         && other.diskContent.hasGood(chunk)
-                        && !other.onDisk(tables -> tables.pins(chunk)).isEmpty()
                         && run.newestAround(other)
                                 .filter(known -> known.newest().departed().contains(other.id()))
                                 .isEmpty()
-                        && run.sideOf(other) == run.sideOf(lost.get(0)));
-        if (!isElsewhere) {
+                        && run.sideOf(other) == run.sideOf(lost.get(0)))
+                .toList();
+        if (holders.stream()
+                .allMatch(holder -> holder.onDisk(tables -> tables.pins(chunk)).isEmpty())) {
+            Set<VersionId> dropped = holders.stream()
+                    .flatMap(holder -> holder.onDisk(tables -> tables.references(chunk)).stream())
+                    .map(reference -> reference.pin().upload())
+                    .collect(Collectors.toSet());
             world.nodes.stream()
                     .flatMap(node -> node.onDisk(tables -> tables.references(chunk)).stream())
+                    .filter(reference -> holders.isEmpty()
+                            || (reference.isLive()
+                                    && !dropped.contains(reference.pin().upload())))
                     .forEach(reference -> excuse(unreadable, reference.pin().key()));
         }
     }
