@@ -47,7 +47,6 @@ final class Invariants {
     private final Simulation run;
     private final World world;
     private final Map<String, View> decided = new HashMap<>();
-    private final Map<WholeNode, UUID> clusters = new HashMap<>();
     private final Map<WholeNode, View> newestViews = new HashMap<>();
     private final Set<UUID> ended = new HashSet<>();
     private final @Nullable MixedLevels levels;
@@ -77,17 +76,17 @@ final class Invariants {
         world.nodes.forEach(node -> node.formerCluster().ifPresent(ended::add));
         for (WholeNode node : run.owners()) {
             node.lastOwnership().ifPresent(known -> {
-                UUID before = clusters.put(node, known.newest().clusterId());
-                Stream.of(before, known.current().clusterId())
-                        .filter(cluster -> cluster != null
-                                && !cluster.equals(known.newest().clusterId()))
+                View before = newestViews.put(node, known.newest());
+                Stream.concat(Stream.ofNullable(before), Stream.of(known.current()))
+                        .map(View::clusterId)
+                        .filter(cluster -> !cluster.equals(known.newest().clusterId()))
                         .forEach(ended::add);
                 fewestOwners = Math.min(fewestOwners, known.current().owners().size());
                 fewestOwners = Math.min(fewestOwners, known.newest().owners().size());
                 hasEvicted |= known.current().ids().stream()
                         .anyMatch(id ->
                                 !known.newest().has(id) && !known.current().isDraining(id));
-                hasEvicted |= lacksDrainingMemberOf(newestViews.put(node, known.newest()), known.newest());
+                hasEvicted |= lacksDrainingMemberOf(before, known.newest());
                 agree(node, known.current());
                 agree(node, known.newest());
             });
