@@ -299,6 +299,9 @@ final class FaultInjector {
 
     private void rollBack(Map<WholeNode, DiskContent> snapshots, WholeNode witness, Ownership before, Duration time) {
         List<WholeNode> restored = List.copyOf(snapshots.keySet());
+        if (witness.lastOwnership().isEmpty()) {
+            return; // it is between two clusters, so it would notice nothing
+        }
         Ownership now = run.newestAround(witness).orElseThrow();
         boolean isSameMembership = restored.size() > 1
                 ? now.stage() == before.stage()
