@@ -92,7 +92,8 @@ public final class Settings {
             .means(
                     "Nodes to contact at the start, as `host:gossip_port`, or one DNS name for all of them. The port defaults to the gossip port of this node. Without seeds a node bootstraps a cluster");
     public static final Setting<Duration> FOUND_AFTER = declare("found-after", time(0), Duration.ofSeconds(30))
-            .means("Time to wait for a majority of the seeds. After it, the seeds that have met bootstrap a cluster");
+            .means(
+                    "Time to wait for a majority of the seeds. After it, the seeds that have reached each other bootstrap a cluster, unless more nodes are expected");
     public static final Setting<Integer> EXPECTED_NODES = declare("expected-nodes", number(0, 1000), 0)
             .means(
                     "Nodes that must meet to bootstrap a cluster, up to 1000, or 0 for a majority of the seeds. The same on every node");
@@ -105,7 +106,7 @@ public final class Settings {
                     "inline-limit-bytes", NONE, number(0, MOST_INLINE_BYTES), null)
             .means(
                     "Largest file that is stored inside its manifest, up to 64 KiB. By default 64 KiB, at most a quarter of a"
-                            + " chunk, and 16 KiB for fast writes and for later versions of a key");
+                            + " chunk, and 16 KiB for fast writes and for later versions of a key in a versioned bucket");
     public static final Setting<Boolean> COMPRESS = declare("compress", BOOLEAN, false)
             .means("Whether the node compresses new small files and its chunks, from format level 3 on");
     public static final Setting<Long> REBALANCE_BANDWIDTH = declare(

@@ -43,7 +43,8 @@ class CommandReferenceTest {
                 .map(command -> "[" + command.getCommandName() + "](#kepler-" + command.getCommandName() + ")")
                 .collect(Collectors.joining(", "));
         return "# All commands and options\n\n<!-- Generated from the help of the commands: " + REGENERATE + " -->\n\n"
-                + "This is the output of `kepler COMMAND --help`. [Commands](commands.md) explains names, patterns and profiles.\n\n"
+                + "This is the output of `kepler COMMAND --help`. [Commands](commands.md) explains names, patterns and profiles.\n"
+                + "[Getting started](../start.md#the-command-line) lists the exit codes.\n\n"
                 + index + "\n"
                 + commands.stream().map(CommandReferenceTest::section).collect(Collectors.joining());
     }

@@ -81,7 +81,7 @@ abstract class FollowerCommand extends ClusterCommand implements ErrorReport.Wit
                             names = "--from",
                             paramLabel = "all|now",
                             description =
-                                    "Forget the position. Begin with every file, or a webhook with the next change.")
+                                    "Start again. 'all' begins with every existing file. 'now' skips to the next change, and is only for webhooks.")
                     Optional<String> from)
             throws IOException {
         Optional<Mirrors.Start> start = from.flatMap(word -> Words.constant(Mirrors.Start.class, word));

@@ -76,7 +76,8 @@ public final class MirrorCommand extends FollowerCommand {
             @Mixin MirrorCopyActions.TargetsFlag targets,
             @Option(
                             names = "--force",
-                            description = "Give up the files and the stricter settings that only the target has.")
+                            description =
+                                    "Adopt the target even if it has files or stricter settings that the bucket lacks. They are lost.")
                     boolean force)
             throws IOException {
         return connected(cluster ->

@@ -83,7 +83,7 @@ final class MirrorCopyActions {
         @Option(
                 names = "--overwrite",
                 description =
-                        "Also replace files that are newer than their copies, and accept the copy of another bucket.")
+                        "Also replace files that are newer than their copies. You also need it to restore the backup of another bucket into a bucket that has files.")
         private boolean overwrite;
 
         @Option(
@@ -106,7 +106,7 @@ final class MirrorCopyActions {
         @Option(
                 names = "--max-age",
                 paramLabel = "TIME",
-                description = "Fail if the backup lacks more than this much of the latest changes, such as 24h.")
+                description = "Fail if the backup is older than this, such as 24h, or if its age is unknown.")
         private Optional<String> maxAge = Optional.empty();
 
         private MirrorCopy.RestoreOptions restoreOptions(Output output) {

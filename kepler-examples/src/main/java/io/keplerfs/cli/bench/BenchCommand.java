@@ -45,7 +45,7 @@ import picocli.CommandLine.Spec;
             "",
             "A target is one of these:",
             "  local [nodes=3] [jar=FILE] [jvm=OPTION...] [set=VARIABLE=VALUE...]   new processes, called over HTTP",
-            "                           with -Xmx512m, and as the launcher starts them unless jvm names other options",
+            "                           the nodes get -Xmx512m and the launcher's JVM options, which jvm= replaces",
             "                           api=s3,http gives them a secret and a key, and makes a target of each API",
             "  embedded [nodes=3]       new nodes in this process, called through the Java API",
             "  http url=URL,...         a running cluster. Reads KEPLER_KEY and KEPLER_CA_FILE",

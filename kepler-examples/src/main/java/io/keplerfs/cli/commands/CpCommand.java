@@ -54,7 +54,8 @@ public class CpCommand extends ClientCommand {
     @Option(
             names = "--version",
             paramLabel = "ID",
-            description = "Use this version, as 'kepler versions' shows it. TO may then be the same file.")
+            description =
+                    "Only for cp: copy this version, as 'kepler versions' shows it. TO may then be the same file.")
     Optional<VersionId> version = Optional.empty();
 
     @Option(

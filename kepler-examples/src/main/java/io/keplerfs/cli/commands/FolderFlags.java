@@ -16,7 +16,7 @@ final class FolderFlags {
     @Mixin
     private final FilterFlags globs = new FilterFlags();
 
-    @Option(names = "--dry-run", description = "List what would happen to the folder, and change nothing.")
+    @Option(names = "--dry-run", description = "List what would happen, and change nothing. Only for folders.")
     private boolean dryRun;
 
     @Option(

@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
             "",
             "SIGTERM and Ctrl-C stop the command and its children too, and release the lock when they have ended.",
             "After kill -9 of this process, the command continues, and the lock expires after its ttl. Only the fencing",
-            "token protects files then. On Linux, the lock is also held for the background processes of the command.",
+            "token protects files then. On Linux, the lock is held until the command's background processes have ended too.",
             "",
             "Example:",
             "  kepler lock jobs/import.lock --ttl 15s --wait 1m -- \\",

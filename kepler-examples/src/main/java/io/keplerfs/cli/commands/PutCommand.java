@@ -102,7 +102,7 @@ public final class PutCommand extends ClientCommand {
     @Option(
             names = "--resume",
             description =
-                    "Continue an interrupted upload of the same file, if there is one. It keeps its condition unless you give another. Files above 64 MiB are multipart uploads, which the cluster keeps for 7 days.")
+                    "Continue an interrupted upload of the same file, if there is one. The upload keeps its --if-match or --if-absent, unless you give a new condition. Files above 64 MiB are multipart uploads, which the cluster keeps for 7 days.")
     private boolean resume;
 
     @Option(

@@ -45,7 +45,7 @@ public final class RestoreCommand extends ClientCommand {
             required = true,
             paramLabel = "TIME",
             description = "Such as 2026-03-01T12:00+01:00, 2026-03-01 or '2h ago'. A time without a zone is in UTC. "
-                    + "A whole second includes the versions of that second.")
+                    + "A time such as 12:00:05 includes all versions that were written during that second.")
     private String to = "";
 
     @Option(

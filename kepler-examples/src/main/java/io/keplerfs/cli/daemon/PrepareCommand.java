@@ -35,7 +35,8 @@ import picocli.CommandLine.Command;
         description = {
             "Makes the class archive, with which nodes and commands start sooner.",
             "The launcher does so automatically at the first start of a node. Use this command when you build an image.",
-            "It loads three temporary nodes on loopback. Without the launcher, options of the JVM must record that."
+            "It runs a short workload on three temporary nodes on loopback. Without the launcher, pass the JVM option",
+            "that writes the archive, such as -XX:ArchiveClassesAtExit."
         },
         footer = {"", "Examples:", "  kepler prepare", "  KEPLER_CACHE_DIR=/opt/kepler/cache kepler prepare"})
 public final class PrepareCommand implements Callable<Integer> {
