@@ -61,6 +61,22 @@ public record FastWriteTarget(NodeContext node, BucketCatalog buckets, FormerBuc
     }
 
     private CompletableFuture<Optional<String>> inThisCluster(String space, WriteTime written) {
+        if (!written.isTakenOver()
+                || !node.views().former().isHandingOver()
+                || !node.views().level().has(FormatLevel.TWO)) {
+            return byRecord(space, written);
+        }
+        // The record has arrived before this write, so it is deleted or lost if it is missing. The catalog would not
+        // say so
+        // before the end of the handover, which in turn waits for this write.
+        return node.registers()
+                .read(BucketRecord.registerOf(BucketNames.bucketOf(space)), TIMEOUT)
+                .thenCompose(found -> found.value().absent()
+                        ? completedFuture(Optional.of(space).filter(own -> !BucketRecord.hasEnded(own, found.value())))
+                        : byRecord(space, written));
+    }
+
+    private CompletableFuture<Optional<String>> byRecord(String space, WriteTime written) {
         String name = BucketNames.bucketOf(space);
         return buckets.require(name, TIMEOUT)
                 .thenCompose(record -> written.isTakenOver()

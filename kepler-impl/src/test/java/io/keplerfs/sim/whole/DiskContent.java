@@ -2,6 +2,7 @@ package io.keplerfs.sim.whole;
 
 import io.keplerfs.backend.memory.DiskTables;
 import io.keplerfs.spi.ChunkRow;
+import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -12,6 +13,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /** Holds the files and tables of one disk, which survive the crashes of its node. */
 final class DiskContent {
@@ -54,6 +56,18 @@ final class DiskContent {
         tables = snapshot.tables.copy();
         files.clear();
         files.putAll(snapshot.files);
+    }
+
+    /** Changes the tables behind the back of the node, and makes that durable. */
+    void alter(Consumer<Store.Transaction> change) {
+        DiskTables.Changes changes = new DiskTables.Changes(0);
+        tables.change(
+                transaction -> {
+                    change.accept(transaction);
+                    return true;
+                },
+                changes);
+        tables.persist(changes);
     }
 
     /** Leaves the beginning of a file that was being written during a power cut. */

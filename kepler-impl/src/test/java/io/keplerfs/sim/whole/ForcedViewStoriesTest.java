@@ -8,7 +8,6 @@ import io.keplerfs.Durability;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterViews;
-import io.keplerfs.backend.memory.DiskTables;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.sim.Patch;
 import io.keplerfs.spi.Reference;
@@ -114,16 +113,11 @@ class ForcedViewStoriesTest {
     }
 
     private static void forgetReferences(WholeNode node, String key) {
-        DiskTables.Changes changes = new DiskTables.Changes(0);
         List<Reference> all = node.onDisk(tables -> tables.referencesAfter(null, Integer.MAX_VALUE));
-        node.diskContent.tables.change(
-                tables -> {
-                    all.forEach(reference -> tables.removeReferences(reference.chunk(), Integer.MAX_VALUE));
-                    all.stream().filter(other -> !other.pin().key().equals(key)).forEach(tables::copyReference);
-                    return true;
-                },
-                changes);
-        node.diskContent.tables.persist(changes);
+        node.diskContent.alter(tables -> {
+            all.forEach(reference -> tables.removeReferences(reference.chunk(), Integer.MAX_VALUE));
+            all.stream().filter(other -> !other.pin().key().equals(key)).forEach(tables::copyReference);
+        });
     }
 
     @Test

@@ -11,7 +11,6 @@ import io.keplerfs.FileVersion;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.MirrorOptions;
-import io.keplerfs.backend.memory.DiskTables;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Thresholds;
 import io.keplerfs.base.notes.FollowRule;
@@ -110,12 +109,7 @@ class LateNewsStoriesTest {
         apart.put(small, "both", "older");
         apart.put(small, "both", "newer");
         small.crash();
-        small.diskContent.tables.change(
-                tables -> {
-                    tables.setAsideRegister(BucketRecord.registerOf(World.BUCKET));
-                    return true;
-                },
-                new DiskTables.Changes(0));
+        small.diskContent.alter(tables -> tables.setAsideRegister(BucketRecord.registerOf(World.BUCKET)));
         small.start();
 
         apart.meet();

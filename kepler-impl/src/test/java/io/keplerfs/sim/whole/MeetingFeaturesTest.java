@@ -9,7 +9,6 @@ import io.keplerfs.IndeterminateException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.PutOptions;
-import io.keplerfs.backend.memory.DiskTables;
 import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.async.Thresholds;
 import io.keplerfs.cluster.rpc.MessageKind;
@@ -263,18 +262,39 @@ class MeetingFeaturesTest {
                 .views()
                 .forceAsync(survivors.stream().map(WholeNode::id).toList()));
         small.crash();
-        small.diskContent.tables.change(
-                tables -> {
-                    tables.setAsideRegister(BucketRecord.registerOf(World.BUCKET));
-                    return true;
-                },
-                new DiskTables.Changes(0));
+        small.diskContent.alter(tables -> tables.setAsideRegister(BucketRecord.registerOf(World.BUCKET)));
         restart(apart, small);
 
         apart.meet();
         apart.pass(Duration.ofMinutes(3));
 
         assertThat(apart.read(survivors.get(0), "brought")).isEqualTo("2");
+    }
+
+    @Test
+    void theLossOfABucketRecordDoesNotHoldUpTheFilesOfAMergedCluster() {
+        ClustersApart apart = new ClustersApart(1, List.of(2, 1));
+        WholeNode small = apart.nodes.get(2);
+        small.limits = new SimLimits(new Thresholds(4, 1, ANY, ANY, ANY), 64, 64, Duration.ofDays(100));
+        restart(apart, small);
+        apart.put(apart.nodes.get(0), "other", "1");
+        IntStream.range(0, 200).forEach(number -> apart.put(small, "brought " + number, "2"));
+        apart.meet();
+        apart.until(() -> Losses.rowsOf(apart.nodes.get(0)).stream()
+                .anyMatch(row -> row.key().key().startsWith("brought")));
+
+        apart.nodes.forEach(WholeNode::crash);
+        for (WholeNode node : apart.nodes) {
+            node.diskContent.alter(tables -> tables.removeRegister(BucketRecord.registerOf(World.BUCKET)));
+            node.start();
+        }
+        apart.pass(Duration.ofMinutes(3));
+        apart.await(apart.nodes.get(0).cluster().createBucketAsync(World.BUCKET));
+
+        assertThat(Losses.pendingOf(small)).isEmpty();
+        assertThat(apart.await(ClustersApart.files(small).listPageAsync(ListOptions.prefix("brought")))
+                        .files())
+                .hasSize(200);
     }
 
     @Test
