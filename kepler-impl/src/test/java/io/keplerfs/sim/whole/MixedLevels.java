@@ -126,7 +126,7 @@ final class MixedLevels {
                 || (older.knows(FormatLevel.FOUR.number()) && KINDS_OF_LEVEL_FOUR.contains(kind));
         boolean isNewScan = kind == MessageKind.STAMPED.code() && !isAnswer && hasPrefixes(new WireReader(bytes));
         // A node that the level keeps out still gossips, and its refusal counts as silence.
-        knowsKind |= kind == MessageKind.FIRST_KEYS.code() && node.ownership() == null;
+        knowsKind |= kind == MessageKind.FIRST_KEYS.code() && isOutside(node);
         if ((isNewQuery && !knowsLevelTwo)
                 || isNewScan
                 || isNews(bytes, node)
@@ -134,6 +134,12 @@ final class MixedLevels {
             world.violation(
                     node.name() + " runs the old release, and gets a message of a later level, of kind " + kind);
         }
+    }
+
+    /** The level does not wait for an owner that has yet to join, and keeps it out afterwards. */
+    private static boolean isOutside(WholeNode node) {
+        return node.ownership() == null
+                || (node.ownsData && !node.ownership().allMembers().contains(node.id()));
     }
 
     private static boolean hasPrefixes(WireReader scan) {
