@@ -41,6 +41,9 @@ import java.util.function.Function;
 public final class RegisterSurvey {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
+    /** Nobody can evict a silent member from a cluster that has ended, and all other files of this node wait for the damaged row. */
+    private static final Duration WAIT_AFTER_END = Duration.ofMinutes(2);
+
     /** Three of the largest values fit into one message. */
     private static final int MOST_OFFERED = 3;
 
@@ -49,6 +52,7 @@ public final class RegisterSurvey {
     private final Store store;
     private final Function<RegisterKey, Optional<RegisterHolders>> holders;
     private final Function<RegisterKey, Optional<RegisterRow>> damaged;
+    private final Map<UUID, Long> waitingSinceNanos = new TreeMap<>();
 
     /** What the survey means for the damaged row of this node. */
     public sealed interface Finding {}
@@ -62,7 +66,7 @@ public final class RegisterSurvey {
     /** Nobody relies on the row. */
     public record Unneeded() implements Finding {}
 
-    /** Enough members have answered to tell the newest value, or all have, and it is lost. */
+    /** Enough members have answered to tell the newest value, or it is lost and no further answer is awaited. */
     public record Complete(RegisterCopyCensus census) implements Finding {}
 
     private record Answer(UUID cluster, long stage, boolean isSound, RegisterRow row) {
@@ -168,9 +172,14 @@ public final class RegisterSurvey {
         }
         RegisterCopyCensus census = new RegisterCopyCensus(now.ownerSets(), sound, damagedBelow);
         boolean allHaveAnswered = answers.keySet().containsAll(Sets.difference(now.members(), now.evicted()));
-        return answers.containsKey(rpc.self()) && (allHaveAnswered || !census.mayHaveLostValue())
-                ? new Complete(census)
-                : new Incomplete();
+        boolean needsNoMore = allHaveAnswered || !census.mayHaveLostValue() || hasWaitedAfterEnd(now);
+        return answers.containsKey(rpc.self()) && needsNoMore ? new Complete(census) : new Incomplete();
+    }
+
+    private boolean hasWaitedAfterEnd(RegisterHolders now) {
+        long nanos = loop.nanoTime();
+        return now.hasEnded()
+                && nanos - waitingSinceNanos.computeIfAbsent(now.cluster(), first -> nanos) >= WAIT_AFTER_END.toNanos();
     }
 
     private static void writeRow(WireWriter out, RegisterRow row) {

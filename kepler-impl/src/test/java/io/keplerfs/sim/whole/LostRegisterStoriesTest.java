@@ -134,6 +134,27 @@ class LostRegisterStoriesTest {
     }
 
     @Test
+    void aDamagedRowAndALostMemberDoNotKeepANodeInAClusterThatHasEnded() {
+        ClustersApart world = new ClustersApart(1, List.of(3, 2));
+        WholeNode joining = world.nodes.get(3);
+        WholeNode lost = world.nodes.get(4);
+        joining.crash();
+        TroubledStore store = TroubledStore.start(world, joining);
+        world.put(world.nodes.get(0), "there", "content");
+        world.put(joining, "sound", "content");
+        world.put(joining, KEY, "content");
+
+        world.meet();
+        world.loop.runUntil(() -> joining.ownership() == null, Duration.ofMinutes(1));
+        world.world.wipe(lost);
+        store.damage(KEY);
+        world.pass(Duration.ofMinutes(6));
+
+        assertThat(world.read(world.nodes.get(0), "sound")).isEqualTo("content");
+        assertThatThrownBy(() -> world.read(world.nodes.get(0), KEY)).hasCauseInstanceOf(CorruptFileException.class);
+    }
+
+    @Test
     void nothingIsGivenUpWhileTheOnlyGoodCopyIsOnANodeThatIsDown() {
         MoveStory story = new MoveStory(3);
         story.put(0, KEY, "content");
