@@ -347,6 +347,11 @@ final class MirrorWorkload implements Workload, FaultySite.Faults {
         stops.clear();
         // A comparison that had begun before the snapshot may have passed the newer copies already.
         boolean hasStopped = stopsWithinWeeks(2);
+        if (!hasStopped) {
+            // Gossip from before the rollback can reveal it to the nodes. Then they wait for a forced view.
+            run.operator.watchAgain();
+            hasStopped = stopsWithinWeeks(2);
+        }
         if (!copies().entrySet().containsAll(before.entrySet())) {
             world.violation("the backup has lost a file to a cluster that was " + how);
         } else if (!hasStopped) {

@@ -108,6 +108,11 @@ final class Operator {
         watches = false;
     }
 
+    void watchAgain() {
+        watches = true;
+        watch();
+    }
+
     /** Looks at the health of some node again and again, as a monitor does. */
     void watch() {
         world.nodes(WholeNode::hasFailedDisk).stream().filter(WholeNode::isUp).forEach(failed -> {
