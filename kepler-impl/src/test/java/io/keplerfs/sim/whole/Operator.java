@@ -19,6 +19,7 @@ import io.keplerfs.values.VersionId;
 import java.lang.reflect.InvocationHandler;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -57,6 +58,7 @@ final class Operator {
     /** The nodes that were told to leave and not told to stay since, with the time of the first such order. */
     private final Map<WholeNode, Long> leaving = new LinkedHashMap<>();
 
+    private final Set<WholeNode> replacedTwice = new HashSet<>();
     private long lastStopNanos = -1;
     private long lastCommandNanos = Long.MIN_VALUE / 2;
     private boolean isForcing;
@@ -224,8 +226,39 @@ final class Operator {
                 } else {
                     command(node, Order.EVICT, lost.name(), views -> views.evictAsync(lost.id()), () -> {});
                 }
+            } else if (lost.destroyed && run.isOver() && isReplacedAtHigherLevel(node, lost)) {
+                if (replacedTwice.add(lost)) {
+                    startWithSeedsOf(node);
+                }
+                command(node, Order.EVICT, lost.name(), views -> views.evictAsync(lost.id()), () -> {});
             }
         }
+    }
+
+    /** The replacement has joined another cluster, which the cluster of this node cannot join while it lists the lost member. */
+    private boolean isReplacedAtHigherLevel(WholeNode node, WholeNode lost) {
+        return run.owners().stream()
+                .anyMatch(other -> other.labelOf == lost.labelOf
+                        && FaultInjector.memberSince(other) > 0
+                        && !Simulation.clusterOf(other).equals(Simulation.clusterOf(node))
+                        && other.isServing()
+                        && !node.level().has(other.level()));
+    }
+
+    /** Starts a node that meets the cluster of this node before any other one. */
+    private void startWithSeedsOf(WholeNode node) {
+        List<WholeNode> strangers =
+                world.nodes(other -> !Simulation.clusterOf(other).equals(Simulation.clusterOf(node)));
+        run.startBeside(
+                node,
+                fresh -> strangers.forEach(other -> {
+                    world.network().cut(other.machine(), fresh.machine());
+                    world.network().cut(fresh.machine(), other.machine());
+                    world.loop.after(Duration.ofSeconds(5), () -> {
+                        world.network().mend(other.machine(), fresh.machine());
+                        world.network().mend(fresh.machine(), other.machine());
+                    });
+                }));
     }
 
     private List<WholeNode> join(WholeNode node, Order order, int count) {
