@@ -59,6 +59,9 @@ final class AbsentTargets {
         long longest = waiting > loop.thresholds().fullQueue(MOST_TASKS) ? 0 : LONGEST_ABSENCE.toNanos();
         Set<NodeId> kept = new HashSet<>(served);
         kept.removeIf(target -> !rpc.reachable(target) && now - lastReachedNanos.getOrDefault(target, now) > longest);
+        // A node that was put back counts as unreachable to itself. No comparison would replace its own tasks, such as
+        // fast writes.
+        kept.add(rpc.self());
         loop.when(store.write(tables -> tables.dequeueAllBut(kept, ABSENT_BATCH)), (gone, failure) -> {
             removing = false;
             if (failure != null) {

@@ -1,6 +1,11 @@
 package io.keplerfs.cluster.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.mockito.AdditionalAnswers.delegatesTo;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.Mockito.doReturn;
+import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.withSettings;
 
 import io.keplerfs.backend.memory.MemoryStore;
 import io.keplerfs.cluster.rpc.MessageKind;
@@ -83,6 +88,22 @@ class ReplicationQueueTest {
 
         assertThat(tries).hasSize(2);
         assertThat(store.read(Store.Snapshot::queued).join()).isZero();
+    }
+
+    @Test
+    void aNodeThatCannotReachItselfForHoursKeepsItsOwnTasks() {
+        SimProcess loop = new SimProcess(world, 0);
+        Rpc putBack = mock(Rpc.class, withSettings().stubOnly().defaultAnswer(delegatesTo(rpc(loop))));
+        doReturn(false).when(putBack).reachable(any());
+        ReplicationQueue queue = new ReplicationQueue(loop, putBack, store, () -> Set.of(OTHER), Long.MAX_VALUE);
+        queue.handle("greet", task -> CompletableFuture.failedFuture(new IllegalStateException("not yet")));
+        queue.start();
+        queue.add(List.of(
+                queue.ownTask("greet", new byte[1], "own"), queue.task("greet", new byte[1], OTHER, 1, "hint")));
+
+        pass(Duration.ofHours(4));
+
+        assertThat(store.read(Store.Snapshot::queued).join()).isOne();
     }
 
     @Test
