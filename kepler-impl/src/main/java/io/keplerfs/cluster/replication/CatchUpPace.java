@@ -14,7 +14,7 @@ import java.util.function.ToIntFunction;
 /**
  * Lets calls go first while this node brings many registers to another one. Small files cost CPU and no {@link Bandwidth} worth
  * counting. After a batch, the sender pauses for as long as the batch took if a call is running, and once more if one is running then.
- * So an idle node catches up at full speed, and the busiest one at a third of that. Thread-safe.
+ * So an idle node catches up at full speed, and the busiest one at a third of that or more. Thread-safe.
  *
  * <p>It also knows to which nodes a long backlog of hints is flowing. A comparison with such a node would read every register on both
  * sides, only to find what the hints are bringing anyway.
@@ -22,8 +22,11 @@ import java.util.function.ToIntFunction;
 public final class CatchUpPace {
     private static final int MOST_PAUSES = 2;
 
-    /** A batch that takes longer has waited for something else than this node. */
-    private static final Duration LONGEST_PAUSE = Duration.ofMillis(500);
+    /** A batch that takes longer has mostly waited for its round trips and syncs, which calls do not miss. */
+    private static final Duration LONGEST_PAUSE = Duration.ofMillis(100);
+
+    /** A scan keeps a thread busy for all its time. One that takes longer has waited for something else than this node. */
+    private static final Duration LONGEST_PAUSE_AFTER_SCAN = Duration.ofMillis(500);
 
     /** A scan of fewer rows takes less time than a call. */
     private static final int LONG_SCAN = 1_000;
@@ -55,10 +58,16 @@ public final class CatchUpPace {
     public <T> CompletableFuture<T> scan(Supplier<CompletableFuture<T>> scan, ToIntFunction<T> rows) {
         long beganNanos = loop.nanoTime();
         return scan.get()
-                .thenCompose(result -> rows.applyAsInt(result)
-                                < loop.thresholds().pageRows(LONG_SCAN)
-                        ? CompletableFuture.completedFuture(result)
-                        : after(Duration.ofNanos(loop.nanoTime() - beganNanos)).thenApply(paused -> result));
+                .thenCompose(
+                        result -> rows.applyAsInt(result) < loop.thresholds().pageRows(LONG_SCAN)
+                                ? CompletableFuture.completedFuture(result)
+                                : afterScan(Duration.ofNanos(loop.nanoTime() - beganNanos))
+                                        .thenApply(paused -> result));
+    }
+
+    /** As {@link #after}, for work that has read many rows. */
+    public CompletableFuture<Void> afterScan(Duration scan) {
+        return pause(Times.min(scan, LONGEST_PAUSE_AFTER_SCAN), MOST_PAUSES);
     }
 
     /** Notes that a full batch has brought this node something. A flow that has begun lasts to the end of the backlog. */

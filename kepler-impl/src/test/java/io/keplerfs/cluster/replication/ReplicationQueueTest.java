@@ -581,6 +581,20 @@ class ReplicationQueueTest {
         assertThat(queue.batchesBegun(target)).isEqualTo(batches);
     }
 
+    @Test
+    void aSlowBatchYieldsNoLongerThanOneOfATenthOfASecond() {
+        SimProcess loop = new SimProcess(world, 0);
+        CatchUpPace pace = new CatchUpPace(loop);
+        pace.yieldWhile(() -> true);
+
+        CompletableFuture<Void> paused = pace.after(Duration.ofMillis(450));
+
+        pass(Duration.ofMillis(195));
+        assertThat(paused).isNotDone();
+        pass(Duration.ofMillis(10));
+        assertThat(paused).isCompleted();
+    }
+
     @ParameterizedTest
     @CsvSource({"false, 1000, 100", "true, 999, 100", "true, 1000, 300"})
     void aLongScanYieldsAsMuch(boolean callsAreRunning, int rows, int millis) {

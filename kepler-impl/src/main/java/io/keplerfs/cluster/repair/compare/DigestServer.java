@@ -102,7 +102,7 @@ public record DigestServer(
 
     private CompletableFuture<Void> answerRegisters(Request request, List<Item> wanted) {
         // The other node asks again when it has this response, and cannot know how busy this one is.
-        return pace.after(DigestComparison.PAUSE_PER_ROW.multipliedBy(wanted.size()))
+        return pace.afterScan(DigestComparison.PAUSE_PER_ROW.multipliedBy(wanted.size()))
                 .thenCompose(turn -> readList(request, tables -> registers(tables, wanted), RegisterEntry::write));
     }
 
