@@ -51,6 +51,7 @@ const readJson = response => (response.status === 204 ? null : response.json());
  */
 export async function request(method, path, options = {}) {
   const { origin } = connection.state;
+  const { token } = session.state;
   const moved = new AbortController();
   const unsubscribe = connection.subscribe(() => connection.state.origin !== origin && moved.abort());
   const watchdog = options.isEndless ? undefined : setInterval(checkConnection, CHECK_MILLIS);
@@ -58,7 +59,10 @@ export async function request(method, path, options = {}) {
     return await exchange(method, path, options, AbortSignal.any([moved.signal, options.signal].filter(Boolean)));
   } catch (error) {
     options.signal?.throwIfAborted();
-    if (error.kind === 'unauthorized') session.update({ needsKey: true, refusal: error, token: null, rights: null });
+    // The refusal of an earlier key may arrive after the next sign-in.
+    if (error.kind === 'unauthorized' && token === session.state.token) {
+      session.update({ needsKey: true, refusal: error, token: null, rights: null });
+    }
     // Every failure of the network is a TypeError.
     throw error instanceof TypeError || moved.signal.aborted ? new Problem('unreachable') : error;
   } finally {

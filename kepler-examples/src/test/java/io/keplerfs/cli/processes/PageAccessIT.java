@@ -146,4 +146,31 @@ class PageAccessIT {
                 .awaitText("tbody", "q3.txt")
                 .awaitText(".buckets", "hidden");
     }
+
+    @Test
+    void aLateRefusalOfAnOldKeyDoesNotEndTheNextSession() throws Exception {
+        AccessKeys.Created key = key(Rights.NONE.with(Right.READ, "*"));
+        browser.open(nodes.a().url()).signIn(key.credentials().bearerToken());
+        keys.remove(key.key().id());
+        browser.evaluate("""
+            void import(performance.getEntries().find(entry => entry.name.includes('/net/api.js')).name).then(api => {
+              const send = async (...call) => {
+                const response = await fetch(...call);
+                await new Promise(resolve => { window.release = resolve; });
+                return response;
+              };
+              api.request('GET', '/v1/buckets', { send }).catch(problem => { window.late = problem.kind; });
+              api.request('GET', '/v1/buckets').catch(() => {});
+            })""");
+        browser.awaitTrue("window.release");
+        browser.awaitText(".sign-in", "Your key is not valid any more.")
+                .signIn(Credentials.root(SECRET).bearerToken());
+
+        browser.evaluate("window.release()");
+        browser.awaitTrue("window.late === 'unauthorized'");
+
+        assertThat(browser.evaluate("document.querySelectorAll('.sign-in').length")
+                        .getAsInt())
+                .isZero();
+    }
 }
