@@ -220,12 +220,19 @@ final class Operator {
     private void replaceLost(WholeNode node, ViewStatus status) {
         for (WholeNode lost : membersOf(status)) {
             boolean isReplaced = run.owners().stream().anyMatch(other -> other.labelOf == lost.labelOf);
+            // After a cancelled move, the replacement drains and the lost member is an owner again.
+            boolean isListedTwice = membersOf(status).stream()
+                            .filter(other -> other.labelOf == lost.labelOf)
+                            .count()
+                    > 1;
             if (lost.destroyed && !isReplaced && world.oneIn(3)) {
                 if (world.oneIn(2)) {
                     run.startBeside(node, fresh -> fresh.labelOf = lost.labelOf);
                 } else {
                     command(node, Order.EVICT, lost.name(), views -> views.evictAsync(lost.id()), () -> {});
                 }
+            } else if (lost.destroyed && run.isOver() && isListedTwice && status.settled()) {
+                command(node, Order.EVICT, lost.name(), views -> views.evictAsync(lost.id()), () -> {});
             } else if (lost.destroyed && run.isOver() && isReplacedAtHigherLevel(node, lost)) {
                 if (replacedTwice.add(lost)) {
                     startWithSeedsOf(node);
