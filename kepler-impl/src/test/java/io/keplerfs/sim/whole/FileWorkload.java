@@ -635,6 +635,10 @@ final class FileWorkload implements Workload {
                 world.violation((file.is("once") ? "a file is lost: " : "not linearizable: ") + file);
             }
         }
+        // The histories do not record the deletes that follow, so the listing must not see them.
+        if (!isIdle()) {
+            world.require(this::isIdle, Simulation.ENDS_WITHIN, "a call is never answered");
+        }
         histories.stream().filter(this::isDestroyed).forEach(this::erase);
         insist("no progress", () -> put(world.someNode(), newKey("once", world.someNode())));
     }
