@@ -52,6 +52,10 @@ public final class IdentityGuard {
             MessageKind.CHUNK_PUT,
             MessageKind.CHUNK_CHAIN);
 
+    /** Requests whose answers count for a majority. */
+    private static final Set<Integer> VOTES =
+            codes(MessageKind.PREPARE, MessageKind.ACCEPT, MessageKind.QUERY, MessageKind.LIST, MessageKind.STAMPED);
+
     private static final Duration RETRY = Duration.ofSeconds(1);
     private static final Logger log = LoggerFactory.getLogger(IdentityGuard.class);
 
@@ -151,6 +155,12 @@ public final class IdentityGuard {
             return HEALING.contains(kind)
                     ? PASS
                     : refuse("node " + rpc.nameOf(node) + " was put back to an earlier state and has yet to heal");
+        } else if (runs.awaitsMemberFor(peer) && VOTES.contains(kind)) {
+            return runs.compareWithAny()
+                    .thenCompose(hasMet -> hasMet
+                            ? admit(peer, kind)
+                            : refuse(
+                                    "node " + rpc.nameOf(rpc.self()) + " has reached no other member since its start"));
         } else if (kind == MessageKind.RUNS.code() || peer.equals(rpc.self()) || !runs.mustCompare(peer)) {
             return PASS;
         }

@@ -1,5 +1,6 @@
 package io.keplerfs.cluster.identity;
 
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.WireReader;
@@ -72,6 +73,8 @@ final class RunGossip {
 
     /** A mark of this node that another member has heard. Written on the loop and read by any thread. */
     private volatile Optional<Run.Mark> shared = Optional.empty();
+
+    private volatile boolean hasMetMember;
 
     private RunLedger stored = RunLedger.EMPTY;
     private UUID clusterId = NO_CLUSTER;
@@ -161,6 +164,23 @@ final class RunGossip {
                 && views.ownership().flatMap(known -> known.member(peer)).isPresent();
     }
 
+    /**
+     * Whether this node must compare with some member before it votes for a peer that is none. Such a peer compares only when it hears
+     * of the restart, and may know no later mark. A node that is a majority by itself waits for nobody. Thread-safe.
+     */
+    boolean awaitsMemberFor(NodeId peer) {
+        Ownership known = hasMetMember || peer.equals(rpc.self())
+                ? null
+                : views.ownership().orElse(null);
+        if (known == null || known.member(peer).isPresent() || !isOn()) {
+            return false;
+        } else if (compared.stream().anyMatch(other -> known.member(other).isPresent())) {
+            hasMetMember = true;
+            return false;
+        }
+        return known.current().replication() > 1 && known.current().owners().size() > 1;
+    }
+
     /** Is told that a peer was away. A machine that was restored with its memory does not know that itself. Thread-safe. */
     void compareAgain(NodeId peer) {
         compared.remove(peer);
@@ -224,6 +244,11 @@ final class RunGossip {
                         .map(this::compare)
                         .toArray(CompletableFuture<?>[]::new)),
                 (heard, failure) -> done.run()));
+    }
+
+    /** Completes with true at the first comparison with a member, and with false if none answers. Thread-safe. */
+    CompletableFuture<Boolean> compareWithAny() {
+        return Futures.anyTrue(reachableOthers(), peer -> compare(peer).handle((heard, failure) -> failure == null));
     }
 
     /** Begins a task on the loop, and completes when it says that it is done, or after {@link #FEED_WAITS}. */

@@ -96,6 +96,25 @@ class NonOwnerStoriesTest {
                 .hasCauseInstanceOf(InvalidRequestException.class);
     }
 
+    /** It knows too little of the owners to tell whether one was restored from a snapshot. */
+    @Test
+    void itGetsNoVoteOfAnOwnerThatHasMetNoMemberSinceItsStart() {
+        WholeNode node = startNonOwner();
+        world.put(node, "file", "content");
+        owner(2).crash();
+        world.world.network().cut(owner(0).id(), owner(1).id());
+        world.world.network().cut(owner(1).id(), owner(0).id());
+        owner(0).crash();
+        owner(0).start();
+        world.pass(Duration.ofSeconds(3));
+
+        assertThatThrownBy(() -> world.read(node, "file")).hasCauseInstanceOf(UnavailableException.class);
+
+        world.world.network().mend(owner(0).id(), owner(1).id());
+        world.world.network().mend(owner(1).id(), owner(0).id());
+        assertThat(world.read(node, "file")).isEqualTo("content");
+    }
+
     @Test
     void itCountsInNoQuorum() {
         WholeNode node = startNonOwner();
