@@ -245,7 +245,14 @@ final class Losses {
                         .filter(other -> run.storeOf(other)
                                 .filter(store -> store.isDamaged(row.key()))
                                 .isEmpty())
-                        .anyMatch(other -> has(other, row));
+                        .anyMatch(other -> has(other, row) && !hasYetToJoin(other));
+    }
+
+    /** The newest view lists the node, but its own does not. So its registers are those of an earlier membership. */
+    private static boolean hasYetToJoin(WholeNode node) {
+        return node.lastOwnership()
+                .filter(own -> own.member(node.id()).isEmpty())
+                .isPresent();
     }
 
     private void excuse(Set<String> as, String name) {
