@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>A node whose membership was interrupted ({@link ViewMember#joinedEpoch} differs) sets all its registers aside. From
  *       the first page on it answers in no earlier stage, not even after a restart.
- *   <li>A member keeps all its registers in a forced view and when another member is lost, because their owners may be gone.
+ *   <li>A member keeps all its registers in a forced view, when its drain is cancelled and when another member is lost, because
+ *       their owners may be gone.
  *   <li>Any other node removes the registers of the partitions that it gains. Its present stage needs none of them, and their
  *       owners have them since the view settled that moved them. A node that was no member before sets them aside.
  * </ul>
@@ -126,15 +127,13 @@ final class StoredOwnership {
      */
     private boolean keepsAll(Optional<Ownership> before, Ownership after) {
         return after.current().isBridge()
-                || returnsToSoleOwner(after)
+                || cancelsDrain(after)
                 || before.filter(known -> mayHaveLostMember(known, after)).isPresent();
     }
 
-    /** Whether a drain is cancelled that has left one replica of each register. The owner may not have read its own yet. */
-    private boolean returnsToSoleOwner(Ownership after) {
-        View current = after.current();
-        return current.isDraining(self)
-                && Math.min(current.replication(), current.owners().size()) == 1;
+    /** The owners have not confirmed the registers of a draining node. They may be damaged, or be lost before it has them again. */
+    private boolean cancelsDrain(Ownership after) {
+        return after.current().isDraining(self);
     }
 
     /** Returns the partitions whose registers must go, and stops answering if this node owns some of them now. */

@@ -157,6 +157,19 @@ class StoredOwnershipTest {
         assertThat(aside).isZero();
     }
 
+    /** Their owners may be lost before the move ends, and a forced view then needs these rows. */
+    @Test
+    void aNodeWhoseDrainIsCancelledKeepsItsRows() {
+        Ownership drains = Ownership.settled(
+                draining(Ownership.settled(view(3, 2, 1, 2, 3, 4)), 4).newest());
+        enter(null, drains);
+        fill();
+
+        enter(drains, draining(drains));
+
+        assertThat(kept()).hasSize(65);
+    }
+
     @Test
     void aMemberKeepsTheRowsThatItGainsFromAnEvictedNode() {
         Ownership before = Ownership.settled(view(3, 2, 1, 2, 3, 4));
