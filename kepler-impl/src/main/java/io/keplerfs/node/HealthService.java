@@ -165,7 +165,9 @@ record HealthService(
         View view = ownership.newest();
         String members = guard.advice()
                 .orElse(reason(view, answering, full)
-                        + (ownership.lacksMajority(answering) ? wayToMajority(view, answering) : ""));
+                        + (ownership.lacksMajority(answering)
+                                ? wayToMajority(view, answering)
+                                : wayOutOfMove(ownership)));
         String reason = outage().map(own -> own + "; " + members).orElse(members);
         Optional<String> missing = provisioning.obstacle();
         if (serves && missing.isPresent()) {
@@ -190,6 +192,16 @@ record HealthService(
                 .or(() -> inCluster);
         String reason = own.ready() ? obstacle.orElse("all members answer and have all their copies") : own.reason();
         return new NodeHealth(own.live(), own.ready(), own.writableShare(), obstacle.isEmpty(), reason);
+    }
+
+    private String wayOutOfMove(Ownership ownership) {
+        return ownership.waitsForRestored(guard::hasForgotten)
+                ? ". The move of ownership needs the nodes that were put back, and they heal only after it. If you have newer copies of their data "
+                        + "directories, restart them with those first. Then run: kepler force-view --survivors "
+                        + ownership.newest().members().stream()
+                                .map(ViewMember::label)
+                                .collect(Collectors.joining(",")) + " --i-accept-data-loss"
+                : "";
     }
 
     private String wayToMajority(View view, Set<NodeId> answering) {

@@ -100,6 +100,18 @@ public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
     }
 
     /**
+     * Whether the move can be settled only with owners that were put back, because another one has withdrawn. They heal only after the
+     * move, and cannot withdraw, because they may have reported that they are ready.
+     */
+    public boolean waitsForRestored(Predicate<NodeId> hasForgotten) {
+        List<NodeId> owners = newest().owners();
+        return canBeCancelled()
+                && owners.stream().anyMatch(this::hasWithdrawn)
+                && owners.stream().anyMatch(hasForgotten)
+                && !canSettleWith(owners.stream().filter(hasForgotten.negate()).toList());
+    }
+
+    /**
      * The view that follows if the move is cancelled. It has the owners of the current one, and every node computes the same. Nodes
      * that were joining drain, because they may have the only replicas of the newest chunks.
      */

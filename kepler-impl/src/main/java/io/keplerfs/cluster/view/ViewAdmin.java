@@ -351,7 +351,9 @@ public record ViewAdmin(
         boolean isLeftToTheDead = known.canBeCancelled()
                 && !named.containsAll(known.newest().owners())
                 && !known.canSettleWith(Sets.difference(named, full));
-        if (!known.lacksMajority(remembering(named)) && !isLeftToTheDead) {
+        if (!known.lacksMajority(remembering(named))
+                && !isLeftToTheDead
+                && !known.waitsForRestored(rpc::hasForgotten)) {
             throw new PreconditionFailedException(views.suspension()
                     .map(why -> "Run the command on the survivor, not on this replacement: " + why)
                     .orElse(

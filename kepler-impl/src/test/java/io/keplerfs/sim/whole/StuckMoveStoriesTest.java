@@ -252,6 +252,35 @@ class StuckMoveStoriesTest {
     }
 
     @Test
+    void aMoveBetweenARestoredAndAWithdrawnOwnerEndsByTheForceThatHealthAdvises() {
+        MoveStory story = withFiles(3);
+        DiskContent snapshot = story.node(2).diskContent.copy();
+        story.put(0, "later", "than the snapshot");
+        story.world.pass(Duration.ofSeconds(15));
+        story.add().fillUpTo(NO_ROOM);
+        story.within(Duration.ofSeconds(30), () -> known(story, 0).next().isPresent());
+        // A withdrawal is listed under an id that no member has.
+        story.world.loop.runUntil(
+                () -> known(story, 0).synced().stream()
+                        .anyMatch(id -> known(story, 0).member(id).isEmpty()),
+                Duration.ofMinutes(1));
+        story.node(2).crash();
+        story.node(2).diskContent.restore(snapshot);
+        story.restart(2);
+        story.world.pass(Duration.ofSeconds(90));
+        assertThat(story.health(0).reason()).contains("kepler force-view --survivors n1,n2,n3,n4");
+        story.store(3).foreignBytes = 0;
+
+        story.world.await(story.views(0)
+                .forceAsync(IntStream.range(0, 4)
+                        .mapToObj(node -> story.node(node).id())
+                        .toList()));
+
+        story.awaitSettled(4, 4);
+        story.assertReadable(2);
+    }
+
+    @Test
     void aDrainWhoseChunksDoNotFitEndsWithTheCommandThatHealthNames() {
         MoveStory story = new MoveStory(4);
         for (int i = 0; i < 12; i++) {
