@@ -67,8 +67,7 @@ public record FastWriteTarget(NodeContext node, BucketCatalog buckets, FormerBuc
             return byRecord(space, written);
         }
         // The record has arrived before this write, so it is deleted or lost if it is missing. The catalog would not
-        // say so
-        // before the end of the handover, which in turn waits for this write.
+        // say so before the end of the handover, which in turn waits for this write.
         return node.registers()
                 .read(BucketRecord.registerOf(BucketNames.bucketOf(space)), TIMEOUT)
                 .thenCompose(found -> found.value().absent()
