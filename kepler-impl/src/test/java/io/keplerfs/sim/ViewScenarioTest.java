@@ -253,6 +253,17 @@ class ViewScenarioTest {
                 .hasMessageContaining("2 owners would remain for 3 copies");
     }
 
+    @Test
+    void anEvictionWithoutAMajorityDoesNotAdviseANodeThatCouldNotJoin() {
+        ViewScript script = new ViewScript(3, NEVER).form(0, 1, 2);
+        script.node(1).crash();
+        script.node(2).crash();
+
+        assertThatThrownBy(() -> script.get(viewAdmin(script, 0).evict(id(2))))
+                .hasMessageContainingAll("no majority", "kepler force-view")
+                .hasMessageNotContaining("Add a node");
+    }
+
     /** Node 3 is new and has the label of node 2. */
     private static ViewScript withSuccessorOfNode2() {
         ViewScript script = new ViewScript(4, NEVER).form(0, 1, 2);

@@ -254,13 +254,23 @@ public record ViewAdmin(
                         && NextView.isDead(other));
     }
 
-    private static PreconditionFailedException tooFewWithout(ViewMember member, View current, String change) {
+    private PreconditionFailedException tooFewWithout(ViewMember member, View current, String change) {
         String reason = current.owners().size() == 1
-                ? "it is the only node that owns data. Add a node first"
-                : (current.owners().size() - 1) + " owners would remain for " + current.replication()
-                        + " copies. Add a node first, or allow fewer copies with MINIMUM_OWNERS (minimumOwners). "
-                        + "While all nodes run, 'kepler shrink' (shrinkTo) also removes some";
-        return new PreconditionFailedException("node " + member.label() + " cannot be " + change + ": " + reason);
+                ? "it is the only node that owns data"
+                : (current.owners().size() - 1) + " owners would remain for " + current.replication() + " copies";
+        return new PreconditionFailedException(
+                "node " + member.label() + " cannot be " + change + ": " + reason + ". " + adviceForTooFew(current));
+    }
+
+    private String adviceForTooFew(View current) {
+        if (!Ownership.isMajority(current.ring().voters(Ring.MAX_VOTERS), id -> id.equals(rpc.self()) || !isDead(id))) {
+            return "The running nodes are no majority, so no node can join either. Start the other nodes again. "
+                    + "If their disks are lost, see 'kepler force-view' in docs/operating/recovery.md";
+        }
+        return current.owners().size() == 1
+                ? "Add a node first"
+                : "Add a node first, or allow fewer copies with MINIMUM_OWNERS (minimumOwners). "
+                        + "To continue with fewer nodes on purpose, use 'kepler shrink' (shrinkTo) while all nodes run";
     }
 
     /**
