@@ -144,10 +144,20 @@ final class DirectoryModel {
                 state -> state.has(call.name) ? opened(state, call) : createEmpty(state, call));
     }
 
-    /** A plain writer neither creates nor truncates its file before the close. */
+    /**
+     * A plain writer neither creates nor truncates its file before the close. It may find no file, and then the directory that a put of
+     * this file has just brought. It reads nothing, so its close has the same result as on a disk.
+     */
     List<Rule> openPlain(Call call) {
+        Step open =
+                state -> state.hasParentOf(call.name) ? by(UNSTORED_WRITES, opened(state, call)) : end(state, MISSING);
+        if (parentOf(call.name).isEmpty()
+                || !anyBeside(call, other -> other.name.equals(call.name) || other.kind == Kind.MOVES)) {
+            return change(open); // a second step would only lengthen the search
+        }
         return change(
-                state -> state.hasParentOf(call.name) ? by(UNSTORED_WRITES, opened(state, call)) : end(state, MISSING));
+                state -> state.hasParentOf(call.name) ? open.from(state) : goOn(state),
+                state -> state.hasParentOf(call.name) ? by(UNSTORED_WRITES, end(state, OK)) : end(state, MISSING));
     }
 
     /** An open with {@code CREATE_NEW}. A plain writer reserves the name, and any other creates the file. */
