@@ -6,6 +6,9 @@ import static org.awaitility.Awaitility.await;
 import io.keplerfs.ClusterStatus;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.admin.ChunkReport;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.values.ChunkId;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -202,8 +205,26 @@ class HealIT {
                     assertThat((double) all.bytes() / unique).isBetween(2.94, 3.06);
                 });
         print("join.clean_after_seconds", seconds(start));
+        awaitReplicasOfOwners(joined, chunks);
         print("join.new_node_mb", ChunkFiles.of(List.of(joined)).bytes() / 1_000_000);
         print("join.ideal_mb", unique * 3 / 5 / 1_000_000);
+    }
+
+    /** Three replicas and a fair share do not prove that the large chunks have moved. */
+    private static void awaitReplicasOfOwners(Daemon node, Set<String> chunks) throws IOException {
+        try (KeplerCluster cluster = node.connect()) {
+            for (String chunk : chunks) {
+                await("each owner has " + chunk)
+                        .atMost(PATIENCE)
+                        .pollDelay(Duration.ZERO)
+                        .untilAsserted(() -> assertThat(ClusterAdmin.of(cluster)
+                                        .chunk(ChunkId.parse(chunk))
+                                        .copies())
+                                .filteredOn(ChunkReport.Copy::owner)
+                                .hasSize(3)
+                                .allMatch(copy -> copy.state() == ChunkReport.Copy.State.LIVE));
+            }
+        }
     }
 
     private void empty(Daemons daemons, List<Stored> stored) throws Exception {
