@@ -95,8 +95,8 @@ public final class MirrorCommand extends FollowerCommand {
             @Mixin MirrorCopyActions.TargetsFlag targets,
             @Mixin MirrorCopyActions.RestoreFlags flags)
             throws IOException {
-        return exitCodeOf(
-                cluster -> copies.restore(cluster, bucket, targets.find(target, environment()), flags, output()));
+        return exitCodeOf(cluster ->
+                copies.restore(cluster, bucket, targets.find(target, environment()), targets, flags, output()));
     }
 
     @Override

@@ -71,6 +71,12 @@ final class MirrorCopyActions {
                                     + variable));
             return MirrorCopy.target(path, name);
         }
+
+        /** The option for a command that a message advises. Empty if the environment has named the file. */
+        String repeated() {
+            return file.map(path -> " --targets \"" + Visible.name(path.toString()) + "\"")
+                    .orElse("");
+        }
     }
 
     static final class RestoreFlags {
@@ -139,7 +145,8 @@ final class MirrorCopyActions {
         }
     }
 
-    int restore(KeplerCluster cluster, String bucket, Target named, RestoreFlags flags, Output output)
+    int restore(
+            KeplerCluster cluster, String bucket, Target named, TargetsFlag targets, RestoreFlags flags, Output output)
             throws IOException {
         Target target = flags.targetBucket.map(named::withBucket).orElse(named);
         try (MirrorCopy copy = open(cluster, bucket, target)) {
@@ -149,23 +156,24 @@ final class MirrorCopyActions {
             if (report.count(MirrorCopy.Outcome.RESTORED) > 0) {
                 ExpiryWarning.print(cluster, bucket, "restored", output);
             }
-            advise(report, bucket, target.name(), output);
+            advise(report, bucket, target.name(), targets, output);
             return exitCode;
         }
     }
 
     /** Says what is at risk after a restore, and what to do next. */
-    private static void advise(MirrorCopy.Report report, String bucket, String target, Output output) {
+    private static void advise(
+            MirrorCopy.Report report, String bucket, String target, TargetsFlag targets, Output output) {
         if (report.count(MirrorCopy.Outcome.KEPT) > 0) {
             output.note("The files that are listed as 'kept' differ from their copies, and were left alone."
                     + " To replace them, run this command again with --overwrite.");
         }
         if (report.isClean()) {
-            output.note(
-                    "The restore has finished. If " + bucket + " replaces a lost bucket, new writes are not backed up"
-                            + " until you run 'kepler mirror adopt " + bucket + " " + target
-                            + "' and 'kepler mirror add " + bucket
-                            + " " + target + "'.");
+            output.note("The restore has finished. If " + bucket
+                    + " replaces a lost bucket, new writes are not backed up"
+                    + " until you run 'kepler mirror adopt " + bucket + " " + target + targets.repeated()
+                    + "' and 'kepler mirror add " + bucket
+                    + " " + target + "'. A backup has no access keys, quotas or webhooks, so create those again.");
         } else if (report.counts().keySet().stream()
                 .anyMatch(outcome ->
                         outcome.needsALook() && outcome != MirrorCopy.Outcome.KEPT && report.count(outcome) > 0)) {

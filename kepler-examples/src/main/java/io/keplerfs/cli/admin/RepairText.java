@@ -159,7 +159,7 @@ public final class RepairText {
                 + (report.silent().isEmpty()
                         ? ""
                         : ". " + Amounts.of(report.silent().size(), "member does", "members do")
-                                + " not answer and may know of more"));
+                                + " not answer, so these counts cover only the other members"));
     }
 
     private static String rate(long bytesPerSecond) {

@@ -76,7 +76,9 @@ public final class StatusCommand extends ClientCommand {
                         + (joined(status)
                                 ? "\n\n"
                                         + ViewText.of(admin.views(), view, labels(status))
-                                                .forStatus(status.members())
+                                                .forStatus(
+                                                        status.members(),
+                                                        status.health().writableShare())
                                 : "")
                         + sending,
                 () -> {

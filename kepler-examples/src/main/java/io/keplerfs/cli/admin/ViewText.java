@@ -41,9 +41,16 @@ record ViewText(ViewStatus view, Map<NodeId, String> labels) {
         }
     }
 
-    /** The text for {@code kepler status}, which says what to do next. */
-    String forStatus(List<Member> nodes) {
-        return table() + stopAdvice("do not stop any of these nodes now: ") + nextStep(nodes) + removed();
+    /**
+     * The text for {@code kepler status}, which says what to do next.
+     *
+     * @param writableShare the share of the files that can be written, 0 to 1
+     */
+    String forStatus(List<Member> nodes, double writableShare) {
+        return table()
+                + stopAdvice("do not stop any of these nodes now: ")
+                + nextStep(nodes, writableShare)
+                + removed();
     }
 
     /** The text for a command that has changed the view, and may have said that a removed node can be stopped. */
@@ -76,7 +83,7 @@ record ViewText(ViewStatus view, Map<NodeId, String> labels) {
         return view.settled() && view.members().size() == 1;
     }
 
-    private String nextStep(List<Member> nodes) {
+    private String nextStep(List<Member> nodes, double writableShare) {
         if (view.obstacle().isEmpty() || isSingleNode()) {
             return "";
         }
@@ -89,7 +96,9 @@ record ViewText(ViewStatus view, Map<NodeId, String> labels) {
         List<ViewStatus.Member> draining = view.members().stream()
                 .filter(member -> member.state() == State.DRAINING)
                 .toList();
-        String risk = "\nIf another node stops, reads or writes may fail. ";
+        String risk = writableShare < 1
+                ? "\nSome or all calls are failing already. "
+                : "\nIf another node stops, reads or writes may fail. ";
         if (!down.isEmpty()) {
             return risk + "Start " + view.labels(down)
                     + " again, or check the network. If a disk is lost, see docs/operating/recovery.md.";

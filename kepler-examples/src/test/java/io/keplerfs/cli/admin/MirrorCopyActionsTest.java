@@ -175,7 +175,9 @@ class MirrorCopyActionsTest {
 
                 assertThat(restored.out()).contains("1 restored");
                 assertThat(restored.err())
-                        .contains("kepler mirror adopt again offsite", "kepler mirror add again offsite");
+                        .contains(
+                                "kepler mirror adopt again offsite --targets \"" + file + "\"",
+                                "kepler mirror add again offsite");
                 assertThat(restored.exitCode()).isZero();
             }
         }

@@ -18,7 +18,7 @@ class RemovedNodesTest {
         NodeId forgotten = FakeCluster.id(5);
         ViewStatus view = new ViewStatus(7, true, 3, 0, List.of(), List.of(remembered.id(), forgotten), "");
 
-        assertThat(new ViewText(view, Map.of(remembered.id(), remembered.label())).forStatus(List.of(remembered)))
+        assertThat(new ViewText(view, Map.of(remembered.id(), remembered.label())).forStatus(List.of(remembered), 1))
                 .contains(remembered.label() + " (" + remembered.id() + "), " + forgotten);
     }
 }

@@ -106,12 +106,24 @@ class ViewCommandsTest {
         assertThat(status(2, State.ACTIVE, MemberState.ALIVE)).contains("Add nodes until there are 3");
     }
 
+    @Test
+    void theStatusDoesNotCallAnOutageARisk() {
+        assertThat(status(3, State.ACTIVE, MemberState.DEAD, 1)).contains("If another node stops");
+        assertThat(status(2, State.ACTIVE, MemberState.DEAD, 0))
+                .contains("failing already", "Start node-2 again")
+                .doesNotContain("may fail");
+    }
+
     private static String status(int nodes, State roleOfSecond, MemberState stateOfSecond) {
+        return status(nodes, roleOfSecond, stateOfSecond, 1);
+    }
+
+    private static String status(int nodes, State roleOfSecond, MemberState stateOfSecond, double writableShare) {
         List<ViewStatus.Member> members = IntStream.rangeClosed(1, nodes)
                 .mapToObj(n -> new ViewStatus.Member(
                         FakeCluster.id(n), "node-" + n, "", 1, n == 2 ? roleOfSecond : State.ACTIVE, -1))
                 .toList();
         return new ViewText(new ViewStatus(7, true, 3, 0, members, List.of(), "an obstacle"), Map.of())
-                .forStatus(List.of(FakeCluster.member(2, stateOfSecond, true)));
+                .forStatus(List.of(FakeCluster.member(2, stateOfSecond, true)), writableShare);
     }
 }
