@@ -139,8 +139,19 @@ record ProfileText(Path file, List<String> lines) {
         }
         Optional<Path> caFile = Optional.ofNullable(entries.get(CA_FILE))
                 .filter(text -> !Words.clean(text).isEmpty())
-                .map(text -> file.resolveSibling(Words.named(CA_FILE, () -> PathText.setting(text))));
+                .map(text -> file.resolveSibling(Words.named(CA_FILE, () -> caFile(text))));
         return new Profile(name, urls, new Credentials(Words.bare(entries.getOrDefault(KEY, "")), caFile));
+    }
+
+    /** The refusal of a path repeats it, and must not show an access key that stands in the wrong line. */
+    private static Path caFile(String text) {
+        try {
+            return PathText.setting(text);
+        } catch (IllegalArgumentException refused) {
+            throw String.valueOf(refused.getMessage()).contains("kfs_")
+                    ? new IllegalArgumentException("this looks like an access key. It needs the path of a PEM file")
+                    : refused;
+        }
     }
 
     private static boolean isComment(String line) {
