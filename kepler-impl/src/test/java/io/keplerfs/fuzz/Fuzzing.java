@@ -47,6 +47,9 @@ class Fuzzing {
             "com.code_intelligence.jazzer.sanitizers.XmlParserSsrfGuidance",
             "com.code_intelligence.jazzer.sanitizers.UnsafeSanitizer");
 
+    /** Steers inputs through regular expressions, and allocates at each of their steps. */
+    private static final String REGEX_HOOK = "com.code_intelligence.jazzer.sanitizers.RegexRoadblocks";
+
     @TestFactory
     Stream<DynamicTest> jazzerFindsNothing() {
         String chosen = System.getProperty("fuzz", "");
@@ -116,6 +119,14 @@ class Fuzzing {
             }
         }
 
+        /** Each address of a profile passes so many expressions that the hook alone would exceed the limit of allocations. */
+        private List<String> disabledHooks() {
+            return target == FuzzTarget.PROFILES
+                    ? Stream.concat(DISABLED_HOOKS.stream(), Stream.of(REGEX_HOOK))
+                            .toList()
+                    : DISABLED_HOOKS;
+        }
+
         private List<String> command(Path corpus, String... limits) throws IOException {
             List<String> command = new ArrayList<>(List.of(
                     Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -137,7 +148,7 @@ class Fuzzing {
                     "--instrumentation_excludes=io.keplerfs.sim.**",
                     // Hooks in the libraries would take most of a short run to install.
                     "--custom_hook_includes=io.keplerfs.**",
-                    "--disabled_hooks=" + String.join(File.pathSeparator, DISABLED_HOOKS),
+                    "--disabled_hooks=" + String.join(File.pathSeparator, disabledHooks()),
                     "--reproducer_path=" + work,
                     "-artifact_prefix=" + Files.createDirectories(findings) + "/",
                     "-max_len=32768",
