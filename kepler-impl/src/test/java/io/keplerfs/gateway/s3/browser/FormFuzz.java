@@ -5,8 +5,10 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.keplerfs.base.wire.PushedStream;
 import io.keplerfs.fuzz.Parsers;
+import io.keplerfs.gateway.s3.protocol.Failures;
 import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.gateway.s3.signature.PostForm;
+import io.keplerfs.text.MalformedXmlException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
@@ -64,8 +66,10 @@ public final class FormFuzz {
     private static void mayRefuse(Runnable reader) {
         try {
             reader.run();
-        } catch (S3Exception refused) {
-            require(refused.error().status() != 500, "a form is never a fault of the node");
+        } catch (S3Exception | MalformedXmlException refused) {
+            require(
+                    Failures.explain(refused).orElseThrow().error().status() != 500,
+                    "a form is never a fault of the node");
         }
     }
 
