@@ -148,7 +148,7 @@ record ProfileText(Path file, List<String> lines) {
         try {
             return PathText.setting(text);
         } catch (IllegalArgumentException refused) {
-            throw Words.keyword(text).contains("kfs_")
+            throw text.contains("kfs_")
                     ? new IllegalArgumentException("this looks like an access key. It needs the path of a PEM file")
                     : refused;
         }
