@@ -108,7 +108,8 @@ public final class Settings {
                     "Largest file that is stored inside its manifest, up to 64 KiB. By default 64 KiB, at most a quarter of a"
                             + " chunk, and 16 KiB for fast writes and for later versions of a key in a versioned bucket");
     public static final Setting<Boolean> COMPRESS = declare("compress", BOOLEAN, false)
-            .means("Whether the node compresses new small files and its chunks, from format level 3 on");
+            .means(
+                    "Whether the node compresses new small files, and the chunks on its disk. The cluster must be at format level 3 or higher");
     public static final Setting<Long> REBALANCE_BANDWIDTH = declare(
                     "rebalance-bytes-per-second", "REBALANCE_BANDWIDTH_MBPS", BANDWIDTH, 50L * MEGABYTE)
             .means("Bandwidth for repair and rebalancing on this node", "In MB/s");

@@ -21,7 +21,8 @@ import picocli.CommandLine.Parameters;
         description = "Keeps a copy of a bucket at another site, and shows the progress of mirrors and webhooks.",
         footer = {
             "",
-            "TARGET is a name from the TARGETS_FILE of the nodes. LAG: the target has every change that is older.",
+            "TARGET is a name from the TARGETS_FILE of the nodes.",
+            "The target has every change that is older than the time in the column LAG.",
             "",
             "  kepler mirror add photos offsite       copy all files, and then each change",
             "  kepler mirror list [BUCKET [TARGET]]   with --failed, the keys that targets have refused",

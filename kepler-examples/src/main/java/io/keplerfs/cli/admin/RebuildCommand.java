@@ -79,7 +79,8 @@ public final class RebuildCommand extends Subcommand implements Callable<Integer
 
         @Option(
                 names = "--discard-set-aside",
-                description = "Permanently delete the files that the node of this directory has set aside.")
+                description = "Permanently delete the old files that the node of this directory set aside when it"
+                        + " rejoined the cluster. Those that the cluster lacks are lost.")
         private boolean discardsSetAside;
     }
 

@@ -93,7 +93,7 @@ public final class RepairCommand extends JobsCommand {
         return order("resume", ClusterRepair::resume, job);
     }
 
-    @Command(name = "throttle", description = "Limits the copies of each node until it restarts.")
+    @Command(name = "throttle", description = "Limits the repair bandwidth of each node until it restarts.")
     int throttle(@Parameters(paramLabel = "RATE", description = "Bytes per second, such as 20MB.") String text)
             throws IOException {
         long rate = Words.named(

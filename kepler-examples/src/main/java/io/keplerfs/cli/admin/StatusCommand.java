@@ -39,8 +39,8 @@ import picocli.CommandLine.Option;
         footer = {
             "",
             "SHARE: part of the data that the node owns. HEARD: time since its last message to the answering node (*).",
-            "RTT: round-trip time of a probe. INC: incarnation, which rises when the node restarts or refutes a "
-                    + "suspicion.",
+            "RTT: round-trip time of a probe. INC: incarnation, which rises when the node restarts, or proves "
+                    + "that it is alive after others suspected that it was down.",
             "",
             "Examples:",
             "  kepler status",

@@ -67,7 +67,7 @@ public final class RmCommand extends ClientCommand {
 
     @Option(
             names = "--override-hold",
-            description = "Remove the --version or --versions in spite of a retention of the mode governance.")
+            description = "With --version or --versions: also remove versions that are retained in governance mode.")
     private boolean overrideHold;
 
     @Option(
