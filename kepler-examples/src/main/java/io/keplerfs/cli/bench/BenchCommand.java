@@ -46,7 +46,7 @@ import picocli.CommandLine.Spec;
             "A target is one of these:",
             "  local [nodes=3] [jar=FILE] [jvm=OPTION...] [set=VARIABLE=VALUE...]   new processes, called over HTTP",
             "                           the nodes get -Xmx512m and the launcher's JVM options, which jvm= replaces",
-            "                           add api=s3,http to measure both APIs of one cluster, with an access key",
+            "                           add api=s3,http to measure both APIs of one cluster, with a generated key",
             "  embedded [nodes=3]       new nodes in this process, called through the Java API",
             "  http url=URL,...         a running cluster. Reads KEPLER_KEY and KEPLER_CA_FILE",
             "  s3 url=URL,...           reads AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and AWS_CA_BUNDLE",
