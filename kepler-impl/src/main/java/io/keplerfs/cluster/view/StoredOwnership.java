@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>A node whose membership was interrupted ({@link ViewMember#joinedEpoch} differs) sets all its registers aside. From
  *       the first page on it answers in no earlier stage, not even after a restart.
- *   <li>A member keeps all its registers in a forced view, when its drain is cancelled and when another member is lost, because
- *       their owners may be gone.
+ *   <li>A member keeps all its registers in a forced view, when its drain is cancelled, when another member is lost and when
+ *       it has missed a move, because their owners may be gone.
  *   <li>Any other node removes the registers of the partitions that it gains. Its present stage needs none of them, and their
  *       owners have them since the view settled that moved them. A node that was no member before sets them aside.
  * </ul>
@@ -152,10 +152,10 @@ final class StoredOwnership {
                 .filter(gained -> after.partitions().anyMatch(gained));
     }
 
-    /** Whether a member has left without a drain, or this node has missed a view that would tell. */
+    /** Whether a member has left without a drain, or a view has settled that this node has never seen. */
     private static boolean mayHaveLostMember(Ownership before, Ownership after) {
         View now = after.newest();
-        return now.epoch() > before.newest().epoch() + 1
+        return after.current().epoch() > before.newest().epoch()
                 || before.allMembers().stream()
                         .anyMatch(member -> !now.has(member) && !now.departed().contains(member));
     }

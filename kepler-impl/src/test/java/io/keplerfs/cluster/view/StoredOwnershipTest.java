@@ -170,6 +170,30 @@ class StoredOwnershipTest {
         assertThat(kept()).hasSize(65);
     }
 
+    /** The move has settled without this node, which therefore fetches nothing in place of the rows. */
+    @Test
+    void aNodeWhoseDrainWasCancelledWhileItWasDownKeepsItsRows() {
+        Ownership drains = Ownership.settled(
+                draining(Ownership.settled(view(3, 2, 1, 2, 3, 4)), 4).newest());
+        enter(null, drains);
+        fill();
+
+        enter(drains, Ownership.settled(draining(drains).newest()));
+
+        assertThat(kept()).hasSize(65);
+    }
+
+    @Test
+    void aMemberThatMissedTheDrainOfAnotherKeepsTheRowsThatItGains() {
+        Ownership before = Ownership.settled(view(3, 2, 1, 2, 3, 4));
+        enter(null, before);
+        fill();
+
+        enter(before, Ownership.settled(draining(before, 1).newest()));
+
+        assertThat(kept()).hasSize(65);
+    }
+
     @Test
     void aMemberKeepsTheRowsThatItGainsFromAnEvictedNode() {
         Ownership before = Ownership.settled(view(3, 2, 1, 2, 3, 4));
