@@ -148,6 +148,10 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
             try {
                 return tryWithinBucket(old);
             } catch (ForbiddenException | InvalidRequestException noClaim) {
+                if (noClaim instanceof ForbiddenException refusal && refusal.isQuotaExceeded()) {
+                    // A copy without a claim needs the same room. If it found some now, the move would not be atomic.
+                    throw refusal;
+                }
                 // The caller may not change the notes of the source, or they have no room. Nothing has moved.
             }
         }

@@ -40,6 +40,25 @@ class RefusedMoveTest {
     }
 
     @Test
+    void aPlainMoveThatAQuotaHasRefusedMakesNoCopyWithoutAClaim() throws IOException {
+        Files.writeString(INSTANCES.begin(Setup.EMBEDDED).resolve("a"), "content");
+        AtomicBoolean isFull = new AtomicBoolean(true);
+        Path root = INSTANCES.next((name, arguments, call) -> {
+            if (name.equals("join") && isFull.getAndSet(false)) {
+                throw ForbiddenException.quotaExceeded("the bucket is full", null);
+            }
+            return call.run();
+        });
+
+        assertThatThrownBy(() -> Files.move(root.resolve("a"), root.resolve("b")))
+                .isInstanceOf(ForbiddenException.class);
+        assertThat(INSTANCES.keys()).containsExactly("a");
+
+        Files.move(root.resolve("a"), root.resolve("b"));
+        assertThat(INSTANCES.keys()).containsExactly("b");
+    }
+
+    @Test
     void itStaysIndeterminateIfAQuotaRefusesTheQuestionAboutALostCopy() throws IOException {
         Files.writeString(INSTANCES.begin(Setup.EMBEDDED).resolve("a"), "content");
         Path root = INSTANCES.next((name, arguments, call) -> switch (name) {
