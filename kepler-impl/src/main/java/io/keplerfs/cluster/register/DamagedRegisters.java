@@ -14,7 +14,7 @@ import io.keplerfs.spi.Store;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -80,28 +80,31 @@ public record DamagedRegisters(Loop loop, Store store, Registers registers, Last
         return Times.min(CHECK_EVERY.multipliedBy(1L << Math.min(failures - 1, 16)), LONGEST_PAUSE);
     }
 
+    /** A round that has repaired a row is no failure. Each repair can reveal the next damaged row, for which a move may wait. */
     private CompletableFuture<Duration> repairAll() {
-        return replaceAll().thenApply(all -> {
-            checkState(all, "too few other owners answer");
+        return store.damagedRegisters().thenCompose(this::repairEach).thenApply(round -> {
+            checkState(round.left() == 0 || round.repaired() > 0, "too few other owners answer");
             return CHECK_EVERY;
         });
     }
 
     /** Completes with whether none is left. */
     public CompletableFuture<Boolean> replaceAll() {
-        return store.damagedRegisters().thenCompose(this::repairEach);
+        return store.damagedRegisters().thenCompose(this::repairEach).thenApply(round -> round.left() == 0);
     }
 
-    private CompletableFuture<Boolean> repairEach(List<RegisterRow> replacements) {
-        AtomicBoolean all = new AtomicBoolean(true);
+    private record Round(int repaired, int left) {}
+
+    private CompletableFuture<Round> repairEach(List<RegisterRow> replacements) {
+        AtomicInteger count = new AtomicInteger();
         lastResort.found(replacements);
         return loop.forEach(
                         replacements,
                         row -> repair(row).thenAccept(repaired -> {
                             lastResort.tried(row.key(), repaired);
-                            all.compareAndSet(true, repaired);
+                            count.addAndGet(repaired ? 1 : 0);
                         }))
-                .thenApply(done -> all.get());
+                .thenApply(done -> new Round(count.get(), replacements.size() - count.get()));
     }
 
     private CompletableFuture<Boolean> repair(RegisterRow replacement) {

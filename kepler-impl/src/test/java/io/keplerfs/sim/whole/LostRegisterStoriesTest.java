@@ -270,6 +270,21 @@ class LostRegisterStoriesTest {
         story.assertReadable(0);
     }
 
+    /** Each round finds a new row, which has to stay unreadable for a while before its value is given up. */
+    @Test
+    void thePausesOfTheRepairDoNotGrowWhileItMakesProgress() {
+        MoveStory story = new MoveStory(1);
+        story.putSmallFiles(12);
+        for (int file = 0; file < 12; file++) {
+            String key = "small " + file;
+            story.store(0).damage(key);
+            assertThat(ClustersApart.files(story.node(0)).findAsync(key)).isNotCompleted();
+            story.world.pass(Duration.ofSeconds(8));
+        }
+
+        story.within(Duration.ofSeconds(40), () -> !story.store(0).isDamaged());
+    }
+
     /** It finds one damaged row after the other, and the other owners end the move without it meanwhile. */
     @Test
     void aNodeThatWasPutBackHealsAlthoughSeveralOfItsRowsAreDamaged() {
