@@ -6,6 +6,7 @@ import io.keplerfs.cluster.register.OwnerLookup;
 import io.keplerfs.cluster.view.FormerClusterRows;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
+import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.PendingWriteRow;
@@ -40,6 +41,9 @@ final class Losses {
 
     /** A node has no view while it leaves its cluster. */
     private final Map<WholeNode, View> lastViews = new HashMap<>();
+
+    /** The membership in which the disk of a node was last lost or put back. */
+    private final Map<WholeNode, Long> harmedMemberships = new HashMap<>();
 
     private long lastLossNanos = -1;
 
@@ -89,8 +93,8 @@ final class Losses {
     }
 
     /**
-     * Excuses the damaged rows whose good replicas will be set aside: on an evicted node, or on the draining members of a cluster that
-     * has ended. Call it often.
+     * Excuses the damaged rows whose good replicas will be set aside: on an evicted node, on a node that was put back, or on the
+     * draining members of a cluster that has ended. Call it often.
      */
     void excuseDamageBeyondRepair() {
         for (WholeNode node : run.owners()) {
@@ -100,6 +104,7 @@ final class Losses {
                     .ifPresent(store -> rowsOf(node).stream()
                             .filter(row -> store.isDamaged(row.key()))
                             .filter(row -> isSoleOwnerOfEndedCluster(node)
+                                    || isOnlyOnRestoredNodes(node, row)
                                     || (isOnEvictedNode(node, row) && !isElsewhere(List.of(node), node, row)))
                             .forEach(row -> excuse(unreadable, nameOf(row.key()))));
         }
@@ -108,6 +113,20 @@ final class Losses {
     private boolean isSoleOwnerOfEndedCluster(WholeNode node) {
         View last = lastViews.get(node);
         return last != null && last.owners().equals(List.of(node.id())) && run.invariants.hasEnded(last.clusterId());
+    }
+
+    private boolean isOnlyOnRestoredNodes(WholeNode member, RegisterRow row) {
+        List<WholeNode> unhealed = run.owners().stream()
+                .filter(other -> other != member && joinedEpochOf(other) <= harmedMemberships.getOrDefault(other, -1L))
+                .toList();
+        return unhealed.stream().anyMatch(other -> has(other, row)) && !isElsewhere(unhealed, member, row);
+    }
+
+    private static long joinedEpochOf(WholeNode node) {
+        return node.lastOwnership()
+                .flatMap(own -> own.member(node.id()))
+                .map(ViewMember::joinedEpoch)
+                .orElse(0L);
     }
 
     private boolean isOnEvictedNode(WholeNode member, RegisterRow row) {
@@ -126,6 +145,7 @@ final class Losses {
     void lose(List<WholeNode> nodes) {
         for (WholeNode node : nodes) {
             excuseReplicas(nodes, node, any -> true);
+            harmedMemberships.put(node, joinedEpochOf(node));
             excuseUndelivered(node);
         }
         lastLossNanos = run.now();
