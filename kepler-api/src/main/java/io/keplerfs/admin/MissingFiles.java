@@ -28,7 +28,8 @@ public record MissingFiles(long count, List<File> files, Optional<String> next, 
      *
      * @param bucket its bucket
      * @param key its key
-     * @param versions up to 100 of the versions that cannot be read. Empty if their ids are lost too
+     * @param versions up to 100 of the versions that cannot be read. One id stands for each lost list of older versions, and
+     *     deleting that id gives them up. Empty if the ids are lost too
      * @param problem what is missing, for people
      */
     public record File(String bucket, String key, List<VersionId> versions, String problem) {

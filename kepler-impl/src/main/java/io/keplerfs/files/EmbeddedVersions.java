@@ -8,6 +8,7 @@ import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.FileVersion;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.GetOptions;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
@@ -29,6 +30,7 @@ import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.History;
+import io.keplerfs.files.format.HistoryPage;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.VersionLister;
@@ -43,6 +45,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Serves the versions of a bucket from this node. Thread-safe. */
 record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
@@ -118,7 +121,12 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
             }
             return requireWithDate(call.left()).thenCompose(record -> {
                 RegisterKey register = record.registerOf(bucket, key);
-                Removal removal = new Removal(new Holds(services.loop, services.date, register), version, options);
+                Removal removal = new Removal(
+                        record,
+                        new Holds(services.loop, services.date, register),
+                        version,
+                        options,
+                        page -> services.historyWriter.rescue(register, page, call.left()));
                 return services.quotas
                         .noted(
                                 register,
@@ -138,21 +146,39 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
                         : completedFuture(record));
     }
 
+    /** Removes a version, or a page of older versions that no node has any more. */
     private static final class Removal implements HistoryEdit {
+        private final BucketRecord bucket;
         private final Holds holds;
         private final VersionId name;
         private final DeleteOptions options;
+        private final Function<HistoryPage, CompletableFuture<Boolean>> rescue;
+        private volatile boolean isPageLost;
         private volatile Optional<FileVersion> removed = Optional.empty();
 
-        Removal(Holds holds, VersionId name, DeleteOptions options) {
+        Removal(
+                BucketRecord bucket,
+                Holds holds,
+                VersionId name,
+                DeleteOptions options,
+                Function<HistoryPage, CompletableFuture<Boolean>> rescue) {
+            this.bucket = bucket;
             this.holds = holds;
             this.name = name;
             this.options = options;
+            this.rescue = rescue;
         }
 
         @Override
         public List<VersionId> targets(History history) {
-            return List.of(name);
+            return isPageLost ? List.of() : List.of(name);
+        }
+
+        @Override
+        public Optional<Supplier<CompletableFuture<?>>> preparation(History history) {
+            return history.findPage(name)
+                    .filter(page -> !isPageLost)
+                    .map(page -> () -> rescue.apply(page).thenAccept(isRescued -> isPageLost = !isRescued));
         }
 
         /** A version that is still there was not removed. But another one may have become the unversioned one. */
@@ -161,7 +187,9 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
             if (name.equals(VersionId.NONE) && history.hasUnversioned()) {
                 return Optional.empty();
             }
-            return Optional.of(history.find(name).isPresent() ? apply(current, history) : history);
+            boolean isThere =
+                    history.find(name).isPresent() || history.findPage(name).isPresent();
+            return Optional.of(isThere ? apply(current, history) : history);
         }
 
         @Override
@@ -172,6 +200,10 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
         @Override
         public History apply(RegisterValue current, History history) throws KeplerException {
             WriteCondition.of(options).check(holds.key(), current, history.newest());
+            Optional<HistoryPage> lost = history.findPage(name);
+            if (lost.isPresent()) {
+                return without(lost.get(), history);
+            }
             Optional<StoredVersion> found = history.find(name);
             removed = found.map(version -> describe(holds.key(), history, version));
             if (found.isEmpty()) {
@@ -180,6 +212,15 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
             holds.checkRemoval(found.get(), options.overridesHold());
             History rest = history.replace(found.get(), List.of());
             return found.equals(history.newest()) ? withoutClaim(rest) : rest;
+        }
+
+        private History without(HistoryPage lost, History history) throws ForbiddenException {
+            if (bucket.settings().holds() && !options.overridesHold()) {
+                throw new ForbiddenException("the lost versions of " + ManifestCommitter.name(holds.key())
+                        + " may have had holds. To give them up, override the hold (kepler rm --override-hold)");
+            }
+            removed = Optional.of(new StoredVersion(lost.id(), true, lost.manifest()).describe(holds.key(), false));
+            return history.replace(lost, List.of());
         }
 
         /** A version that becomes current again may be the source of a finished move. A file system would move or delete it again. */

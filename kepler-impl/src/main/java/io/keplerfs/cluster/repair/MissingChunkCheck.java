@@ -284,10 +284,7 @@ final class MissingChunkCheck {
                 .map(first -> new MissingFiles.File(
                         BucketNames.bucketOf(first.pin().bucket()),
                         first.pin().key(),
-                        missing.stream()
-                                .filter(version -> version.role() != Role.PAGE)
-                                .map(Version::id)
-                                .toList(),
+                        missing.stream().map(Version::id).toList(),
                         problem(missing)));
         return new Finding(file, missing.stream().map(Version::pin).collect(Collectors.toSet()), inDoubt);
     }

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.common.collect.Iterables;
+import io.keplerfs.CorruptFileException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.Futures;
@@ -142,6 +143,15 @@ public final class HistoryWriter {
                     .newId()
                     .thenCompose(write -> commit(key, write, open, Terms.quorum(BallotWindow.ANY, timeout)));
         });
+    }
+
+    /** Completes with false if no node has the page. Otherwise it opens the page, because only the cache of this node may have it. */
+    public CompletableFuture<Boolean> rescue(RegisterKey key, HistoryPage page, Duration timeout) {
+        return reader.read(key, page)
+                .thenApply(versions -> true)
+                .exceptionallyCompose(Futures.fallback(CorruptFileException.class, false))
+                .thenCompose(isReadable ->
+                        isReadable ? open(key, page, timeout).thenApply(opened -> true) : completedFuture(false));
     }
 
     /** Moves the oldest versions that are in no page into one. Does nothing if another writer changes them meanwhile. */

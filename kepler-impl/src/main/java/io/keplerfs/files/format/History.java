@@ -52,6 +52,11 @@ public record History(List<Item> items) {
         return versions().filter(version -> version.isNamed(name)).findFirst();
     }
 
+    /** Finds a page by its own id, which the list of missing files shows. */
+    public Optional<HistoryPage> findPage(VersionId id) {
+        return pages().filter(page -> page.id().equals(id)).findFirst();
+    }
+
     /** Whether the bucket has had versioning on. Then a put must not replace the whole history. */
     public boolean provesVersioning() {
         return items.size() > 1
@@ -70,14 +75,15 @@ public record History(List<Item> items) {
         return versions().anyMatch(version -> version.manifest().isStandIn());
     }
 
-    /** Whether the next history has lost a version. A change that opens or closes a page loses none. */
+    /** Whether the next history has lost a version or a whole page. A change that opens or closes a page loses none. */
     public boolean hasMoreThan(History next) {
         if (items.isEmpty()) {
             return false;
         }
         Set<VersionId> kept = next.versions().map(StoredVersion::id).collect(Collectors.toSet());
-        return pages().toList().equals(next.pages().toList())
-                && !versions().map(StoredVersion::id).allMatch(kept::contains);
+        return versions().map(StoredVersion::id).allMatch(kept::contains)
+                ? next.items.size() < items.size()
+                : pages().toList().equals(next.pages().toList());
     }
 
     /** Puts a version in front. One that is not versioned replaces the earlier such version, which must be in no page. */

@@ -46,6 +46,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -703,22 +704,45 @@ final class FileWorkload implements Workload {
     /** Removes a file with all its versions and conflicts. That must work for a damaged one too. */
     void erase(String key) {
         DeleteOptions options = DeleteOptions.defaults();
+        AtomicBoolean isRepeated = new AtomicBoolean();
         insist(
                 "a file cannot be deleted: " + key,
-                () -> on(
-                        world.someNode(),
-                        bucket -> bucket.deleteAsync(key, options)
-                                .thenCompose(deleted ->
-                                        bucket.versions().listPageAsync(ListOptions.prefix(key), Optional.empty()))
-                                .thenCompose(page -> collect(
-                                        page.versions(),
-                                        version -> bucket.versions()
-                                                .deleteAsync(key, version.file().version(), options)))
-                                .thenCompose(removed -> bucket.conflicts().listPageAsync(ListOptions.prefix(key)))
-                                .thenCompose(page -> collect(
-                                        page.conflicts(),
-                                        conflict -> bucket.conflicts()
-                                                .dropAsync(key, conflict.loser().version())))));
+                () -> (isRepeated.getAndSet(true) && run.losses.isUnreadable(key)
+                                ? giveUpMissing(key)
+                                : CompletableFuture.completedFuture(null))
+                        .thenCompose(givenUp -> eraseOnce(key, options)));
+    }
+
+    /** Follows the advice of {@code kepler repair missing}, because no listing shows the versions of a lost page. */
+    private CompletableFuture<?> giveUpMissing(String key) {
+        WholeNode node = world.someNode();
+        return world.call(node, cluster -> cluster.admin().repair().missingFilesAsync("", 500))
+                .thenCompose(missing -> on(
+                        node,
+                        bucket -> collect(
+                                missing.files().stream()
+                                        .filter(file -> file.bucket().equals(bucket.name())
+                                                && file.key().equals(key))
+                                        .flatMap(file -> file.versions().stream())
+                                        .toList(),
+                                id -> bucket.versions().deleteAsync(key, id, DeleteOptions.defaults()))));
+    }
+
+    private CompletableFuture<?> eraseOnce(String key, DeleteOptions options) {
+        return on(
+                world.someNode(),
+                bucket -> bucket.deleteAsync(key, options)
+                        .thenCompose(
+                                deleted -> bucket.versions().listPageAsync(ListOptions.prefix(key), Optional.empty()))
+                        .thenCompose(page -> collect(
+                                page.versions(),
+                                version -> bucket.versions()
+                                        .deleteAsync(key, version.file().version(), options)))
+                        .thenCompose(removed -> bucket.conflicts().listPageAsync(ListOptions.prefix(key)))
+                        .thenCompose(page -> collect(
+                                page.conflicts(),
+                                conflict -> bucket.conflicts()
+                                        .dropAsync(key, conflict.loser().version()))));
     }
 
     /** A call may be unavailable while a replica is being repaired, but not for minutes. */
