@@ -44,8 +44,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -369,7 +371,12 @@ final class MirrorWorkload implements Workload, FaultySite.Faults {
     private void heal(WholeNode node) {
         DiskContent snapshot = node.diskContent.copy();
         put("after a snapshot");
-        world.require(() -> FaultInjector.allKnowMore(run.owners(), node, snapshot), AT_REST_WITHIN, "no later mark");
+        // A node takes a step only if it has worked, and it need not own that key.
+        BooleanSupplier hasLaterMark = () -> FaultInjector.allKnowMore(run.owners(), node, snapshot);
+        if (!world.becomesTrue(hasLaterMark, AT_REST_WITHIN)) {
+            IntStream.range(0, 30).forEach(number -> put("after a snapshot " + number));
+            world.require(hasLaterMark, AT_REST_WITHIN, "no later mark");
+        }
         put("after a later mark");
         expectEqual("after a snapshot");
         Long restarts = world.counts.get("follower restarted");
