@@ -97,6 +97,7 @@ public record ChunkFetcher(
         private @Nullable NodeId copiedTo;
         private volatile NodeId source = rpc.self();
         private int asked;
+        private boolean isSecondPass;
 
         Fetch(ChunkRef chunk, Pin pin, int offset, int length, boolean verify, Ownership ownership) {
             this.chunk = chunk;
@@ -157,6 +158,11 @@ public record ChunkFetcher(
             if (candidates.isEmpty()) {
                 addAllOthers();
             }
+            if (candidates.isEmpty() && needsSecondPass()) {
+                isSecondPass = true;
+                candidates.addAll(missingOn);
+                missingOn.clear();
+            }
             NodeId node = candidates.poll();
             if (node == null || result.isDone()) {
                 failIfExhausted();
@@ -174,6 +180,14 @@ public record ChunkFetcher(
                     failed(node, failure);
                 }
             });
+        }
+
+        /**
+         * The nodes answer one after the other. A copy may have reached one after its answer, and have left its source before the
+         * source answered. So a client is told of a loss only after all have said so twice. A task of the queue is repeated anyway.
+         */
+        private boolean needsSecondPass() {
+            return !isSecondPass && copiedTo == null && asked == 0 && failures.isEmpty() && missingOn.size() > 1;
         }
 
         private void found(LentBuffer bytes) {

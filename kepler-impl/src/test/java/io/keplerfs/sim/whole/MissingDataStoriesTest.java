@@ -17,6 +17,7 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.MissingFiles;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
+import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.ForwardingStore;
@@ -148,6 +149,24 @@ class MissingDataStoriesTest {
         put("same content", content(1, 3));
         world.pass(PROMPTLY);
         assertReported(0, Set.of());
+    }
+
+    @Test
+    void aReadFindsAReplicaThatHasMovedToANodeWhichItHadAskedAlready() {
+        start(3);
+        byte[] content = content(1, 1);
+        ChunkId chunk = firstChunk(content);
+        put("moving", content);
+        await(admin(0).repair().pauseAsync(RepairJob.QUEUE, List.of()));
+        rotEverywhere(chunk);
+        world.network().gate = (from, to, kind) -> {
+            if (!from.equals(to) && ChangingOwners.isOneOf(kind, MessageKind.CHUNK_GET)) {
+                var unused = node(0).store().writeChunk(chunk, ByteBuffer.wrap(content));
+            }
+            return false;
+        };
+
+        assertThat(unreadable(0)).isEmpty();
     }
 
     @Test
