@@ -148,11 +148,17 @@ record HealthService(
         if (known.isEmpty() || (views.ownsData() && !known.get().newest().has(rpc.self()))) {
             return contact.reasonToBeOutside(known).thenApply(Condition.UNREADY::because);
         }
-        Set<NodeId> answering =
-                known.get().allMembers().stream().filter(contact::answers).collect(Collectors.toSet());
+        Set<NodeId> answering = known.get().allMembers().stream()
+                .filter(member -> contact.answers(member) && !hasJoinedElsewhere(known.get(), member))
+                .collect(Collectors.toSet());
         CompletableFuture<NodeHealth> health =
                 new DiskUsageRpc(rpc).full(answering).thenApply(full -> asMember(known.get(), answering, full));
         return withRedundant ? health.thenCombine(redundancy.obstacle(), this::withRedundancy) : health;
+    }
+
+    /** A new node may choose another cluster before it learns that this one has let it in. */
+    private boolean hasJoinedElsewhere(Ownership ownership, NodeId member) {
+        return !ownership.current().has(member) && contact.members().isInOtherCluster(member);
     }
 
     private NodeHealth asMember(Ownership ownership, Set<NodeId> answering, Set<NodeId> full) {
@@ -166,7 +172,7 @@ record HealthService(
         String members = guard.advice()
                 .orElse(reason(view, answering, full)
                         + (ownership.lacksMajority(answering)
-                                ? wayToMajority(view, answering)
+                                ? wayToMajority(ownership, answering)
                                 : wayOutOfMove(ownership)));
         String reason = outage().map(own -> own + "; " + members).orElse(members);
         Optional<String> missing = provisioning.obstacle();
@@ -204,7 +210,18 @@ record HealthService(
                 : "";
     }
 
-    private String wayToMajority(View view, Set<NodeId> answering) {
+    private String wayToMajority(Ownership ownership, Set<NodeId> answering) {
+        View view = ownership.newest();
+        if (Sets.difference(ownership.allMembers(), answering).stream()
+                .allMatch(member -> hasJoinedElsewhere(ownership, member))) {
+            return ". These new nodes have joined another cluster. If this lasts for a minute, continue without them: "
+                    + "kepler force-view --survivors "
+                    + view.members().stream()
+                            .filter(member -> answering.contains(member.id()))
+                            .map(ViewMember::label)
+                            .collect(Collectors.joining(","))
+                    + " --i-accept-data-loss";
+        }
         String replaced = ClusterContact.labels(
                 view,
                 member -> isSilent(member.id(), answering) && contact.members().hasNamesakeOutside(member));

@@ -57,6 +57,12 @@ final class Members {
         return Optional.ofNullable(strangers.getOrDefault(id, known.get(id)));
     }
 
+    /** Whether a node calls from another cluster, and no longer answers the probes of this one. Calls still reach it. */
+    boolean isInOtherCluster(NodeId id) {
+        MemberInfo asMember = known.get(id);
+        return strangers.containsKey(id) && (asMember == null || !isLiving(asMember));
+    }
+
     /** Whether a node that is not in this cluster has called with the name of the member, as its replacement does. */
     boolean hasNamesakeOutside(ViewMember member) {
         return strangers.values().stream()

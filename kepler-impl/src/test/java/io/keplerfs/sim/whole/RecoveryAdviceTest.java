@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.keplerfs.NodeHealth;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.cluster.view.Release;
 import io.keplerfs.sim.Patch;
@@ -317,5 +318,37 @@ class RecoveryAdviceTest {
             views.detachAppender(lines);
         }
         return lines.list.stream().map(ILoggingEvent::getFormattedMessage).collect(Collectors.joining("\n"));
+    }
+
+    @Test
+    void aNodeWhoseNewMemberHasJoinedAnotherClusterSaysHowToContinue() {
+        ClustersApart apart = new ClustersApart(1, List.of(3, 1));
+        List<WholeNode> larger = apart.clusters.get(0);
+        WholeNode alone = apart.clusters.get(1).get(0);
+        apart.put(alone, "file", "content");
+        WholeNode joining = apart.newNode(false);
+        larger.forEach(other -> separate(apart, joining, other));
+        joining.start();
+        apart.loop.runUntil(() -> alone.ownership().next().isPresent(), Duration.ofMinutes(1));
+        joining.crash();
+        apart.meet();
+        apart.nodes.stream().filter(other -> other != alone).forEach(other -> separate(apart, alone, other));
+        joining.start();
+        apart.until(() -> FaultInjector.memberSince(joining) > 0);
+        apart.meet();
+        apart.pass(Duration.ofMinutes(1));
+
+        NodeHealth stuck = apart.await(alone.cluster().statusAsync()).health();
+        assertThat(stuck.ready()).isFalse();
+        assertThat(stuck.reason()).contains("n5", "joined another cluster", "kepler force-view --survivors n4 ");
+
+        apart.await(alone.cluster().admin().views().forceAsync(List.of(alone.id())));
+        apart.awaitOne(apart.nodes);
+        assertThat(apart.read(joining, "file")).isEqualTo("content");
+    }
+
+    private static void separate(ClustersApart apart, WholeNode one, WholeNode other) {
+        apart.world.network().cut(one.id(), other.id());
+        apart.world.network().cut(other.id(), one.id());
     }
 }
