@@ -13,20 +13,40 @@ import org.junit.jupiter.api.Test;
 class DamagedRowStoryTest {
     @Test
     void aNodeRepairsTheRowThatKeepsItOutOfAStageFromOwnersThatHaveGoneAhead() {
+        MoveStory story = fourNodesWithDamagedRowsOnTheSecond(1);
+
+        story.shrinkTo(1);
+        story.within(Duration.ofSeconds(5), () -> story.store(1).awaitsRepair());
+        assertThat(story.node(1).ownership().newest().owners()).hasSize(4);
+        assertThat(story.node(0).ownership().newest().owners()).hasSize(1);
+
+        story.awaitSettled(1, 1);
+        story.assertReadable(1);
+    }
+
+    /** A node that has missed the move keeps all its rows, so it need not read them. */
+    @Test
+    void aDamagedRowKeepsNoNodeOutOfAViewThatHasSettledWithoutIt() {
+        MoveStory story = fourNodesWithDamagedRowsOnTheSecond(8);
+
+        story.world.await(story.views(0).drainAsync(story.node(3).id()));
+        story.within(Duration.ofSeconds(5), () -> story.store(1).awaitsRepair());
+        assertThat(story.node(1).ownership().current().owners()).hasSize(3);
+
+        story.awaitSettled(3, 3);
+        story.node(3).crash();
+        story.assertReadable(1);
+    }
+
+    private static MoveStory fourNodesWithDamagedRowsOnTheSecond(int mostRows) {
         MoveStory story = new MoveStory(4);
         story.putSmallFiles(8);
         story.node(1).onDisk(tables -> tables.registersAfter(null, Integer.MAX_VALUE)).stream()
                 .map(RegisterRow::key)
                 .filter(key -> key.key().startsWith("small"))
+                .limit(mostRows)
                 .forEach(key -> story.store(1).damage(key.key()));
-
-        story.world.await(story.views(0).drainAsync(story.node(3).id()));
-        story.within(Duration.ofSeconds(5), () -> story.store(1).awaitsRepair());
-        assertThat(story.node(1).ownership().newest().owners()).hasSize(4);
-
-        story.awaitSettled(3, 3);
-        story.node(3).crash();
-        story.assertReadable(1);
+        return story;
     }
 
     /** No other replica fits the checksum of the row, and a new write needs the only new owner. So that node takes the value of the others. */
