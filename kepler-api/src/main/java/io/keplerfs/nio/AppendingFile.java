@@ -14,6 +14,9 @@ import java.util.Optional;
  * version the file has by then. Thread-safe.
  */
 final class AppendingFile extends OpenFile {
+    /** The size to which the file was truncated after its deletion. It takes the place of the size of the stored version. */
+    private Optional<Long> unlinkedBytes = Optional.empty();
+
     AppendingFile(OpenRequest request, Optional<FileInfo> found, PutOptions description) {
         super(
                 request,
@@ -31,7 +34,7 @@ final class AppendingFile extends OpenFile {
     @Override
     synchronized long size() throws IOException {
         requireOpen();
-        return seen().map(FileInfo::sizeBytes).orElse(0L) + draft().sizeBytes();
+        return unlinkedBytes.or(() -> seen().map(FileInfo::sizeBytes)).orElse(0L) + draft().sizeBytes();
     }
 
     @Override
@@ -69,7 +72,13 @@ final class AppendingFile extends OpenFile {
         if (newSize < size()) {
             discardOnFailure(() -> {
                 store();
-                if (state().isLinked() && newSize < size()) {
+                if (!state().isLinked()) {
+                    // Nobody can read the bytes any more, so only their number matters.
+                    unlinkedBytes = Optional.of(newSize);
+                    if (draft().sizeBytes() > 0) {
+                        draft().truncate(0);
+                    }
+                } else if (newSize < size()) {
                     try (Draft shorter = Draft.of(bucket(), repeats(), seen().orElseThrow())) {
                         shorter.truncate(newSize);
                         goOnFrom(nextVersion(state()).storeIfSeen(FileTree.findFileToChange(path()), shorter));
