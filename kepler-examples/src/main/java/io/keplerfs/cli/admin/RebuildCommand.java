@@ -49,7 +49,7 @@ import picocli.CommandLine.Parameters;
             "  kepler rebuild --set-aside --into http://127.0.0.1:3001 data/node-c",
             "  kepler rebuild --discard-set-aside data/node-c   if you do not need them",
             "Exit code 7 means that some files are incomplete, lost or in an older version. Their names are printed.",
-            "Exit code 4 means that the cluster has some files in another version. The others are restored."
+            "Exit code 4 means that the cluster has kept its own version of some files. The others are restored."
         })
 public final class RebuildCommand extends Subcommand implements Callable<Integer> {
     /** The action. Exactly one is required. */

@@ -55,7 +55,7 @@ public final class StatusCommand extends ClientCommand {
             paramLabel = "NODES",
             description =
                     "First wait until this many nodes own data, and any one of them can be stopped without losing a "
-                            + "file or refusing a write. Returns at once if the answering node was drained, and fails if it needs a restart.")
+                            + "file or refusing a write. Returns at once if the answering node was drained, and fails if that node has failed.")
     private int redundantNodes;
 
     @Override

@@ -53,7 +53,7 @@ import picocli.CommandLine.Spec;
             "  filer url=URL bucket=DIR the HTTP port of a SeaweedFS filer, without copy and bulk-delete",
             "Each takes name=TEXT, warmups=N to run the warm-up N times, and preload=N to begin with N tiny files.",
             "http, s3 and filer also take pids=N,... of servers on this machine, bucket=NAME of an existing bucket,",
-            "and env=PREFIX for the names of their variables. The benchmark deletes what it wrote, and nothing else.",
+            "and env=PREFIX to prepend to their variables. The benchmark deletes what it wrote, and nothing else.",
             "",
             "Examples:",
             "  kepler bench --html report.html",
