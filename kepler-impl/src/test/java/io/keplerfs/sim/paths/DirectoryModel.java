@@ -432,9 +432,25 @@ final class DirectoryModel {
         if (parent.isEmpty() || !(mayRefuseWrites || mayLoseDirectory(call))) {
             return rules;
         }
-        Step keep = state ->
-                either(goOn(state), state.has(parent) ? NONE : by(DIRECTORY_RACE, goOn(ensure(state, parent))));
-        return Stream.concat(rules.stream(), change(keep).stream()).toList();
+        return Stream.concat(rules.stream(), bringBack(parent).stream()).toList();
+    }
+
+    /** A call that meets the source of an unfinished move completes that move, and so removes an entry too. */
+    List<Rule> completingMoves(Call call, List<Rule> rules) {
+        Stream<Rule> keeps = calls.stream()
+                .filter(move -> move.kind == Kind.MOVES && !move.equals(call) && move.overlaps(call))
+                .filter(move -> move.is(OK) || move.is(Outcome.UNKNOWN))
+                .filter(move -> call.name.equals(move.name) || call.name.equals(parentOf(move.name)))
+                .map(move -> parentOf(move.name))
+                .filter(parent -> !parent.isEmpty() && mayLoseDirectory(call))
+                .distinct()
+                .flatMap(parent -> bringBack(parent).stream());
+        return Stream.concat(rules.stream(), keeps).toList();
+    }
+
+    private List<Rule> bringBack(String directory) {
+        return change(state ->
+                either(goOn(state), state.has(directory) ? NONE : by(DIRECTORY_RACE, goOn(ensure(state, directory)))));
     }
 
     private boolean mayLoseDirectory(Call call) {

@@ -89,7 +89,7 @@ final class PathHistory {
         List<Operation<Set<Position>>> operations = new ArrayList<>();
         List<Call> unexplained = new ArrayList<>();
         for (Call call : calls) {
-            for (Rule rule : call.rules.apply(model, call)) {
+            for (Rule rule : model.completingMoves(call, call.rules.apply(model, call))) {
                 add(operations, call, rule, unexplained);
             }
         }

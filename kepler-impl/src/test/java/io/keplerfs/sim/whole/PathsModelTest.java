@@ -30,6 +30,14 @@ class PathsModelTest {
                 seed -> assertThat(PathsSimulation.run(seed).world.violations).isEmpty());
     }
 
+    @Test
+    void aListingThatCompletesAMoveMayBringItsDirectoryBack() {
+        PathsWorkload run = PathsSimulation.run(31_605_355_365L);
+
+        assertThat(run.world.violations).isEmpty();
+        assertThat(needs(run, AllowedDifference.DIRECTORY_RACE)).isTrue();
+    }
+
     /** A row that no history needs would only make the model looser than the product. */
     @Test
     @Tag("long")
