@@ -56,6 +56,9 @@ final class Call {
     long returned = Operation.NEVER;
     Result result = Result.of(Outcome.UNKNOWN);
     String failure = "";
+    /** The new name, if this call moves a file. */
+    @Nullable
+    String target;
     /** Whether a request of it may still be on its way. One that {@link CallerProcess} has lost is not. */
     boolean mayArriveLate;
     /** Of a call that takes a lock or a reservation: the call that gives it up, once that has begun. */
@@ -88,6 +91,14 @@ final class Call {
     /** The time after which it has no effect any more. */
     long end() {
         return is(Outcome.UNKNOWN) && (mayArriveLate || kind == Kind.MOVES) ? Operation.NEVER : returned;
+    }
+
+    /** Whether another call has used the target of this move while it ran. */
+    boolean sharesTargetWith(Call other) {
+        return target != null
+                && !equals(other)
+                && overlaps(other)
+                && (target.equals(other.name) || target.equals(other.target));
     }
 
     boolean overlaps(Call other) {

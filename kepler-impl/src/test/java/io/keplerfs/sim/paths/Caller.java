@@ -77,7 +77,7 @@ abstract class Caller {
         } catch (IOException | UncheckedIOException | DirectoryIteratorException thrown) {
             Throwable failure = thrown instanceof IOException ? thrown : Objects.requireNonNull(thrown.getCause());
             call.failure = "(" + failure + ")";
-            result = Result.of(outcomeOf(failure, process.hadFaultSince(faults)));
+            result = Result.of(outcomeOf(kind, failure, process.hadFaultSince(faults)));
         } catch (Intercepted.Killed killed) {
             call.failure = "(killed)";
             result = Result.of(wasKilled ? Outcome.REFUSED : Outcome.UNKNOWN);
@@ -90,7 +90,7 @@ abstract class Caller {
     }
 
     /** A failure that neither the model, a fault nor the quota explains is a violation. */
-    private Outcome outcomeOf(Throwable failure, boolean hadFault) {
+    private Outcome outcomeOf(Call.Kind kind, Throwable failure, boolean hadFault) {
         if (failure instanceof NoSuchFileException) {
             return Outcome.MISSING;
         } else if (failure instanceof FileAlreadyExistsException) {
@@ -103,7 +103,7 @@ abstract class Caller {
             boolean isHalfDone = failure.getCause() instanceof IndeterminateException
                     || failure.getCause() instanceof UnavailableException;
             return isHalfDone && hadFault ? Outcome.UNKNOWN : Outcome.CONFLICT;
-        } else if (failure instanceof IndeterminateException && hadFault) {
+        } else if (failure instanceof IndeterminateException && (hadFault || isOverwrittenCopy(kind, failure))) {
             return Outcome.UNKNOWN;
         } else if (failure instanceof UnavailableException) {
             return hadFault || round.hasQuota ? Outcome.REFUSED : Outcome.UNAVAILABLE;
@@ -114,6 +114,11 @@ abstract class Caller {
         }
         round.fail("a call has failed with " + failure);
         return Outcome.UNKNOWN;
+    }
+
+    /** Another caller has made the copy of a move, and a put without a condition has replaced it before the mover has looked. */
+    private static boolean isOverwrittenCopy(Call.Kind kind, Throwable failure) {
+        return kind == Call.Kind.MOVES && String.valueOf(failure.getMessage()).contains("accepted and overwritten");
     }
 
     /** Waits between two calls, mostly for about as long as a call takes. */

@@ -246,12 +246,17 @@ final class DirectoryModel {
         if (seen != null && edit.apply(seen.content()).equals(seen.content())) {
             return end(state, OK);
         } else if (isCurrent(state, open)) {
-            boolean mayMeetClaim =
-                    anyBeside(call, other -> other.kind == Kind.MOVES && other.name.equals(open.name) && !other.is(OK));
+            boolean mayMeetClaim = anyBeside(
+                    call, other -> other.kind == Kind.MOVES && other.name.equals(open.name) && mayReleaseClaim(other));
             return either(stored, mayMeetClaim ? by(SECOND_WRITER, end(state, CONFLICT)) : NONE);
         }
         // A writer that has found no file writes over the one that somebody has created meanwhile.
         return either(seen == null ? stored : NONE, by(SECOND_WRITER, end(state, CONFLICT)));
+    }
+
+    /** A move that succeeds may have needed a second claim, because its target had changed. */
+    private boolean mayReleaseClaim(Call move) {
+        return !move.is(OK) || calls.stream().anyMatch(move::sharesTargetWith);
     }
 
     /** The file stays until the close, which deletes only the version that was opened. */
@@ -440,7 +445,9 @@ final class DirectoryModel {
         Stream<Rule> keeps = calls.stream()
                 .filter(move -> move.kind == Kind.MOVES && !move.equals(call) && move.overlaps(call))
                 .filter(move -> move.is(OK) || move.is(Outcome.UNKNOWN))
-                .filter(move -> call.name.equals(move.name) || call.name.equals(parentOf(move.name)))
+                .filter(move -> call.name.equals(move.name)
+                        || move.name.equals(call.target)
+                        || call.name.equals(parentOf(move.name)))
                 .map(move -> parentOf(move.name))
                 .filter(parent -> !parent.isEmpty() && mayLoseDirectory(call))
                 .distinct()

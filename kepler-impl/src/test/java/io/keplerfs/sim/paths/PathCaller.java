@@ -301,12 +301,18 @@ final class PathCaller extends Caller {
     private void move(String file, List<CopyOption> options) {
         String target =
                 anyOf(round.files.stream().filter(other -> !other.equals(file)).toList());
-        change(
+        Call move = change(
                 Kind.MOVES,
                 file,
                 "move " + file + " to " + target + " " + options,
                 (model, call) -> model.move(call, target, !options.isEmpty()),
                 () -> Files.move(at(file), at(target), options.toArray(CopyOption[]::new)));
+        move.target = target;
+        if (move.is(Outcome.UNKNOWN)
+                && !move.isTroubled
+                && round.history.calls().stream().noneMatch(move::sharesTargetWith)) {
+            round.fail("neither a fault nor a race explains " + move);
+        }
     }
 
     void createDirectory(String directory, boolean withParents) {

@@ -38,6 +38,16 @@ class PathsModelTest {
         assertThat(needs(run, AllowedDifference.DIRECTORY_RACE)).isTrue();
     }
 
+    @Test
+    void aMoveWhoseCopyIsOverwrittenMayStayInDoubt() {
+        assertThat(PathsSimulation.run(31_605_355_376L).world.violations).isEmpty();
+    }
+
+    @Test
+    void aPatchMayFailForTheFirstClaimOfAMoveThatSucceedsLater() {
+        assertThat(PathsSimulation.run(31_605_355_476L).world.violations).isEmpty();
+    }
+
     /** A row that no history needs would only make the model looser than the product. */
     @Test
     @Tag("long")
