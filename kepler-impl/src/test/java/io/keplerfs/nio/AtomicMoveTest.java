@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -85,6 +86,30 @@ class AtomicMoveTest {
         move();
 
         assertThat(FILES.keys()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aMoverThatIsHelpedWhileItGivesUpSucceeds(boolean isConsumed) throws IOException {
+        AtomicLong changesOfNotes = new AtomicLong();
+        Intercepted overtaken = (name, arguments, call) -> {
+            if (name.equals("join")) {
+                FILES.bucket.put("b", new byte[0]);
+            } else if (name.endsWith("Notes") && changesOfNotes.incrementAndGet() == 2) {
+                FILES.bucket.delete("b");
+                assertThat(Files.exists(other.resolve("a"))).isFalse();
+                assertThat(FILES.get("b")).isEqualTo("a");
+                if (isConsumed) {
+                    Files.delete(other.resolve("b"));
+                }
+            }
+            return call.run();
+        };
+        FileSystem mover = KeplerFileSystems.of(overtaken.wrap(FILES.bucket));
+
+        Files.move(mover.getPath("a"), mover.getPath("b"), ATOMIC_MOVE);
+
+        assertThat(FILES.keys()).isEqualTo(isConsumed ? List.of() : List.of("b"));
     }
 
     @Test

@@ -94,6 +94,28 @@ class RefusedMoveTest {
     }
 
     @Test
+    void itsLateCopyReplacesNoFileAfterASecondMoveWasRefused() throws IOException {
+        Path first = INSTANCES.begin(Setup.EMBEDDED);
+        Files.writeString(first.resolve("a"), "source");
+        Files.writeString(first.resolve("b"), "target");
+        List<ThrowingCallable> copies = new ArrayList<>();
+        Path root = INSTANCES.next((name, arguments, call) -> {
+            if (name.equals("join")) {
+                copies.add(call::run);
+                throw ForbiddenException.quotaExceeded("the bucket is full", null);
+            }
+            return call.run();
+        });
+        for (int attempt = 0; attempt < 2; attempt++) {
+            assertThatThrownBy(() -> Files.move(root.resolve("a"), root.resolve("b"), ATOMIC_MOVE))
+                    .isInstanceOf(ForbiddenException.class);
+        }
+
+        assertThatThrownBy(copies.get(0)).isInstanceOf(PreconditionFailedException.class);
+        assertThat(Files.readString(root.resolve("b"))).isEqualTo("target");
+    }
+
+    @Test
     void itIsIndeterminateIfItsClaimStays() throws IOException {
         Files.writeString(INSTANCES.begin(Setup.EMBEDDED).resolve("a"), "content");
         AtomicBoolean isRefused = new AtomicBoolean();

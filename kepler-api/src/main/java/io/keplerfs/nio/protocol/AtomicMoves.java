@@ -87,13 +87,8 @@ public record AtomicMoves(Bucket bucket, Repeats repeats) {
         }
         try {
             // In a bucket with versions, the claim succeeds even on a version that was replaced meanwhile.
-            boolean isCopied = isStillOn(claim) ? copy(claim, claimed) : wasCopied(claim);
+            boolean isCopied = isStillOn(claim) ? copy(claim, claimed) : giveUpUnlessCopied(claim, claimed);
             if (!isCopied) {
-                if (hasArrived(claim)) {
-                    deleteSourceIfPossible(claim);
-                } else {
-                    release(claim, claimed);
-                }
                 return Optional.empty();
             }
             deleteSourceIfPossible(claim);
@@ -124,12 +119,14 @@ public record AtomicMoves(Bucket bucket, Repeats repeats) {
         return bucket.find(claim.sourceKey()).flatMap(MoveClaim::on).equals(Optional.of(claim));
     }
 
-    /** The step of the mover. Returns whether the copy has happened, through whomever. */
+    /** The step of the mover. Returns whether the copy has happened, through whomever, and otherwise gives the claim up. */
     private boolean copy(MoveClaim claim, FileInfo claimed) throws IOException {
         try {
-            return joinInTurn(claim, claim.condition().withVersion(claim.id()));
+            if (joinInTurn(claim, claim.condition().withVersion(claim.id()))) {
+                return true;
+            }
         } catch (PreconditionFailedException | NotFoundException maybeByOthers) {
-            return wasCopied(claim);
+            return giveUpUnlessCopied(claim, claimed);
         } catch (IndeterminateException inDoubt) {
             if (wasCopied(claim)) {
                 return true;
@@ -144,6 +141,37 @@ public record AtomicMoves(Bucket bucket, Repeats repeats) {
             }
             throw refused;
         }
+        giveUp(claim, claimed);
+        return false;
+    }
+
+    /** Gives the claim up, unless somebody else has made its copy. Returns whether that has happened. */
+    private boolean giveUpUnlessCopied(MoveClaim claim, FileInfo claimed) throws IOException {
+        if (wasCopied(claim)) {
+            return true;
+        }
+        giveUp(claim, claimed);
+        return claim.createsTarget() && wasCopiedBeforeRelease(claim);
+    }
+
+    private void giveUp(MoveClaim claim, FileInfo claimed) throws KeplerException {
+        if (hasArrived(claim)) {
+            deleteSourceIfPossible(claim);
+        } else {
+            release(claim, claimed);
+        }
+    }
+
+    /**
+     * The file that was in the mover's way may have been deleted, so that whoever met the open claim could still make the copy. The
+     * owners also remember a copy that was undone, so their answer must not lead to the delete of the source.
+     */
+    private boolean wasCopiedBeforeRelease(MoveClaim claim) throws IOException {
+        if (bucket.find(claim.targetKey()).flatMap(MoveClaim::behind).equals(Optional.of(claim))) {
+            return true;
+        }
+        boolean hasLeft = !bucket.find(claim.sourceKey()).map(FileInfo::version).equals(Optional.of(claim.source()));
+        return hasLeft && wasCopied(claim);
     }
 
     /** Whoever met the claim may have had the right or the room that the mover lacks. */

@@ -89,7 +89,7 @@ public final class FileJoiner {
         }
         CompletableFuture<FileInfo> written = pieces.size() == 1
                 ? find(pieces.get(0), call.left())
-                        .thenCompose(source -> unlessMoveIsReleased(source, options))
+                        .thenCompose(source -> unlessMoveIsReleased(key, source, options))
                         .thenCompose(source -> describe(bucket, key, source, options)
                                 .thenCompose(
                                         described -> Futures.start(() -> copy(bucket, key, source, described, call))))
@@ -104,11 +104,20 @@ public final class FileJoiner {
                                 NotFoundException.class, gone -> earlierAttempt(bucket, key, options, call, gone)));
     }
 
-    /** A file system that has read the claim of a move may send its copy after the mover has given up. */
-    private static CompletableFuture<StoredRange> unlessMoveIsReleased(StoredRange source, PutOptions options) {
+    /**
+     * A file system that has read the claim of a move may send its copy after the mover has given up. A later claim may have replaced
+     * the released one by then. The sender can undo a copy to a new name, but not a copy that has replaced a file.
+     */
+    private static CompletableFuture<StoredRange> unlessMoveIsReleased(
+            String key, StoredRange source, PutOptions options) {
+        String sourceKey = source.register().key();
+        boolean isReplacingMove = !sourceKey.equals(key)
+                && options.ifNotTag().filter(MoveNote::isTagOfClaim).isPresent();
         boolean isReleased = MoveNote.in(source.manifest().notes().pairs())
-                .filter(note -> !note.isOpen()
-                        && options.version().map(VersionId::toString).equals(Optional.of(note.id())))
+                .filter(note -> options.version().map(VersionId::toString).equals(Optional.of(note.id()))
+                        ? !note.isOpen()
+                        : isReplacingMove
+                                && note.hasSource(sourceKey, source.version().toString()))
                 .isPresent();
         return isReleased
                 ? failedFuture(new PreconditionFailedException(
