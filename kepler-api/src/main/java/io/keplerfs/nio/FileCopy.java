@@ -101,9 +101,11 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
                             && claim.targetKey().equals(to.key())
                             && from.getFileSystem().equals(to.getFileSystem()));
             if (rival.isPresent()) {
-                return from.getFileSystem().moves().mayTakeOver(rival.get(), watch)
-                        ? tryClaimAndMove(from, found, to, Optional.empty(), isKept(from, to))
-                        : Optional.empty();
+                if (!from.getFileSystem().moves().mayTakeOver(rival.get(), watch)) {
+                    return Optional.empty();
+                }
+                FileTree.requireParent(to);
+                return tryClaimAndMove(from, found, to, Optional.empty(), isKept(from, to));
             }
             Optional<FileInfo> ready = FileTree.prepareChange(from, found);
             if (ready.isEmpty()) {

@@ -113,6 +113,22 @@ class AtomicMoveTest {
     }
 
     @Test
+    void theRepetitionOfACrashedMoveNeedsTheDirectoryOfItsTarget() throws IOException {
+        Path directory = Files.createDirectory(other.resolve("d"));
+        FILES.before("join", () -> {
+            throw new Intercepted.Killed();
+        });
+        assertThatThrownBy(() -> Files.move(FILES.path("a"), FILES.path("d/b"), ATOMIC_MOVE))
+                .isInstanceOf(Intercepted.Killed.class);
+        assertThat(TestFiles.names(directory)).isEmpty();
+        FILES.bucket.delete("d/");
+
+        assertThatThrownBy(() -> Files.move(other.resolve("a"), directory.resolve("b"), ATOMIC_MOVE))
+                .isInstanceOf(NoSuchFileException.class);
+        assertThat(FILES.keys()).containsExactly("a");
+    }
+
+    @Test
     void theLateCopyOfAReleasedClaimIsUndone() throws IOException {
         Bucket versioned = TestFiles.create(FILES.node.cluster(), "versioned", 1);
         Path root = KeplerFileSystems.of(versioned).getPath("/");
