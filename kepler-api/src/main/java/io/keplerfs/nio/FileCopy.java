@@ -104,8 +104,7 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
                 if (!from.getFileSystem().moves().mayTakeOver(rival.get(), watch)) {
                     return Optional.empty();
                 }
-                FileTree.requireParent(to);
-                return tryClaimAndMove(from, found, to, Optional.empty(), isKept(from, to));
+                return new FileCopy(source, to, replace, true).tryWithinBucket(Optional.empty());
             }
             Optional<FileInfo> ready = FileTree.prepareChange(from, found);
             if (ready.isEmpty()) {

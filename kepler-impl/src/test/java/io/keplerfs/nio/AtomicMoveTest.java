@@ -2,6 +2,7 @@ package io.keplerfs.nio;
 
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,6 +10,8 @@ import io.keplerfs.Bucket;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.PutOptions;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -112,8 +115,8 @@ class AtomicMoveTest {
         assertThat(FILES.keys()).isEqualTo(isConsumed ? List.of() : List.of("b"));
     }
 
-    @Test
-    void theRepetitionOfACrashedMoveNeedsTheDirectoryOfItsTarget() throws IOException {
+    /** A file system that has listed the target's directory takes the claim over, and does not complete it. */
+    private Path crashMoveIntoListedDirectory() throws IOException {
         Path directory = Files.createDirectory(other.resolve("d"));
         FILES.before("join", () -> {
             throw new Intercepted.Killed();
@@ -121,11 +124,31 @@ class AtomicMoveTest {
         assertThatThrownBy(() -> Files.move(FILES.path("a"), FILES.path("d/b"), ATOMIC_MOVE))
                 .isInstanceOf(Intercepted.Killed.class);
         assertThat(TestFiles.names(directory)).isEmpty();
+        return directory;
+    }
+
+    @Test
+    void theRepetitionOfACrashedMoveNeedsTheDirectoryOfItsTarget() throws IOException {
+        Path directory = crashMoveIntoListedDirectory();
         FILES.bucket.delete("d/");
 
         assertThatThrownBy(() -> Files.move(other.resolve("a"), directory.resolve("b"), ATOMIC_MOVE))
                 .isInstanceOf(NoSuchFileException.class);
         assertThat(FILES.keys()).containsExactly("a");
+    }
+
+    @Test
+    void theRepetitionOfACrashedMoveTakesNoNameThatAWriterHasReserved() throws IOException {
+        Path target = crashMoveIntoListedDirectory().resolve("b");
+
+        try (OutputStream writer = Files.newOutputStream(target, CREATE_NEW)) {
+            assertThatThrownBy(() -> Files.move(other.resolve("a"), target))
+                    .isInstanceOf(FileAlreadyExistsException.class);
+            writer.write('w');
+        }
+
+        assertThat(target).hasContent("w");
+        assertThat(other.resolve("a")).exists();
     }
 
     @Test
