@@ -25,6 +25,17 @@ class RefusedMoveTest {
     @RegisterExtension
     static final Instances INSTANCES = new Instances();
 
+    /** Returns a root whose copies a quota refuses. The list collects them, so that a test can send them late. */
+    private static Path refusingCopies(List<ThrowingCallable> copies) throws IOException {
+        return INSTANCES.next((name, arguments, call) -> {
+            if (name.equals("join")) {
+                copies.add(call::run);
+                throw ForbiddenException.quotaExceeded("the bucket is full", null);
+            }
+            return call.run();
+        });
+    }
+
     @Test
     void itSucceedsIfAnotherCallerHasMadeTheCopy() throws IOException {
         Path other = INSTANCES.begin(Setup.EMBEDDED);
@@ -79,13 +90,7 @@ class RefusedMoveTest {
     void itsCopyCannotBeMadeAfterTheRefusal() throws IOException {
         Files.writeString(INSTANCES.begin(Setup.EMBEDDED).resolve("a"), "content");
         List<ThrowingCallable> copies = new ArrayList<>();
-        Path root = INSTANCES.next((name, arguments, call) -> {
-            if (name.equals("join")) {
-                copies.add(call::run);
-                throw ForbiddenException.quotaExceeded("the bucket is full", null);
-            }
-            return call.run();
-        });
+        Path root = refusingCopies(copies);
         assertThatThrownBy(() -> Files.move(root.resolve("a"), root.resolve("b"), ATOMIC_MOVE))
                 .isInstanceOf(ForbiddenException.class);
 
@@ -99,13 +104,7 @@ class RefusedMoveTest {
         Files.writeString(first.resolve("a"), "source");
         Files.writeString(first.resolve("b"), "target");
         List<ThrowingCallable> copies = new ArrayList<>();
-        Path root = INSTANCES.next((name, arguments, call) -> {
-            if (name.equals("join")) {
-                copies.add(call::run);
-                throw ForbiddenException.quotaExceeded("the bucket is full", null);
-            }
-            return call.run();
-        });
+        Path root = refusingCopies(copies);
         for (int attempt = 0; attempt < 2; attempt++) {
             assertThatThrownBy(() -> Files.move(root.resolve("a"), root.resolve("b"), ATOMIC_MOVE))
                     .isInstanceOf(ForbiddenException.class);

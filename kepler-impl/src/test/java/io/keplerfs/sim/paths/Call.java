@@ -11,6 +11,7 @@ final class Call {
     enum Kind {
         /** An open with {@code CREATE_NEW}, or the close that ends its reservation. */
         RESERVES,
+        READS,
         LOCKS,
         DELETES,
         MOVES,
@@ -93,10 +94,11 @@ final class Call {
         return is(Outcome.UNKNOWN) && (mayArriveLate || kind == Kind.MOVES) ? Operation.NEVER : returned;
     }
 
-    /** Whether another call has used the target of this move while it ran. */
+    /** Whether another call may have changed the target of this move while it ran. */
     boolean sharesTargetWith(Call other) {
         return target != null
                 && !equals(other)
+                && other.kind != Kind.READS
                 && overlaps(other)
                 && (target.equals(other.name) || target.equals(other.target));
     }

@@ -112,14 +112,14 @@ final class PathCaller extends Caller {
             case 3, 4 -> size(directory);
             case 5 ->
                 record(
-                        Kind.OTHER,
+                        Kind.READS,
                         file,
                         "read " + file + "/below",
                         DirectoryModel::readBelowFile,
                         () -> Files.readString(at(file + "/below")));
             case 6 ->
                 record(
-                        Kind.OTHER,
+                        Kind.READS,
                         file,
                         "read missing/../" + file,
                         DirectoryModel::readThroughMissingDirectory,
@@ -129,11 +129,11 @@ final class PathCaller extends Caller {
     }
 
     Call read(String file) {
-        return record(Kind.OTHER, file, "read " + file, DirectoryModel::read, () -> Files.readString(at(file)));
+        return record(Kind.READS, file, "read " + file, DirectoryModel::read, () -> Files.readString(at(file)));
     }
 
     private void size(String name) {
-        record(Kind.OTHER, name, "size of " + name, DirectoryModel::size, () -> {
+        record(Kind.READS, name, "size of " + name, DirectoryModel::size, () -> {
             BasicFileAttributes found = Files.readAttributes(at(name), BasicFileAttributes.class);
             return found.isDirectory() ? "directory" : "" + found.size();
         });
@@ -141,7 +141,7 @@ final class PathCaller extends Caller {
 
     Call list(String directory) {
         return record(
-                Kind.OTHER,
+                Kind.READS,
                 directory,
                 "list /" + directory,
                 (model, call) -> model.list(call, round.entriesOf(directory)),
@@ -157,7 +157,7 @@ final class PathCaller extends Caller {
     private void readOpen(String file, boolean deletes) {
         Call open = deletes
                 ? open(Kind.OTHER, file, false, DirectoryModel::open, READ, DELETE_ON_CLOSE)
-                : open(Kind.OTHER, file, false, DirectoryModel::open, READ);
+                : open(Kind.READS, file, false, DirectoryModel::open, READ);
         if (open.is(Outcome.OK)) {
             readAll(open);
             close(
@@ -169,7 +169,7 @@ final class PathCaller extends Caller {
     }
 
     private Call readAll(Call open) {
-        return record(Kind.OTHER, open.name, "read #" + open.number, (model, call) -> model.readOpened(open), () -> {
+        return record(Kind.READS, open.name, "read #" + open.number, (model, call) -> model.readOpened(open), () -> {
             SeekableByteChannel source = Objects.requireNonNull(channel);
             ByteBuffer content = ByteBuffer.allocate((int) source.size());
             source.read(content);
@@ -401,7 +401,7 @@ final class PathCaller extends Caller {
     private void editAndRelease(Call open, Call taking, FileLock taken) {
         round.locks.put(taking, taken);
         round.locks.forEach((holder, other) -> record(
-                Kind.OTHER,
+                Kind.READS,
                 holder.name,
                 "isValid #" + holder.number,
                 (model, call) -> model.isValid(holder),
