@@ -30,15 +30,18 @@ import io.keplerfs.admin.Rights;
 import io.keplerfs.admin.User;
 import io.keplerfs.folder.FolderOptions;
 import io.keplerfs.folder.PastFolder;
+import io.keplerfs.nio.KeplerFileSystems;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.RepairJob;
 import io.keplerfs.values.Target;
+import java.io.ByteArrayInputStream;
 import java.io.Writer;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -105,6 +108,8 @@ public final class MakeReleasedCluster {
         encrypted();
         encryptedBucket();
         expiry();
+        logs();
+        fileSystem();
         bucketMadeAnew();
         quota();
         smallFiles();
@@ -152,12 +157,15 @@ public final class MakeReleasedCluster {
     /** cluster-eb7be69e.zip lacks this bucket. */
     static void quota() throws Exception {
         cluster().createBucket("limited").put("only", content(85, 500));
-        ClusterAdmin.of(cluster()).quotas().set("limited", Quota.NONE.withBytes(600).withFiles(5));
+        ClusterAdmin.of(cluster())
+                .quotas()
+                .set("limited", Quota.NONE.withBytes(600).withFiles(5));
     }
 
     /** The sizes around the limits for bytes inside a manifest, a copy, and a restored version. */
     static void smallFiles() throws Exception {
-        Bucket small = cluster().bucket(cluster().createBucket("small", VERSIONED).name());
+        Bucket small =
+                cluster().bucket(cluster().createBucket("small", VERSIONED).name());
         for (int size : new int[] {0, 1, 512, 16_384, 16_385, 65_535, 65_536, 65_537}) {
             small.put("size-" + size, content(100, size));
         }
@@ -207,7 +215,8 @@ public final class MakeReleasedCluster {
         receiver.start();
         targets = List.of(
                 Target.kepler("offsite", offsite.httpUri().orElseThrow().toString(), "", ""),
-                Target.webhook("hook", "http://127.0.0.1:" + receiver.getAddress().getPort(), "the-secret-of-the-webhook"));
+                Target.webhook(
+                        "hook", "http://127.0.0.1:" + receiver.getAddress().getPort(), "the-secret-of-the-webhook"));
     }
 
     /** A mirror that follows, one that is paused, and a webhook with a filter and a failed key. */
@@ -219,21 +228,31 @@ public final class MakeReleasedCluster {
         cluster().createBucket("paused").put("a", content(121, 300));
         Bucket hooked = cluster().createBucket("hooked");
         mirrors.add("mirrored", "offsite", MirrorOptions.defaults());
-        mirrors.add("paused", "offsite", MirrorOptions.defaults().withDeletes(false).withHistory(false));
-        mirrors.addWebhook("hooked", "hook", List.of(EventFilter.ALL.withId("inbox").withPrefix("in/")));
-        until("all follow", () -> mirrors.list().stream().allMatch(one -> one.lag().isPresent()));
+        mirrors.add(
+                "paused", "offsite", MirrorOptions.defaults().withDeletes(false).withHistory(false));
+        mirrors.addWebhook(
+                "hooked", "hook", List.of(EventFilter.ALL.withId("inbox").withPrefix("in/")));
+        until(
+                "all follow",
+                () -> mirrors.list().stream().allMatch(one -> one.lag().isPresent()));
         hooked.put("in/sent", content(122, 10));
         hooked.put("in/refused", content(123, 10));
         until("a key has failed", () -> !mirrors.failedKeys("hooked", "hook").isEmpty());
-        until("the states are stored", () -> mirrors.list().stream()
-                .allMatch(one -> one.changes() > 0 && one.failedKeys() == (one.target().equals("hook") ? 1 : 0)));
+        until(
+                "the states are stored",
+                () -> mirrors.list().stream()
+                        .allMatch(one -> one.changes() > 0
+                                && one.failedKeys() == (one.target().equals("hook") ? 1 : 0)));
         // The cursor is stored every few seconds.
         Thread.sleep(10_000);
         mirrors.pause("paused", "offsite");
         mirrors.pause("hooked", "hook");
-        until("two are paused", () -> mirrors.list().stream()
-                .filter(one -> one.state() == FollowerStatus.State.PAUSED)
-                .count() == 2);
+        until(
+                "two are paused",
+                () -> mirrors.list().stream()
+                                .filter(one -> one.state() == FollowerStatus.State.PAUSED)
+                                .count()
+                        == 2);
         Thread.sleep(5_000);
         hooked.put("in/waiting", content(124, 10));
     }
@@ -245,9 +264,8 @@ public final class MakeReleasedCluster {
         remember("marked", bucket.put("marked", content(11, 70_000)));
         bucket.delete("marked");
         for (int i = 0; i < 10; i++) {
-            PutOptions described = PutOptions.defaults()
-                    .withContentType("text/x-paged")
-                    .withMetadata("number", "" + i);
+            PutOptions described =
+                    PutOptions.defaults().withContentType("text/x-paged").withMetadata("number", "" + i);
             remember("paged." + i, bucket.put("paged", content(20 + i, i == 1 ? 70_000 : 12_000), described));
             if (i == 2) {
                 bucket.delete("paged");
@@ -266,11 +284,12 @@ public final class MakeReleasedCluster {
     }
 
     static void holds() throws Exception {
-        cluster().createBucket(
-                "holds",
-                BucketSettings.DEFAULTS
-                        .withVersioning(BucketSettings.Versioning.ON)
-                        .withHolds());
+        cluster()
+                .createBucket(
+                        "holds",
+                        BucketSettings.DEFAULTS
+                                .withVersioning(BucketSettings.Versioning.ON)
+                                .withHolds());
         Map<String, Hold> holds = Map.of(
                 "legal", Hold.NONE.withLegal(true),
                 "governance", Hold.NONE.withRetention(Hold.Mode.GOVERNANCE, FAR),
@@ -327,9 +346,12 @@ public final class MakeReleasedCluster {
         bucket.put("small", content(130, 20_000));
         bucket.put("chunks", content(131, 200_000), PutOptions.defaults().withDurability(Durability.ALL));
         cluster().admin().repair().start(RepairJob.COMPRESSION);
-        until("every node has compressed chunks", () -> cluster().admin().repair().status().nodes().stream()
-                .filter(node -> node.compression().orElseThrow().compressedChunks() >= 4)
-                .count() == 3);
+        until(
+                "every node has compressed chunks",
+                () -> cluster().admin().repair().status().nodes().stream()
+                                .filter(node -> node.compression().orElseThrow().compressedChunks() >= 4)
+                                .count()
+                        == 3);
     }
 
     static void encryptedBucket() throws Exception {
@@ -345,6 +367,27 @@ public final class MakeReleasedCluster {
                 .withExpiry(ExpiryRule.oldVersions("logs/", Duration.ofDays(30)));
         cluster().createBucket("expiring", settings);
         cluster().bucket("expiring").put("kept", content(150, 100));
+    }
+
+    /** Each log grows from a small file to several chunks, so that its versions share an upload. */
+    static void logs() throws Exception {
+        cluster().createBucket("logs", VERSIONED);
+        cluster().createBucket("sealed-logs", VERSIONED.withEncryption("payroll"));
+        byte[] log = content(160, 200_000);
+        for (String name : List.of("logs", "sealed-logs")) {
+            for (int offset = 0; offset < log.length; offset += 20_000) {
+                cluster()
+                        .bucket(name)
+                        .append("log", new ByteArrayInputStream(log, offset, 20_000), PutOptions.defaults());
+            }
+        }
+    }
+
+    static void fileSystem() throws Exception {
+        try (FileSystem files = KeplerFileSystems.of(cluster().createBucket("paths"))) {
+            Files.createDirectory(files.getPath("/empty"));
+            Files.move(Files.write(files.getPath("/draft"), content(170, 70_000)), files.getPath("/moved"));
+        }
     }
 
     static void conflicts() throws Exception {
@@ -410,7 +453,8 @@ public final class MakeReleasedCluster {
     static void complete(String path, String document) throws Exception {
         String target = path + "?uploadId=" + WRITTEN.get(path + ".upload");
         WRITTEN.put(
-                path, element("ETag", s3("POST", target, document.getBytes(UTF_8))).replace("&quot;", "\""));
+                path,
+                element("ETag", s3("POST", target, document.getBytes(UTF_8))).replace("&quot;", "\""));
     }
 
     static String etag(HttpResponse<String> answer) {

@@ -64,7 +64,7 @@ public enum FormatLevel {
     FOUR(4),
 
     /**
-     * Brings:
+     * The formats of release 161394af. Brings:
      *
      * <ul>
      *   <li>format 5 of {@code node.json}

@@ -207,7 +207,14 @@ class S3BackupTest {
 
     /** See make-backup.sh beside the files. */
     @ParameterizedTest
-    @CsvSource({"ded580ac, false, 0", "level-3, true, 0", "c786ab62, true, 0", "c786ab62-encrypted, true, 109"})
+    @CsvSource({
+        "ded580ac, false, 0",
+        "level-3, true, 0",
+        "c786ab62, true, 0",
+        "c786ab62-encrypted, true, 109",
+        "161394af, true, 0",
+        "161394af-encrypted, true, 0"
+    })
     @Tag("promise")
     void theBackupOfEachReleaseRestores(String release, boolean hasIndex, int withoutMac) throws Exception {
         start(Cloud.R2);

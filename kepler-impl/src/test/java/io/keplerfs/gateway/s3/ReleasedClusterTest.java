@@ -47,7 +47,9 @@ import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.folder.FolderOptions;
 import io.keplerfs.folder.PastFolder;
 import io.keplerfs.follow.feed.SystemBucket;
+import io.keplerfs.nio.KeplerFileSystems;
 import io.keplerfs.values.Target;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
@@ -119,7 +121,8 @@ class ReleasedClusterTest {
         COMMIT_9536AA84(FormatLevel.THREE),
         LEVEL_4(FormatLevel.FOUR),
         COMMIT_C786AB62(FormatLevel.FOUR),
-        LEVEL_5(FormatLevel.FIVE);
+        LEVEL_5(FormatLevel.FIVE),
+        COMMIT_161394AF(FormatLevel.FIVE);
 
         final FormatLevel level;
 
@@ -324,6 +327,39 @@ class ReleasedClusterTest {
                         ExpiryRule.files("tmp/", Duration.ofHours(2)),
                         ExpiryRule.oldVersions("logs/", Duration.ofDays(30)));
         assertBytes(bucket("expiring").get("kept"), content(150, 100));
+    }
+
+    @Test
+    void aLogKeepsEachVersionAndTakesFurtherAppends() throws IOException {
+        assumeSince(Fixture.COMMIT_161394AF);
+        byte[] log = content(160, 220_000);
+
+        for (Bucket logs : List.of(bucket("logs"), bucket("sealed-logs"))) {
+            logs.append("log", new ByteArrayInputStream(log, 200_000, 20_000), PutOptions.defaults());
+
+            int size = log.length;
+            for (FileVersion version : logs.versions().list("log")) {
+                assertBytes(
+                        logs.versions().snapshot("log", version.file().version(), GetOptions.defaults()),
+                        Arrays.copyOf(log, size));
+                size -= 20_000;
+            }
+            assertThat(size).isZero();
+        }
+    }
+
+    @Test
+    void aFileSystemKeepsItsEmptyDirectoryAndCanMoveItsMovedFileAgain() throws IOException {
+        assumeSince(Fixture.COMMIT_161394AF);
+
+        try (FileSystem files = KeplerFileSystems.of(bucket("paths"))) {
+            Files.move(files.getPath("/moved"), files.getPath("/empty/again"));
+
+            try (Stream<Path> all = Files.walk(files.getPath("/"))) {
+                assertThat(all.map(Path::toString)).containsExactly("/", "/empty", "/empty/again");
+            }
+            assertBytes(Files.readAllBytes(files.getPath("/empty/again")), content(170, 70_000));
+        }
     }
 
     private static BucketSettings settingsOf(String bucket) throws IOException {
