@@ -24,16 +24,30 @@ import io.keplerfs.Versions;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.admin.Salvage;
 import io.keplerfs.admin.Salvage.Outcome;
+import io.keplerfs.backend.disk.DiskStore;
+import io.keplerfs.backend.disk.directory.DiskOptions;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.Store;
+import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Restores buckets that keep versions from the directory of a stopped node, through the remote client as the command line does. */
 @Tag("long")
@@ -132,6 +146,55 @@ class VersionSalvageTest {
             assertThat(second).hasSize(24).containsOnly(Outcome.ALREADY_PRESENT);
             assertThat(salvage.summary().unreadable()).isEmpty();
         }
+    }
+
+    /** @param survives the record that the source has in place of the latest one */
+    @ParameterizedTest
+    @ValueSource(strings = {"none", "OFF", "ON", "SUSPENDED"})
+    void filesKeepTheirHoldsAlthoughTheSettingsOfTheirBucketAreLost(String survives) throws IOException {
+        try (KeplerNode lost = start("lost")) {
+            fill(lost.cluster());
+            Hold retention = Hold.NONE.withRetention(Hold.Mode.COMPLIANCE, Instant.parse("2999-01-01T00:00:00Z"));
+            lost.cluster()
+                    .bucket("held")
+                    .put("signed", new byte[1], PutOptions.defaults().withNotes(Notes.NONE.withHold(retention)));
+        }
+        try (DiskStore store = DiskStore.open(new DiskOptions(
+                home.resolve("lost"), "lost", true, Thread::new, 1, UUID::randomUUID, System::currentTimeMillis))) {
+            store.write(tables -> replaceRecord(tables, survives)).join();
+        }
+
+        try (Salvage salvage = Salvage.open(List.of(home.resolve("lost")));
+                KeplerNode fresh = start("fresh")) {
+            Map<VersionId, Hold> expected = new HashMap<>();
+            salvage.forEach(file -> expected.put(file.version(), file.notes().hold()));
+            List<Outcome> outcomes = new ArrayList<>();
+            salvage.restoreInto(fresh.cluster(), result -> outcomes.add(result.outcome()));
+
+            assertThat(outcomes).hasSize(25).containsOnly(Outcome.RESTORED);
+            assertThat(fresh.cluster().bucket("held").versions().list(""))
+                    .filteredOn(version -> !version.file().notes().hold().equals(Hold.NONE))
+                    .hasSize(8)
+                    .allMatch(version -> version.file()
+                            .notes()
+                            .hold()
+                            .equals(expected.get(version.file().version())));
+            assertThat(salvage.summary().unreadable()).anyMatch(loss -> loss.contains("settings of the bucket held"));
+        }
+    }
+
+    private static boolean replaceRecord(Store.Transaction tables, String versioning) {
+        RegisterRow row = tables.register(BucketRecord.registerOf("held"));
+        RegisterValue value = RegisterValue.decode(row.value());
+        tables.removeRegister(row.key());
+        if (!versioning.equals("none")) {
+            BucketSettings older = BucketSettings.DEFAULTS.withVersioning(Versioning.valueOf(versioning));
+            byte[] record = BucketRecord.of(value).orElseThrow().with(older).toBytes();
+            Ballot later = new Ballot(row.promised().time() + 1, row.accepted().node());
+            tables.putRegister(new RegisterRow(
+                    row.key(), later, later, value.withPayload(record).encode(), row.memory()));
+        }
+        return true;
     }
 
     @Test

@@ -4,6 +4,7 @@ import com.google.common.collect.Iterables;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileInfo;
+import io.keplerfs.Hold;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.NotFoundException;
@@ -402,15 +403,10 @@ final class DirectorySalvage implements Salvage {
     private void restore(KeplerCluster cluster, boolean appliesSettings, Consumer<Result> listener) throws IOException {
         for (Map.Entry<String, BucketSettings> bucket : buckets.entrySet()) {
             String name = bucket.getKey();
-            BucketSettings settings = bucket.getValue();
-            if (settings.versioning() == BucketSettings.Versioning.OFF && withVersions.contains(name)) {
-                unreadable.add("the settings of the bucket " + name + ". It gets versioning, because it has versions");
-                settings = settings.withVersioning(BucketSettings.Versioning.ON);
-            }
             new BucketRestore(
                             cluster,
                             name,
-                            settings,
+                            fitToFiles(name, bucket.getValue()),
                             !withoutRecord.contains(name),
                             appliesSettings,
                             InstantSource.system(),
@@ -418,6 +414,27 @@ final class DirectorySalvage implements Salvage {
                             unreadable::add)
                     .run(Iterables.transform(filesOf(name).entrySet(), this::versions));
         }
+    }
+
+    /** A record that is lost or outdated may lack the versioning and the holds that the files of its bucket need. */
+    private BucketSettings fitToFiles(String bucket, BucketSettings settings) {
+        if (settings.holds() || !withVersions.contains(bucket)) {
+            return settings;
+        }
+        String lost = "the settings of the bucket " + bucket;
+        if (filesOf(bucket).entrySet().stream().anyMatch(this::hasHold)) {
+            unreadable.add(lost + ". It gets versioning and holds, because it has versions with a hold");
+            return settings.withVersioning(BucketSettings.Versioning.ON).withHolds();
+        } else if (settings.versioning() == BucketSettings.Versioning.OFF) {
+            unreadable.add(lost + ". It gets versioning, because it has versions");
+            return settings.withVersioning(BucketSettings.Versioning.ON);
+        }
+        return settings;
+    }
+
+    private boolean hasHold(Map.Entry<RegisterKey, RegisterCopies> file) {
+        return Iterables.any(
+                versions(file), version -> !version.info().notes().hold().equals(Hold.NONE));
     }
 
     @Override
