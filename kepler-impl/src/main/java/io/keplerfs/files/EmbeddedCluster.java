@@ -172,7 +172,7 @@ public final class EmbeddedCluster
 
     /** Tells the repair what takes the place of a lost register. */
     public StandIns standIns() {
-        return new RegisterStandIns(node.loop(), services.buckets);
+        return new RegisterStandIns(node.loop(), services.buckets, node.views()::level);
     }
 
     /** Starts the work on what earlier runs left. Called once, on the loop. */

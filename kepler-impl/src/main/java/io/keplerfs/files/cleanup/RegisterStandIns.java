@@ -3,6 +3,7 @@ package io.keplerfs.files.cleanup;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.value.ChangeFunction.Write;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.RegisterValue.PastWrite;
@@ -17,6 +18,7 @@ import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.spi.RegisterKey;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,16 +31,20 @@ import org.slf4j.LoggerFactory;
  * any other record   a tombstone: an access key is revoked, a multipart upload ends, and usage is counted again
  * </pre>
  */
-public record RegisterStandIns(Loop loop, BucketCatalog buckets) implements StandIns {
+public record RegisterStandIns(Loop loop, BucketCatalog buckets, Supplier<FormatLevel> level) implements StandIns {
     private static final Logger log = LoggerFactory.getLogger(RegisterStandIns.class);
 
     @Override
     public CompletableFuture<RegisterValue> make(RegisterKey key, RegisterValue older, PastWrite write) {
-        CompletableFuture<Write> standIn = key.bucket().equals(BucketRecord.BUCKETS)
-                ? ofBucket(key.key(), older)
-                : completedFuture(
-                        isFile(key) ? ofFile(key, older, write) : new Write(new byte[0], true, older.fence()));
-        return standIn.thenApply(made -> RegisterValue.first(write.id(), write.time(), made));
+        if (key.bucket().equals(BucketRecord.BUCKETS)) {
+            // No other write of a bucket is unconditional, and later values inherit the mark. See
+            // BucketCatalog.mayHaveLostSettings.
+            return ofBucket(key.key(), older)
+                    .thenApply(made -> RegisterValue.first(write.id(), write.time(), made))
+                    .thenApply(value -> level.get().has(FormatLevel.TWO) ? value.asOverwrite() : value);
+        }
+        Write made = isFile(key) ? ofFile(key, older, write) : new Write(new byte[0], true, older.fence());
+        return completedFuture(RegisterValue.first(write.id(), write.time(), made));
     }
 
     private static boolean isFile(RegisterKey key) {

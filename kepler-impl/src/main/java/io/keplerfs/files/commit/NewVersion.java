@@ -60,7 +60,7 @@ final class NewVersion implements HistoryEdit {
 
     /**
      * A put without a condition takes a single round trip, and cannot know the stored fencing token. So the owners remember that
-     * beside the value.
+     * beside the value. It cannot see versions either, so the record of the bucket must prove that there are none.
      */
     @Override
     public boolean isBlind() {
@@ -68,12 +68,13 @@ final class NewVersion implements HistoryEdit {
                 && !isDelete()
                 && buckets.isAwaitedByChanges()
                 && buckets.isFresh(key.bucket())
-                && !buckets.known(key.bucket()).keepsVersions();
+                && !buckets.known(key.bucket()).keepsVersions()
+                && !buckets.mayHaveLostSettings(key.bucket());
     }
 
     @Override
     public boolean isLikelyToWrite() {
-        return condition.isNone() ? isDelete() : isStepOfFileSystem();
+        return condition.isNone() ? isDelete() || buckets.mayHaveLostSettings(key.bucket()) : isStepOfFileSystem();
     }
 
     /** A file system reads a key just before it deletes it or moves a file to it. So its condition nearly always holds. */

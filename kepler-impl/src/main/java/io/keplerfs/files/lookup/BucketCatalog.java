@@ -87,6 +87,7 @@ public final class BucketCatalog {
     /**
      * @param record empty for a bucket that was deleted just now, so that a slow read does not bring it back
      * @param isWhole whether the record has all its notes
+     * @param followsStandIn whether the record is a stand-in for a damaged one, or was built on a stand-in
      * @param stamp the place of the record in the order of its register
      * @param atNanos a time at which the record was the newest
      * @param cluster the cluster that this node was in. The bucket may have another space in the next one
@@ -94,6 +95,7 @@ public final class BucketCatalog {
     private record Cached(
             Optional<BucketRecord> record,
             boolean isWhole,
+            boolean followsStandIn,
             long stamp,
             long atNanos,
             long cachedNanos,
@@ -339,6 +341,19 @@ public final class BucketCatalog {
         return cached == null ? space.startsWith(PartUploadName.PARTS) : isFresh(cached);
     }
 
+    /**
+     * Whether a record that said "versioning is on" may have been lost, in a forced view or to damage. Files can then have versions and
+     * holds although the {@linkplain #known present record} knows of none.
+     */
+    public boolean mayHaveLostSettings(String space) {
+        Cached cached = cache.get(BucketNames.bucketOf(space));
+        boolean wasForced = versions.views()
+                .ownership()
+                .filter(now -> now.newest().lineage() > 0)
+                .isPresent();
+        return cached != null && (wasForced || cached.followsStandIn());
+    }
+
     private Optional<BucketRecord> cached(String bucket) {
         return Optional.ofNullable(cache.get(bucket)).flatMap(Cached::record);
     }
@@ -440,6 +455,7 @@ public final class BucketCatalog {
         Cached now = new Cached(
                 brief,
                 brief.equals(whole),
+                value.overwrittenAt() > 0,
                 value.time(),
                 atNanos,
                 loop.nanoTime(),

@@ -11,7 +11,10 @@ import io.keplerfs.Change;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileInfo;
 import io.keplerfs.GetOptions;
+import io.keplerfs.Hold;
 import io.keplerfs.ListOptions;
+import io.keplerfs.Notes;
+import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.sim.Patch;
 import io.keplerfs.spi.RegisterRow;
@@ -268,6 +271,32 @@ class LostRegisterStoriesTest {
         assertThat(story.world.await(story.node(1).cluster().bucketsAsync())).hasSize(1);
         story.world.await(story.node(1).cluster().createBucketAsync(World.BUCKET));
         story.assertReadable(0);
+    }
+
+    @Test
+    void aPutErasesNoHeldVersionAfterADamagedBucketWasCreatedAgain() {
+        MoveStory story = new MoveStory(1);
+        story.world.await(story.node(0)
+                .cluster()
+                .changeBucketAsync(
+                        World.BUCKET,
+                        old -> old.withVersioning(BucketSettings.Versioning.ON).withHolds()));
+        PutOptions legal = PutOptions.defaults().withNotes(Notes.NONE.withHold(Hold.NONE.withLegal(true)));
+        FileInfo held = story.world.await(ClustersApart.files(story.node(0)).putAsync(KEY, new byte[1], legal));
+        story.world.await(story.store(0).write(tables -> {
+            tables.putSetting("bucket/" + World.BUCKET, new byte[0]);
+            return true;
+        }));
+        story.restart(0);
+        story.store(0).damage(World.BUCKET);
+        story.add();
+        story.awaitSettled(2, 2);
+        Bucket again = story.world.await(story.node(1).cluster().createBucketAsync(World.BUCKET));
+
+        story.world.put(story.node(1), KEY, "written again");
+
+        assertThat(story.world.await(again.versions().findAsync(KEY, Optional.of(held.version()))))
+                .isPresent();
     }
 
     /** Each round finds a new row, which has to stay unreadable for a while before its value is given up. */
