@@ -1,5 +1,5 @@
 /**
- * The benchmark, which measures stores and compares them. docs/reference/benchmark.md explains its figures.
+ * The benchmark, which measures stores and compares them. docs/operating/benchmark.md explains its figures.
  *
  * <ul>
  *   <li>{@code BenchCommand} reads each {@code Workload} and {@code BenchTarget} from a {@code Description}. {@code Bench} lets the
