@@ -8,6 +8,7 @@ import java.net.URI;
 import java.time.Instant;
 import java.util.List;
 import java.util.ServiceLoader;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
@@ -67,6 +68,11 @@ public interface KeplerProvider {
     /** See {@link CopyAccess#guarded}. */
     default BucketSettings guardedSettings(BucketSettings source, BucketSettings target) {
         throw new UnsupportedOperationException(getClass().getName() + " cannot read the rules of buckets");
+    }
+
+    /** The names of the notes that protect the files of a bucket. An implementation that cannot read the rules of buckets returns all. */
+    default Set<String> protectiveNotes(BucketSettings bucket) {
+        return bucket.notes().keySet();
     }
 
     /** Gives the notes of a restored version the default retention of its bucket, unless they have a retention. */

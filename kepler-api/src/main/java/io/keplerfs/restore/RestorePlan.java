@@ -41,13 +41,6 @@ public final class RestorePlan {
     /** S3's CreateBucket sets an owner and a region by itself, and an application may set its expiry rules at each start. */
     private static final Set<String> OF_CREATION = Set.of(S3Notes.OWNER, REGION, ExpiryNote.RULES);
 
-    /** A note protects files if its document has this text. */
-    private static final Map<String, String> PROTECTIVE = Map.of(
-            S3Notes.LOCK, "DefaultRetention",
-            S3Notes.BLOCK, "true",
-            S3Notes.OWNERSHIP, "BucketOwnerEnforced",
-            S3Notes.POLICY, "Deny");
-
     private static final Map<String, String> NAMES = Map.ofEntries(
             Map.entry(S3Notes.POLICY, "policy"),
             Map.entry(S3Notes.ACL, "ACL"),
@@ -227,11 +220,11 @@ public final class RestorePlan {
     public static Set<String> stricter(BucketSettings backup, BucketSettings bucket) {
         Set<String> stricter =
                 new TreeSet<>(compare(keepingEncryption(backup, bucket), bucket).keySet());
-        PROTECTIVE.forEach((note, text) -> {
-            if (backup.notes().getOrDefault(note, "").contains(text) && !isEqual(backup, bucket, note)) {
+        for (String note : KeplerProvider.find().protectiveNotes(backup)) {
+            if (!isEqual(backup, bucket, note)) {
                 stricter.add(nameOf(note));
             }
-        });
+        }
         if (backup.versioning() == Versioning.ON) {
             stricter.addAll(compare(withVersioning(backup, bucket), bucket).keySet());
         }
@@ -271,7 +264,10 @@ public final class RestorePlan {
                 && original.encryptionKey().isPresent();
     }
 
-    /** A setting that a rebuild has brought itself was no rule for the older versions. One of the destination counts for all. */
+    /**
+     * Whether the restored files are exempt from this setting. A rebuild exempts them from a setting that it has copied from the old
+     * bucket, because that setting may be newer than the files. A setting that the destination had before applies to every file.
+     */
     private boolean keepsVersionsAsTheyWere(String note) {
         return backup.tool == Tool.REBUILD && (isNew || !isEqual(found, present, note));
     }

@@ -30,6 +30,7 @@ import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /** Starts nodes and connects clients for kepler-api. {@link java.util.ServiceLoader} finds this class. */
@@ -83,6 +84,11 @@ public final class NodeProvider implements KeplerProvider {
     @Override
     public BucketSettings guardedSettings(BucketSettings source, BucketSettings target) {
         return CopyGrants.guarded(source, target);
+    }
+
+    @Override
+    public Set<String> protectiveNotes(BucketSettings bucket) {
+        return BucketRules.of(bucket).protectiveNotes();
     }
 
     @Override

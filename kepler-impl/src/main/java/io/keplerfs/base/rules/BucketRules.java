@@ -3,11 +3,13 @@ package io.keplerfs.base.rules;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.cache.CacheBuilder;
+import com.google.gson.JsonParseException;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Hold;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.Lazy;
+import io.keplerfs.base.policy.MalformedPolicyException;
 import io.keplerfs.base.policy.Policy;
 import io.keplerfs.text.EncryptionRule;
 import io.keplerfs.text.MalformedXmlException;
@@ -16,10 +18,13 @@ import io.keplerfs.text.Xml;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * The rules of a bucket, parsed from its settings. Thread-safe.
@@ -104,6 +109,30 @@ public final class BucketRules {
     public Policy policy(String bucket) {
         String text = notes.get(S3Notes.POLICY);
         return text == null ? Policy.NONE : policies.computeIfAbsent(bucket, name -> Policy.stored(name, text));
+    }
+
+    /**
+     * The names of the notes that protect files: a default retention, a public access block, ownership controls that turn ACLs off,
+     * and a policy that denies something. A note that does not parse counts as protective, because its effect is unknown.
+     */
+    public Set<String> protectiveNotes() {
+        Map<String, BooleanSupplier> checks = Map.of(
+                S3Notes.LOCK, () -> retention.get().isPresent(),
+                S3Notes.BLOCK, () -> !block().equals(PublicAccessBlock.NONE),
+                S3Notes.OWNERSHIP, () -> !ownership().aclsCount(),
+                S3Notes.POLICY, () -> policy(Policy.ANY_BUCKET).denies());
+        return checks.entrySet().stream()
+                .filter(check -> isTrueOrUnreadable(check.getValue()))
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    private static boolean isTrueOrUnreadable(BooleanSupplier check) {
+        try {
+            return check.getAsBoolean();
+        } catch (MalformedXmlException | MalformedPolicyException | JsonParseException unreadable) {
+            return true;
+        }
     }
 
     /** Gives the notes of a new version the default retention, unless they have a retention. */

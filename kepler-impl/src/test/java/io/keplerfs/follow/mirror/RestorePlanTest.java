@@ -98,10 +98,39 @@ class RestorePlanTest {
             versions lock encrypt               | versions lock encrypt | ''
             ''                                  | versions lock encrypt | ''
             deny                                | policy                | policy
+            deny                                | deny                  | ''
             """)
     void anAdoptionMindsOnlyWhatProtectsFiles(String backup, String bucket, String stricter) {
         assertThat(String.join(",", RestorePlan.stricter(settings(backup), settings(bucket))))
                 .isEqualTo(stricter);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # Sid   | Effect      | whether a bucket without the policy is laxer
+            DenyNot | Allow       | false
+            x       | \\u0044eny | true
+            x       | Unreadable  | true
+            """)
+    void aPolicyProtectsByItsEffectAndNotByItsWords(String id, String effect, boolean protects) {
+        BucketSettings backup = BucketSettings.DEFAULTS.withNote(S3Notes.POLICY, """
+                {"Statement":[{"Sid":"%s","Effect":"%s","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::photos/*"}]}
+                """.formatted(id, effect));
+
+        assertThat(RestorePlan.stricter(backup, BucketSettings.DEFAULTS).contains("policy"))
+                .isEqualTo(protects);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "true, true", "&#116;rue, true"})
+    void anAccessBlockProtectsByItsValuesAndNotByItsWords(String value, boolean protects) {
+        BucketSettings backup = BucketSettings.DEFAULTS.withNote(
+                S3Notes.BLOCK,
+                "<PublicAccessBlockConfiguration><!-- true --><BlockPublicAcls>" + value
+                        + "</BlockPublicAcls></PublicAccessBlockConfiguration>");
+
+        assertThat(RestorePlan.stricter(backup, BucketSettings.DEFAULTS).contains("access block"))
+                .isEqualTo(protects);
     }
 
     private static String fileOf(RestorePlan plan) {
