@@ -1,6 +1,5 @@
 package io.keplerfs.text;
 
-import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -21,25 +20,41 @@ public record BucketAndKey(String bucket, String key) {
     /** The scheme, after whatever quotes, blanks and invisible characters. */
     private static final Pattern LOCATION = Pattern.compile("(?i)[\\s\\p{Z}\\p{Cf}\\p{Pi}\\p{Pf}\"'`\\u201e]*kepler:");
 
+    private static final Pattern UNQUOTED_LOCATION = Pattern.compile("(?i)[\\s\\p{Z}\\p{Cf}]*kepler:");
+
+    private static final Pattern COMMENT_OR_END = Pattern.compile("\\s#\\s|\\z");
+
     private static final Pattern SCHEME = Pattern.compile("(?i)^((kepler|s3a?)://|kepler:)");
 
     /**
-     * Reads a value that may be a {@code kepler:} location, as a path in a setting is read: without the quotes, blanks and comment around it.
+     * Reads a {@code kepler:} location that a program may have built. All text after the scheme stays as it is.
+     *
+     * @return empty if it is no location, or if a quote comes before it, which only a setting has
+     */
+    public static Optional<String> literalLocation(String text) {
+        Matcher start = UNQUOTED_LOCATION.matcher(text);
+        return start.lookingAt() ? Optional.of("kepler:" + text.substring(start.end())) : Optional.empty();
+    }
+
+    /**
+     * Reads a setting that may be a {@code kepler:} location, without the quotes, blanks and comment around it. No comment begins inside the
+     * quotes.
      *
      * @return empty if it is something else, such as a local path
      * @throws IllegalArgumentException if the location has a quote that is not closed
      */
-    public static Optional<String> location(String value) {
+    public static Optional<String> locationInSetting(String value) {
         if (!LOCATION.matcher(value).lookingAt()) {
             return Optional.empty();
         }
-        String location = Words.clean(value.replaceFirst("(?s)\\s#\\s.*", ""));
-        Matcher scheme = SCHEME.matcher(location);
-        if (!scheme.lookingAt()) {
-            throw new IllegalArgumentException(
-                    "the quotes of " + Excerpt.of(location) + " do not enclose the whole location. Leave them out");
+        for (Matcher end = COMMENT_OR_END.matcher(value); end.find(); ) {
+            Optional<String> location = literalLocation(Words.clean(value.substring(0, end.start())));
+            if (location.isPresent()) {
+                return location;
+            }
         }
-        return Optional.of(scheme.group().toLowerCase(Locale.ROOT) + location.substring(scheme.end()));
+        throw new IllegalArgumentException("the quotes of " + Excerpt.of(Words.trim(value))
+                + " do not enclose the whole location. Leave them out");
     }
 
     public static BucketAndKey parse(String text) {

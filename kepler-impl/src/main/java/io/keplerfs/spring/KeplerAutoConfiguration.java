@@ -105,7 +105,9 @@ public final class KeplerAutoConfiguration {
     @Bean
     static BeanFactoryPostProcessor keplerProtocolResolver(ConfigurableApplicationContext context) {
         BucketCheck buckets = BucketCheck.of(context);
-        return beans -> context.addProtocolResolver((value, loader) -> KeplerResource.locationIn(value)
+        Locations locations = new Locations(context.getEnvironment());
+        return beans -> context.addProtocolResolver((value, loader) -> locations
+                .ofResource(value)
                 .map(location -> {
                     KeplerResource resource = KeplerResource.at(location, beans.getBean(KeplerCluster.class));
                     buckets.warnIfMissing(BucketAndKey.parse(location).bucket());

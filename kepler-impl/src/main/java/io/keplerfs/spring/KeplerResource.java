@@ -20,9 +20,6 @@ import java.net.URLConnection;
 import java.net.URLStreamHandler;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.AbstractResource;
 import org.springframework.core.io.ResourceLoader;
@@ -38,8 +35,6 @@ import org.springframework.util.StringUtils;
 public final class KeplerResource extends AbstractResource implements WritableResource {
     static final String PROTOCOL = "kepler:";
 
-    private static final Pattern SLASH_AFTER_VALUE = Pattern.compile("(?<=[\"'\\u201c\\u201d\\u2019\\r]|/\\s)/\\z");
-
     /** Spring has a cache of static resources that never expires. So a version must not be kept for ever. */
     private static final Duration KEEP_VERSION = Duration.ofSeconds(10);
 
@@ -54,15 +49,6 @@ public final class KeplerResource extends AbstractResource implements WritableRe
     public KeplerResource(Bucket bucket, String key) {
         this.bucket = Objects.requireNonNull(bucket, "bucket");
         this.key = Objects.requireNonNull(key, "key");
-    }
-
-    /** As {@link BucketAndKey#location}. Spring adds a slash to the location of static resources, even after its closing quote. */
-    static Optional<String> locationIn(String value) {
-        Matcher slashed = SLASH_AFTER_VALUE.matcher(value);
-        return slashed.find()
-                ? BucketAndKey.location(value.substring(0, slashed.start()))
-                        .map(folder -> folder.endsWith("/") ? folder : folder + "/")
-                : BucketAndKey.location(value);
     }
 
     static KeplerResource at(String location, KeplerCluster cluster) {

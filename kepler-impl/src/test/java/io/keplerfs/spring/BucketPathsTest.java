@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -21,6 +22,7 @@ import org.springframework.beans.TypeConverter;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.io.UrlResource;
 
 class BucketPathsTest {
@@ -84,10 +86,11 @@ class BucketPathsTest {
                 assertThat(converter.convertIfNecessary(form.formatted("kepler:files/a b/"), Path.class))
                         .as(form)
                         .isEqualTo(root);
-                assertThat(context.getResource(form.formatted("KEPLER:files/a b"))
-                                .getDescription())
-                        .as(form)
-                        .isEqualTo("kepler:files/a b");
+                String value = form.formatted("KEPLER:files/a b");
+                context.getEnvironment()
+                        .getPropertySources()
+                        .addFirst(new MapPropertySource("form", Map.of("place", value)));
+                assertThat(context.getResource(value).getDescription()).as(form).isEqualTo("kepler:files/a b");
             }
             assertThat(context.getResource("\"kepler:files/public\"/").getDescription())
                     .isEqualTo("kepler:files/public/");

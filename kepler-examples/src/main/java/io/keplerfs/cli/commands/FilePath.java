@@ -31,16 +31,27 @@ public record FilePath(String bucket, String key) {
                     "'" + text
                             + "' names no bucket. Write BUCKET/KEY. 'kepler put' stores local files, and 'kepler get' writes them");
         }
-        // A key can end with a blank, so a name that begins with its scheme stays exact.
+        // A key can end with a blank or a line end, so a name that begins with its scheme stays exact.
         boolean isExact = text.regionMatches(true, 0, "kepler:", 0, "kepler:".length());
-        BucketAndKey name =
-                BucketAndKey.parse(isExact ? text : BucketAndKey.location(text).orElse(text));
+        BucketAndKey name = BucketAndKey.parse(
+                isExact
+                        ? text
+                        : BucketAndKey.literalLocation(withoutLineEnd(text))
+                                .or(() -> BucketAndKey.locationInSetting(text))
+                                .orElse(text));
         return new FilePath(name.bucket(), name.key());
     }
 
-    /** Reads a folder of {@code kepler sync}, as every other value is read. A slash at its end keeps a blank before it. */
+    /** Reads a folder of {@code kepler sync}. It drops quotes, a line end, and blanks after the last slash or after a bucket. */
     static FilePath parseFolder(String text) {
-        return parse(Words.clean(text));
+        FilePath cleaned = parse(Words.clean(text));
+        boolean isUnquoted = STORED.matcher(text).matches()
+                || BucketAndKey.literalLocation(text).isPresent();
+        return isUnquoted && !cleaned.isFolder() ? parse(withoutLineEnd(text)) : cleaned;
+    }
+
+    private static String withoutLineEnd(String text) {
+        return text.replaceFirst("[\\r\\n]+\\z", "");
     }
 
     /** Whether the text begins with {@code kepler://} or {@code s3://}, or is another {@code kepler:} location that no local file has as its name. */
@@ -48,7 +59,7 @@ public record FilePath(String bucket, String key) {
         return STORED.matcher(text).matches()
                 || (!PathText.exists(text.split("/", 2)[0])
                         && (STORED.matcher(Words.clean(text)).matches()
-                                || BucketAndKey.location(text).isPresent()));
+                                || BucketAndKey.locationInSetting(text).isPresent()));
     }
 
     /** Refuses a name in the cluster where a local one is needed. */

@@ -32,4 +32,28 @@ class FilePathTest {
         assertThat(FilePath.parse("kepler://site/a ").key()).isEqualTo("a ");
         assertThat(FilePath.parse("\"kepler://site/a\"\r").key()).isEqualTo("a");
     }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "site/%s",
+                "kepler://site/%s",
+                " kepler://site/%s",
+                "'kepler://site/%s'",
+                "\"kepler:site/%s\" # the last one"
+            })
+    void aHashSignBelongsToTheName(String form) {
+        assertThat(FilePath.parse(form.formatted("Invoice # 12.pdf")).key()).isEqualTo("Invoice # 12.pdf");
+        assertThat(FilePath.parseFolder(form.formatted("Order # 7")).key()).isEqualTo("Order # 7");
+    }
+
+    /** Otherwise a sync with --delete would empty the folder whose name lacks the blank. */
+    @ParameterizedTest
+    @ValueSource(strings = {"kepler://site/", "kepler:site/", "s3://site/"})
+    void aFolderKeepsABlankAtItsEndAndLosesALineEnd(String bucket) {
+        assertThat(FilePath.parseFolder(bucket + "a ").key()).isEqualTo("a ");
+        assertThat(FilePath.parseFolder(bucket + "a\u00a0").key()).isEqualTo("a\u00a0");
+        assertThat(FilePath.parseFolder(bucket + "a\r").key()).isEqualTo("a");
+        assertThat(FilePath.parseFolder(bucket.replace("site/", "site "))).isEqualTo(new FilePath("site", ""));
+    }
 }
