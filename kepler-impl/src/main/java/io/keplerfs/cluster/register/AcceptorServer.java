@@ -81,7 +81,7 @@ public record AcceptorServer(
     private CompletableFuture<Message> handle(NodeId from, MessageKind kind, WireReader head) {
         try {
             RegisterRequest request = RegisterRequest.read(kind, head);
-            return answer(from, request).thenApply(answer -> {
+            return answerIfOfThisCluster(from, request).thenApply(answer -> {
                 if (answer instanceof Behind) {
                     gate.peerIsAhead(from, request.stage());
                 }
@@ -91,6 +91,23 @@ public record AcceptorServer(
             return CompletableFuture.completedFuture(
                     new Unfit("malformed " + kind + ": " + malformed.getMessage()).encode());
         }
+    }
+
+    /** The refusal makes both nodes exchange their views, so a peer of this cluster is answered when it repeats its request. */
+    private CompletableFuture<RegisterAnswer> answerIfOfThisCluster(NodeId from, RegisterRequest request) {
+        return gate.mayBeOfAnotherCluster(from, isVote(request))
+                ? store.read(tables -> new Behind(gate.stage(tables)))
+                : answer(from, request);
+    }
+
+    private static boolean isVote(RegisterRequest request) {
+        return (request instanceof Prepare prepare && isOfView(prepare.key()))
+                || (request instanceof Accept accept && isOfView(accept.key()))
+                || (request instanceof Query query && isOfView(query.key()));
+    }
+
+    private static boolean isOfView(RegisterKey key) {
+        return key.bucket().equals(OwnerLookup.VIEW_BUCKET);
     }
 
     private CompletableFuture<RegisterAnswer> answer(NodeId from, RegisterRequest request) {
@@ -304,6 +321,6 @@ public record AcceptorServer(
      * from another cluster, and has then forgotten its votes there.
      */
     private boolean isDecidedView(Store.Snapshot snapshot, RegisterKey key) {
-        return key.bucket().equals(OwnerLookup.VIEW_BUCKET) && 2 * Long.parseLong(key.key()) <= gate.stage(snapshot);
+        return isOfView(key) && 2 * Long.parseLong(key.key()) <= gate.stage(snapshot);
     }
 }

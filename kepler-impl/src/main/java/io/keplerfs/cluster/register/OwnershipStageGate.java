@@ -19,4 +19,14 @@ public interface OwnershipStageGate {
      * view. Returns at once.
      */
     void peerIsAhead(NodeId peer, long stage);
+
+    /**
+     * Whether a request of this peer may be meant for another cluster. That cluster can list this node too, and count its stages and
+     * epochs alike, so the request must be refused. This node should then ask the peer for its view.
+     *
+     * @param isVote whether the request is about the register of a view
+     */
+    default boolean mayBeOfAnotherCluster(NodeId peer, boolean isVote) {
+        return false;
+    }
 }

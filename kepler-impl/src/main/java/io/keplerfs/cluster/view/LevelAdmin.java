@@ -26,6 +26,7 @@ public final class LevelAdmin {
     private static final Duration TICK = Duration.ofMinutes(1);
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration JOINED_WITHIN = Duration.ofSeconds(2);
+    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(2);
     private static final Duration LOOK_AGAIN = Duration.ofMillis(250);
     private static final Logger log = LoggerFactory.getLogger(LevelAdmin.class);
 
@@ -191,12 +192,26 @@ public final class LevelAdmin {
         return Futures.all(
                         view.members(),
                         member -> loop.onLoop(views.promise().ask(member.id(), view, level, despiteHold))
-                                .thenAccept(promised -> {
-                                    if (!promised) {
+                                .thenCompose(promised -> promised
+                                        ? CompletableFuture.completedFuture(true)
+                                        : isInAnotherCluster(member.id(), view))
+                                .thenAccept(consents -> {
+                                    if (!consents) {
                                         missing.add(member.label());
                                     }
                                 }))
                 .thenComposeAsync(all -> propose(view, level, missing), loop::execute);
+    }
+
+    /**
+     * A new node may enter another cluster while this one admits it. It then stores nothing of this cluster, and needs to promise nothing.
+     * To wait for it would keep both clusters apart for ever, because they merge only at the same level. Completes on the loop.
+     */
+    private CompletableFuture<Boolean> isInAnotherCluster(NodeId member, View view) {
+        return loop.onLoop(views.gossip()
+                .ask(member, ANSWER_WITHIN)
+                .thenApply(told -> told.stage() > 0 && !told.clusterId().equals(view.clusterId()))
+                .exceptionally(silent -> false));
     }
 
     private CompletableFuture<View> propose(View view, FormatLevel level, Set<String> missing) {

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
@@ -46,8 +47,11 @@ public final class Releases {
     /** When {@link #allKnowSharedUploads} may next ask members. */
     private volatile OptionalLong nextAskNanos = OptionalLong.empty();
 
-    /** @param refused whether the log has told that the node is refused */
-    private record Heard(Announcement announcement, long atNanos, boolean refused) {}
+    /**
+     * @param cluster the cluster of which the node has a view
+     * @param refused whether the log has told that the node is refused
+     */
+    private record Heard(Announcement announcement, Optional<UUID> cluster, long atNanos, boolean refused) {}
 
     Releases(Loop loop, Rpc rpc, Views views, Release own, ReleaseRecord record) {
         this.loop = loop;
@@ -116,10 +120,20 @@ public final class Releases {
         return new Announcement(own, level, record.ran(), record.hold(), own.equals(Release.THIS));
     }
 
-    /** Takes the announcement of another node. Call it on the loop. */
-    void hear(NodeId node, Announcement told, boolean ofThisCluster) {
+    /** The cluster of which a node had a view at its last announcement. Empty if it had none, or has not been heard. */
+    Optional<UUID> clusterOf(NodeId node) {
+        return Optional.ofNullable(heard.get(node)).flatMap(Heard::cluster);
+    }
+
+    /**
+     * Takes the announcement of another node. Call it on the loop.
+     *
+     * @param cluster the cluster of which that node has a view
+     */
+    void hear(NodeId node, Announcement told, Optional<UUID> cluster) {
+        boolean ofThisCluster = cluster.isPresent() && cluster.equals(views.clusterId());
         boolean refused = !fits(told);
-        Heard before = heard.put(node, new Heard(told, loop.nanoTime(), refused));
+        Heard before = heard.put(node, new Heard(told, cluster, loop.nanoTime(), refused));
         if (before == null) {
             heard.entrySet().removeIf(other -> isOlder(other.getValue(), STRANGERS_KEPT) && !isMember(other.getKey()));
         }

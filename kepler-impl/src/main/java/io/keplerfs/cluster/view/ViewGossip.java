@@ -223,7 +223,11 @@ final class ViewGossip {
     }
 
     private Offer hear(NodeId peer, Offer offer) {
-        views.releases().hear(peer, offer.announcement(), isOfThisCluster(offer));
+        views.releases()
+                .hear(
+                        peer,
+                        offer.announcement(),
+                        offer.stage() > 0 ? Optional.of(offer.clusterId()) : Optional.empty());
         return offer;
     }
 

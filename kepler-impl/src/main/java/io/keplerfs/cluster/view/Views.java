@@ -336,6 +336,19 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
         loop.execute(() -> gossip.exchange(peer));
     }
 
+    /** One vote for another cluster could keep this one from its next view for ever, so a vote needs proof of the peer's cluster. */
+    @Override
+    public boolean mayBeOfAnotherCluster(NodeId peer, boolean isVote) {
+        Ownership now = applied;
+        return now != null
+                && !peer.equals(self)
+                && now.member(peer).isEmpty()
+                && releases()
+                        .clusterOf(peer)
+                        .map(theirs -> !theirs.equals(now.current().clusterId()))
+                        .orElse(isVote);
+    }
+
     @Override
     public void peerIsBehind(NodeId peer, long stage) {
         gossip.exchange(peer);

@@ -25,6 +25,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tells step by step how whole simulated nodes are updated, go back, and raise their format level. */
 @Tag("long")
@@ -331,6 +333,54 @@ class LevelStoriesTest {
         assertThat(story.apart.read(story.node(1), "of the small one")).isEqualTo("kept");
     }
 
+    /** The cluster of three cannot evict that member. The size of the other cluster decides which of the two stays. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void aMemberThatHasEnteredAnotherClusterHoldsUpNeitherTheRiseNorTheMerge(int size) {
+        Story story =
+                new Story(new ClustersApart(1, List.of(3, size), Duration.ofDays(100), node -> node < 3 ? OLD : NEW));
+        List<WholeNode> lower = story.apart.clusters.get(0);
+        List<WholeNode> higher = story.apart.clusters.get(1);
+        story.apart.put(story.node(0), "of the lower level", "kept");
+        story.apart.put(story.node(3), "of the higher level", "kept");
+        story.restart(NEW, 0, 1, 2);
+        story.apart.world.wipe(story.node(2));
+        story.apart.pass(Duration.ofSeconds(20));
+
+        WholeNode replacement = story.apart.newNode(false);
+        replacement.labelOf = story.node(2);
+        story.cut(replacement, higher);
+        replacement.start();
+        story.apart.loop.runUntil(
+                () -> story.view(0).has(replacement.id()) || story.view(1).has(replacement.id()),
+                Duration.ofMinutes(1));
+        story.apart.meet();
+        story.cut(replacement, lower);
+        lower.forEach(node -> story.cut(node, higher));
+        story.apart.until(() -> story.view(3).has(replacement.id()));
+        story.apart.meet();
+        story.apart.pass(Duration.ofMinutes(2));
+        assertThat(story.view(0).ids()).hasSize(3).contains(replacement.id());
+        assertThat(replacement.level()).isEqualTo(FormatLevel.NEWEST);
+        assertThat(replacement.ownership().stage() == story.node(0).ownership().stage())
+                .as("whether both clusters count the same stage")
+                .isEqualTo(size == 3);
+        story.apart.put(story.node(0), "meanwhile", "kept");
+        story.apart.pass(Duration.ofSeconds(5));
+        assertThat(Losses.rowsOf(replacement))
+                .as("the registers of a node that both clusters list")
+                .noneMatch(row -> row.key().key().equals("meanwhile"));
+
+        story.await(story.node(0).levels().finish());
+
+        story.apart.awaitOne(story.apart.world.nodes(node -> !node.destroyed));
+        story.assertLevel(FormatLevel.NEWEST);
+        story.node(0).crash();
+        assertThat(story.apart.read(replacement, "of the lower level")).isEqualTo("kept");
+        assertThat(story.apart.read(replacement, "meanwhile")).isEqualTo("kept");
+        assertThat(story.apart.read(replacement, "of the higher level")).isEqualTo("kept");
+    }
+
     private record Story(ClustersApart apart) {
         Story(Release release, int size) {
             this(new ClustersApart(1, List.of(size), Duration.ofDays(100), node -> release));
@@ -359,6 +409,13 @@ class LevelStoriesTest {
                 node(number).release = release;
                 node(number).start();
                 apart.pass(Duration.ofSeconds(3));
+            }
+        }
+
+        void cut(WholeNode node, List<WholeNode> others) {
+            for (WholeNode other : others) {
+                apart.world.network().cut(node.id(), other.id());
+                apart.world.network().cut(other.id(), node.id());
             }
         }
 
