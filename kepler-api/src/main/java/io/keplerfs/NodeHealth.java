@@ -11,7 +11,7 @@ package io.keplerfs;
  *     of them answers and has room for it
  * @param redundant true while any one node can be stopped, and even lose its disk, without losing a file or refusing a write.
  *     Every member then answers, has room, has all its copies and owes none, and the nodes suffice for the configured number of copies,
- *     which is 3 or more
+ *     which is 3 or more. The owners have also compared their files since the last event that could have cost a copy
  * @param reason one sentence for the operator. It says what is missing while {@code ready} or {@code redundant} is false
  * @param keyProblem what is wrong with the encryption keys: they differ between nodes, cannot be loaded, or lack one that files need.
  *     Empty if nothing is. The reason ends with it too

@@ -18,6 +18,7 @@ import io.keplerfs.cluster.monitor.FileCopies;
 import io.keplerfs.cluster.monitor.NodeReport;
 import io.keplerfs.cluster.monitor.RepairSummary;
 import io.keplerfs.cluster.monitor.TrafficMeter;
+import io.keplerfs.cluster.repair.RedundancyCheck;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewMember;
@@ -45,6 +46,7 @@ final class NodeMonitor implements ClusterMonitor {
     private final EmbeddedCluster cluster;
     private final TrafficMeter traffic;
     private final NodeReportRpc reports;
+    private final RedundancyCheck redundancy;
     private final CopiesRpc copies;
     private final EventLog log;
     private long sampledNanos;
@@ -62,6 +64,7 @@ final class NodeMonitor implements ClusterMonitor {
             Views views,
             ViewProposer proposer,
             NodeReportRpc reports,
+            RedundancyCheck redundancy,
             EmbeddedCluster cluster) {
         this.environment = environment;
         this.loop = environment.loop();
@@ -70,6 +73,7 @@ final class NodeMonitor implements ClusterMonitor {
         this.cluster = cluster;
         this.traffic = rpc.traffic();
         this.reports = reports;
+        this.redundancy = redundancy;
         this.copies = new CopiesRpc(loop, rpc, environment.store(), EmbeddedCluster::versionIn);
         this.log = new EventLog(new EventLog.Subject(rpc.self(), label), loop::wallMillis);
         this.lastView = views.ownership().map(Ownership::newest);
@@ -104,9 +108,16 @@ final class NodeMonitor implements ClusterMonitor {
         CompletableFuture<Map<NodeId, NodeReport>> answers = reports.ask(members(), withHistory);
         CompletableFuture<UpgradeStatus> upgrade = cluster.upgrade().statusAsync();
         CompletableFuture<MissingFiles> missing = cluster.repair().missingFilesAsync("", 0);
-        return CompletableFuture.allOf(status, answers, upgrade, missing)
+        CompletableFuture<Boolean> outsidersOweNothing = redundancy.outsidersOweNothing();
+        return CompletableFuture.allOf(status, answers, upgrade, missing, outsidersOweNothing)
                 .thenApplyAsync(
-                        all -> combine(status.join(), answers.join(), upgrade.join(), missing.join()), loop::execute);
+                        all -> combine(
+                                status.join(),
+                                answers.join(),
+                                upgrade.join(),
+                                missing.join(),
+                                outsidersOweNothing.join()),
+                        loop::execute);
     }
 
     private Set<NodeId> members() {
@@ -116,14 +127,18 @@ final class NodeMonitor implements ClusterMonitor {
     }
 
     private ClusterSnapshot combine(
-            ClusterStatus status, Map<NodeId, NodeReport> answers, UpgradeStatus upgrade, MissingFiles missing) {
+            ClusterStatus status,
+            Map<NodeId, NodeReport> answers,
+            UpgradeStatus upgrade,
+            MissingFiles missing,
+            boolean outsidersOweNothing) {
         return new ClusterSnapshot(
                 status,
                 status.members().stream().collect(Collectors.toMap(Member::id, this::role)),
                 answers,
                 proposer.evictions(),
                 environment.membership().longestSuspicion(),
-                summary(Maps.transformValues(answers, NodeReport::copies), missing),
+                summary(Maps.transformValues(answers, NodeReport::copies), missing, outsidersOweNothing),
                 upgrade);
     }
 
@@ -147,7 +162,8 @@ final class NodeMonitor implements ClusterMonitor {
     }
 
     /** Judges by the view of this moment. If that has changed since the question, no answer counts as checked. */
-    private RepairSummary summary(Map<NodeId, NodeReport.Copies> answers, MissingFiles missing) {
+    private RepairSummary summary(
+            Map<NodeId, NodeReport.Copies> answers, MissingFiles missing, boolean outsidersOweNothing) {
         long settledEpoch = views.ownership()
                 .filter(known -> known.next().isEmpty())
                 .map(known -> known.current().epoch())
@@ -161,7 +177,8 @@ final class NodeMonitor implements ClusterMonitor {
                 silent,
                 moving ? lastCameOrWent : Optional.empty(),
                 missing.count(),
-                missing.unchecked());
+                // While a node outside the view owes something, no member can say that nothing is missing.
+                outsidersOweNothing ? missing.unchecked() : List.copyOf(answers.keySet()));
     }
 
     @Override

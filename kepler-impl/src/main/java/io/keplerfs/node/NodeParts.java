@@ -15,6 +15,7 @@ import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.TombstoneRemovalRpc;
 import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.repair.ChunkExplainer;
+import io.keplerfs.cluster.repair.ComparisonDemands;
 import io.keplerfs.cluster.repair.CompressionJob;
 import io.keplerfs.cluster.repair.CopyReporter;
 import io.keplerfs.cluster.repair.Drain;
@@ -111,6 +112,8 @@ public final class NodeParts {
     private final TombstoneSweep tombstoneSweep;
     private final UniqueData unique;
     private final SoleHolders soleHolders;
+    private final ComparisonDemands demands;
+    private final RedundancyCheck redundancy;
     private final ViewProposer proposer;
     private final ViewAdmin viewAdmin;
     private final CapacityCheck capacity;
@@ -216,6 +219,7 @@ public final class NodeParts {
                 loop, rpc, store, this::allMembers, policy.ownsData() ? Long.MAX_VALUE : MOST_TASKS_IN_MEMORY);
 
         queue.pace().yieldWhile(environment.calls().budget()::hasRunningCalls);
+        queue.onLostTask(rpc.missedWrites()::missedBy);
 
         registers = buildRegisters();
         tombstoneSweep = buildTombstoneSweep();
@@ -239,20 +243,25 @@ public final class NodeParts {
 
         capacity = new CapacityCheck(rpc, store, new RepairControlClient(replication, rpc::nameOf));
         lostRegisters = new LostRegisters(replication, registers, this::standIns);
-        RedundancyCheck redundancy =
-                new RedundancyCheck(replication, antiEntropy, unique, soleHolders, environment.membership()::members);
-        copyReporter = new CopyReporter(replication, antiEntropy, unique);
+        demands =
+                new ComparisonDemands(replication, antiEntropy, rpc.missedWrites(), environment.membership()::members);
+        redundancy = new RedundancyCheck(
+                replication, antiEntropy, unique, soleHolders, demands, environment.membership()::members);
+        copyReporter = new CopyReporter(replication, antiEntropy, unique, demands);
         compression = new CompressionJob(
                 loop,
                 store,
                 policy.compressesChunks() && policy.ownsData(),
                 () -> views.level().has(FormatLevel.THREE));
         reports = new NodeReportRpc(loop, rpc, store, copyReporter, compression);
-        health = buildHealth(redundancy);
+        health = buildHealth();
         environment.calls().refuseWhile(health::refusal);
         nodeContext = buildContext(replication);
-        cluster = buildFiles(buildAdmin(replication, antiEntropy, redundancy));
-        members.onChange(cluster::memberChanged);
+        cluster = buildFiles(buildAdmin(replication, antiEntropy));
+        members.onChange(member -> {
+            cluster.memberChanged(member);
+            demands.wakeUp();
+        });
         repair = buildRepair(replication, antiEntropy);
         tellViewChanges();
     }
@@ -334,7 +343,7 @@ public final class NodeParts {
         return data;
     }
 
-    private HealthService buildHealth(RedundancyCheck redundancy) {
+    private HealthService buildHealth() {
         new DiskUsageRpc(rpc).serve(store);
         ClusterContact contact = new ClusterContact(rpc, environment.membership(), members, () -> founding, capacity);
         return new HealthService(
@@ -353,8 +362,7 @@ public final class NodeParts {
                 () -> repair().missingFiles().count());
     }
 
-    private EmbeddedCluster.Admin buildAdmin(
-            RepairContext replication, AntiEntropy antiEntropy, RedundancyCheck redundancy) {
+    private EmbeddedCluster.Admin buildAdmin(RepairContext replication, AntiEntropy antiEntropy) {
         return new EmbeddedCluster.Admin(
                 new ChunkExplainer(replication, antiEntropy),
                 new StatusService(
@@ -526,6 +534,7 @@ public final class NodeParts {
         guard.start();
         repair.ownershipChange().start();
         soleHolders.start();
+        demands.start();
         proposer.start();
         viewAdmin.rejoin();
         levels.start();
@@ -600,9 +609,13 @@ public final class NodeParts {
 
     /** Call once, before any message can arrive. Simulated nodes have no monitor. */
     ClusterMonitor startMonitor(String label) {
-        NodeMonitor monitor = new NodeMonitor(label, environment, rpc, views, proposer, reports, cluster.forGateway());
+        NodeMonitor monitor = buildMonitor(label);
         monitor.start();
         return monitor;
+    }
+
+    NodeMonitor buildMonitor(String label) {
+        return new NodeMonitor(label, environment, rpc, views, proposer, reports, redundancy, cluster.forGateway());
     }
 
     Environment environment() {

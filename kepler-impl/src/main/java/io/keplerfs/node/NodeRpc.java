@@ -7,6 +7,7 @@ import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.identity.IdentityGuard;
 import io.keplerfs.cluster.monitor.TrafficMeter;
+import io.keplerfs.cluster.repair.MissedWrites;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.spi.Lane;
@@ -47,6 +48,7 @@ final class NodeRpc implements Rpc, Transport.Handler {
     private final Supplier<IdentityGuard> guard;
     private final Map<Integer, Server> servers = new HashMap<>();
     private final TrafficMeter traffic = new TrafficMeter();
+    private final MissedWrites missedWrites;
 
     NodeRpc(
             NodeId self,
@@ -63,6 +65,7 @@ final class NodeRpc implements Rpc, Transport.Handler {
         this.addressBook = addressBook;
         this.refused = refused;
         this.guard = guard;
+        this.missedWrites = new MissedWrites(loop);
     }
 
     @Override
@@ -84,8 +87,13 @@ final class NodeRpc implements Rpc, Transport.Handler {
 
     @Override
     public CompletableFuture<Message> call(NodeId to, Lane lane, Message request, Duration timeout) {
-        CompletableFuture<Void> admitted = guard.get().admit(to, kindOf(request));
-        return hasPassed(admitted) ? send(to, lane, request, timeout) : sendAfter(admitted, to, lane, request, timeout);
+        int kind = kindOf(request);
+        CompletableFuture<Void> admitted = guard.get().admit(to, kind);
+        CompletableFuture<Message> call = hasPassed(admitted)
+                ? send(to, lane, request, timeout)
+                : sendAfter(admitted, to, lane, request, timeout);
+        missedWrites.sent(to, kind, call);
+        return call;
     }
 
     private static int kindOf(Message request) {
@@ -189,6 +197,11 @@ final class NodeRpc implements Rpc, Transport.Handler {
         return traffic;
     }
 
+    /** Knows which writes may not have reached their owners. */
+    MissedWrites missedWrites() {
+        return missedWrites;
+    }
+
     private static long sizeOf(Message message) {
         return (long) message.head().remaining() + message.body().remaining();
     }
@@ -264,6 +277,7 @@ final class NodeRpc implements Rpc, Transport.Handler {
                 return;
             }
             try {
+                missedWrites.received(from, kindOf(request));
                 dispatch(from, request, new MeteredAnswer(responder));
             } catch (RuntimeException bug) {
                 log.warn("a request of node {} failed. Its caller gets an error", from, bug);

@@ -1,5 +1,6 @@
 package io.keplerfs.node;
 
+import io.keplerfs.cluster.monitor.ClusterMonitor;
 import io.keplerfs.cluster.register.TombstoneRemovalRpc;
 import io.keplerfs.cluster.repair.ManifestAudit;
 import io.keplerfs.cluster.repair.compare.AntiEntropy;
@@ -34,6 +35,11 @@ public record NodeInternals(NodeParts parts) {
 
     public ManifestAudit audit() {
         return parts.repair().audit();
+    }
+
+    /** Builds a monitor that takes snapshots, and records no events. Call it before any message can arrive. */
+    public ClusterMonitor buildMonitor(String label) {
+        return parts.buildMonitor(label);
     }
 
     public void wrapServers(BiFunction<Integer, Rpc.Server, Rpc.Server> wrapper) {

@@ -7,6 +7,7 @@ import io.keplerfs.cluster.repair.context.RepairContext;
 import io.keplerfs.cluster.replication.ChunkHandoff;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.values.Backlog;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -18,12 +19,14 @@ public final class CopyReporter {
     private final RepairContext node;
     private final AntiEntropy antiEntropy;
     private final UniqueData unique;
+    private final ComparisonDemands demands;
     private @Nullable CompletableFuture<Sums> sums;
     private long nextReadNanos;
 
     private record Sums(NodeReport.Queued moves, NodeReport.Queued hints) {}
 
-    public CopyReporter(RepairContext node, AntiEntropy antiEntropy, UniqueData unique) {
+    public CopyReporter(RepairContext node, AntiEntropy antiEntropy, UniqueData unique, ComparisonDemands demands) {
+        this.demands = demands;
         this.unique = unique;
         this.node = node;
         this.antiEntropy = antiEntropy;
@@ -31,9 +34,13 @@ public final class CopyReporter {
 
     /** The sums of a long queue can be some seconds old. Whether anything is missing is always fresh. */
     public CompletableFuture<NodeReport.Copies> report() {
-        long epoch = node.settledView().map(View::epoch).orElse(0L);
+        Optional<View> settled = node.settledView();
+        long epoch = settled.map(View::epoch).orElse(0L);
+        ComparisonDemands.State state = demands.state(settled);
         // Comparisons fill the queue, so they must have ended before an empty queue proves anything.
-        boolean compared = antiEntropy.comparedEpoch() == epoch;
+        boolean compared = antiEntropy.comparedEpoch() == epoch
+                && state.doubt().isEmpty()
+                && state.writersOutside().stream().allMatch(node.rpc()::reachable);
         long cap = node.bandwidth().bytesPerSecond();
         return sums().thenCompose(queued ->
                 unique.held().thenCompose(held -> report(compared && held.isEmpty() ? epoch : 0, queued, cap)));

@@ -1,12 +1,17 @@
 package io.keplerfs.cluster.repair;
 
-import io.keplerfs.base.wire.WireWriter;
+import com.google.common.collect.Maps;
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.cluster.repair.RedundancyMessages.Answer;
+import io.keplerfs.cluster.repair.RedundancyMessages.Confirmation;
+import io.keplerfs.cluster.repair.RedundancyMessages.Question;
 import io.keplerfs.cluster.repair.compare.AntiEntropy;
 import io.keplerfs.cluster.repair.context.RepairContext;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.spi.MemberInfo;
+import io.keplerfs.spi.Message;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,18 +19,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Finds out whether another node may be stopped, by asking every member whether it has all its copies and no {@link UniqueData}. The answers
- * are fresh, because an operator stops a node right after them. Thread-safe.
- *
- * <pre>
- * request  u8 kind
- * answer   long epoch of the settled view, 0 while ownership moves | text what this node still does, empty if nothing
- * </pre>
+ * Finds out whether another node may be stopped. It asks every member whether it has all its copies, no {@link UniqueData} and no open
+ * {@link ComparisonDemands}. The answers are fresh, because an operator stops a node right after them. The check itself compares nothing,
+ * so its cost does not grow with the files. {@link RedundancyMessages} has the formats. Thread-safe.
  */
 public final class RedundancyCheck {
     /** With fewer copies, a majority of the owners is all of them. */
@@ -43,13 +45,11 @@ public final class RedundancyCheck {
 
     private static final String AWAITS_HOLDER = "waits until the files that one node alone had are copied";
 
-    /** What a member answers. */
-    private record Answer(long epoch, String work) {}
-
     private final RepairContext node;
     private final AntiEntropy antiEntropy;
     private final UniqueData unique;
     private final SoleHolders soleHolders;
+    private final ComparisonDemands demands;
     private final Supplier<List<MemberInfo>> membership;
     private volatile boolean stopping;
 
@@ -58,17 +58,40 @@ public final class RedundancyCheck {
             AntiEntropy antiEntropy,
             UniqueData unique,
             SoleHolders soleHolders,
+            ComparisonDemands demands,
             Supplier<List<MemberInfo>> membership) {
         this.unique = unique;
         this.soleHolders = soleHolders;
         this.membership = membership;
         this.node = node;
         this.antiEntropy = antiEntropy;
-        node.rpc().answer(MessageKind.REDUNDANCY, (from, head, body) -> {
-            long epoch = node.settledView().map(View::epoch).orElse(0L);
-            return unfinished(epoch)
-                    .thenApply(work -> new WireWriter().int64(epoch).text(work).toMessage());
-        });
+        this.demands = demands;
+        node.rpc().answer(MessageKind.REDUNDANCY, (from, head, body) -> answer(head));
+    }
+
+    private CompletableFuture<Message> answer(WireReader in) {
+        if (in.remaining() == 0) {
+            return ownState().thenApply(answer -> answer.toMessageOfOlderRelease(node.rpc()));
+        }
+        return switch (in.constant(Question.class)) {
+            case STATE -> ownState().thenApply(Answer::toMessage);
+            case DEMAND -> demands.answer(in.int64()).thenApply(Confirmation::toMessage);
+        };
+    }
+
+    private CompletableFuture<Answer> ownState() {
+        Optional<View> settled = node.settledView();
+        long epoch = settled.map(View::epoch).orElse(0L);
+        ComparisonDemands.State state = demands.state(settled);
+        // The work of a member covers its hints. That of a node which has yet to join does not.
+        CompletableFuture<Boolean> hasHints =
+                settled.filter(view -> view.has(node.self())).isPresent()
+                        ? CompletableFuture.completedFuture(false)
+                        : unique.held().thenApply(held -> held.contains(UniqueData.Kind.HINTS));
+        return unfinished(epoch)
+                .thenCombine(
+                        hasHints,
+                        (work, hints) -> new Answer(epoch, work, state.doubt(), hints, state.writersOutside()));
     }
 
     /** Has this node answer from now on that no other one may be stopped, because it is about to stop itself. */
@@ -214,31 +237,68 @@ public final class RedundancyCheck {
     }
 
     private CompletableFuture<Optional<String>> askMembers(View view) {
-        List<NodeId> outside = membership.get().stream()
-                .map(MemberInfo::id)
-                .filter(id -> isOutside(id, view) && node.rpc().reachable(id))
-                .toList();
-        List<NodeId> asked =
-                Stream.concat(view.ids().stream(), outside.stream()).toList();
-        return node.askEach(asked, this::ask)
-                .thenApply(answers -> obstacle(view, answers).or(() -> obstacleOutside(outside, answers)));
+        List<NodeId> outside = reachableOutside(view);
+        return askAll(view, outside)
+                .thenApply(answers -> obstacle(view, answers)
+                        .or(() -> obstacleOutside(view, outside, answers))
+                        .or(() -> doubtOfMembers(view, answers)));
     }
 
-    private Optional<String> obstacleOutside(List<NodeId> outside, Map<NodeId, Answer> answers) {
-        for (NodeId id : outside) {
+    /** Whether the nodes outside the view owe nothing. It completes the {@linkplain CopyReporter reports} of the members. Never fails. */
+    public CompletableFuture<Boolean> outsidersOweNothing() {
+        View view = node.settledView().orElse(null);
+        List<NodeId> outside = view == null ? List.of() : reachableOutside(view);
+        return view == null || outside.isEmpty()
+                ? CompletableFuture.completedFuture(true)
+                : askAll(view, outside)
+                        .thenApply(answers ->
+                                obstacleOutside(view, outside, answers).isEmpty());
+    }
+
+    private List<NodeId> reachableOutside(View view) {
+        return membership.get().stream()
+                .map(MemberInfo::id)
+                .filter(id -> !view.has(id) && node.rpc().reachable(id))
+                .toList();
+    }
+
+    private CompletableFuture<Map<NodeId, Answer>> askAll(View view, List<NodeId> outside) {
+        return node.askEach(Stream.concat(view.ids().stream(), outside.stream()).toList(), this::ask);
+    }
+
+    /** A node that has written must answer even if this one cannot reach it, until the members know that it is gone. */
+    private Optional<String> obstacleOutside(View view, List<NodeId> reachable, Map<NodeId, Answer> answers) {
+        Set<NodeId> needed = new TreeSet<>();
+        reachable.stream().filter(id -> isOutside(id, view)).forEach(needed::add);
+        Maps.filterKeys(answers, view::has).values().forEach(answer -> needed.addAll(answer.writersOutside()));
+        for (NodeId id : needed) {
             Answer answer = answers.get(id);
             if (answer == null) {
                 return Optional.of("no answer from " + node.rpc().nameOf(id));
-            } else if (!answer.work().isEmpty()) {
+            } else if (isOutside(id, view) && !answer.work().isEmpty()) {
                 return Optional.of(node.rpc().nameOf(id) + " " + answer.work());
+            } else if (answer.hasHints()) {
+                return Optional.of(node.rpc().nameOf(id) + " " + UniqueData.Kind.HINTS.activity());
+            } else if (answer.doubt().isPresent()) {
+                return doubt(id, answer);
             }
         }
         return Optional.empty();
     }
 
+    /** Comes last, because a doubt mostly waits for one of the other obstacles. */
+    private Optional<String> doubtOfMembers(View view, Map<NodeId, Answer> answers) {
+        return Maps.filterKeys(answers, view::has).entrySet().stream()
+                .flatMap(answer -> doubt(answer.getKey(), answer.getValue()).stream())
+                .findFirst();
+    }
+
+    private Optional<String> doubt(NodeId member, Answer answer) {
+        return answer.doubt().map(doubt -> node.rpc().nameOf(member) + " " + doubt.activity(node.rpc()));
+    }
+
     private CompletableFuture<Answer> ask(NodeId member) {
-        return node.rpc()
-                .ask(member, MessageKind.REDUNDANCY.request(), TIMEOUT, in -> new Answer(in.int64(), in.text()));
+        return node.rpc().ask(member, RedundancyMessages.state(), TIMEOUT, Answer::read);
     }
 
     /**

@@ -17,7 +17,7 @@
  *                       Drain              leaves the view when the owners hold everything, and have read it (ReplicaCheck)
  *
  * may a node go?        UniqueData         what only this node has. Drain and the next two ask it
- *                       RedundancyCheck    tells whether a node may be stopped
+ *                       RedundancyCheck    tells whether a node may be stopped → ComparisonDemands (makes owners compare) → MissedWrites
  *                       SoleHolders        remembers which members must not be evicted
  *
  * deleted files         TombstoneSweep     removes old tombstones from the registers

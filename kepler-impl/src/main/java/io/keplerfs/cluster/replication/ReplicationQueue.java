@@ -89,6 +89,7 @@ public final class ReplicationQueue {
     private final Set<NodeId> failing = new HashSet<>();
 
     private Function<QueueRow, Consumer<@Nullable Throwable>> watcher = task -> failure -> {};
+    private volatile Consumer<NodeId> afterLoss = target -> {};
     private IntSupplier batchForOthers = () -> SMALL_BATCH;
     private long idleLooks;
     private boolean reading;
@@ -151,6 +152,11 @@ public final class ReplicationQueue {
      */
     public void watch(Function<QueueRow, Consumer<@Nullable Throwable>> value) {
         watcher = value;
+    }
+
+    /** Sets who hears the target of each task that {@link #add} drops or cannot store, unless it is optional. It runs on any thread. */
+    public void onLostTask(Consumer<NodeId> listener) {
+        afterLoss = listener;
     }
 
     /**
@@ -232,13 +238,25 @@ public final class ReplicationQueue {
     public CompletableFuture<Void> add(List<QueueRow> tasks) {
         CompletableFuture<Void> added = CompletableFuture.completedFuture(null);
         if (counts.waiting() >= mostTasks) {
+            reportLost(tasks);
             return added;
         }
         for (List<QueueRow> some : Lists.partition(tasks, ADDED_TOGETHER)) {
             added = added.thenCompose(before -> store.write(tables -> rows.enqueue(tables, some)))
                     .thenRun(() -> loop.execute(() -> afterAdding(some)));
         }
-        return added;
+        return added.whenComplete((stored, failure) -> {
+            if (failure != null) {
+                reportLost(tasks);
+            }
+        });
+    }
+
+    private void reportLost(List<QueueRow> tasks) {
+        tasks.stream()
+                .filter(task -> !optional.contains(task.kind()))
+                .map(QueueRow::target)
+                .forEach(afterLoss);
     }
 
     /** Each put adds a hint while an owner is down. The next period finds out when that owner returns. */

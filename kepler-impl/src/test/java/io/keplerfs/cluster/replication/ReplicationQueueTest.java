@@ -70,6 +70,20 @@ class ReplicationQueueTest {
     }
 
     @Test
+    void aFullQueueReportsTheTargetsOfTheHintsThatItDrops() {
+        SimProcess loop = new SimProcess(world, 0);
+        ReplicationQueue queue = new ReplicationQueue(loop, rpc(loop), store, () -> Set.of(OTHER), 0);
+        List<NodeId> lost = new ArrayList<>();
+        queue.markOptional("tidy");
+        queue.onLostTask(lost::add);
+
+        queue.add(List.of(
+                queue.ownTask("tidy", new byte[1], "test"), queue.task("greet", new byte[1], OTHER, 1, "test")));
+
+        assertThat(lost).containsExactly(OTHER);
+    }
+
+    @Test
     void aClockThatIsSetBackDoesNotKeepTasksWaiting() {
         SimProcess loop = new SimProcess(world, 0);
         List<Long> tries = new ArrayList<>();

@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>It takes the registers and references that the other owners have, about every {@link #PERIOD} and soon after an owner
- *       becomes reachable again. So a hint that the replication queue has lost does no lasting harm.
+ *       becomes reachable again or a {@linkplain #demandProof proof} is demanded. So a lost hint does no lasting harm.
  *   <li>It takes the references of partitions that this node has gained from their earlier owners. Then this node is informed.
  *   <li>It gives the references of partitions that this node does not own to their owners. A draining node also gives registers.
  * </ul>
@@ -85,6 +85,9 @@ public final class AntiEntropy implements PausableJob {
 
     /** Whether this node has looked for partitions of others on its disk in this view. */
     private boolean searched;
+
+    /** The number of the latest proof that was demanded. */
+    private long proofs;
 
     private long searchDueNanos;
     private boolean started;
@@ -149,6 +152,35 @@ public final class AntiEntropy implements PausableJob {
         return lastComparedEpoch == view.epoch();
     }
 
+    /**
+     * Demands a proof that this node lacks nothing: a comparison of registers and of references with every other owner, which begins after
+     * this call and leaves nothing out. Many demands share their comparisons.
+     *
+     * @return the number for {@link #provedEpoch}
+     */
+    public long demandProof() {
+        proofs++;
+        advance();
+        return proofs;
+    }
+
+    /** Epoch of the settled view if this proof is given in it, else 0. All chunks that this node lacks are queued then. */
+    public long provedEpoch(long proof) {
+        boolean given = owned != null
+                && node.settledView().equals(Optional.of(owned.view()))
+                && pairings.values().stream().allMatch(pairing -> pairing.topic.gives || pairing.proved >= proof);
+        return given ? informedEpoch : 0;
+    }
+
+    /** The proof that this pairing must give. A full disk cannot take what it lacks, so its proofs wait until it has room. */
+    private long proofOf(Pairing pairing) {
+        return pairing.topic.gives
+                        || pairing.proved >= proofs
+                        || node.store().usage().isFull()
+                ? 0
+                : proofs;
+    }
+
     /** See {@link Pairing#equalSince}. */
     public long equalSince(Topic topic, int partition, NodeId peer) {
         Pairing pairing = pairings.get(topic, peer);
@@ -206,6 +238,7 @@ public final class AntiEntropy implements PausableJob {
             searchForeign(mine);
         }
         pairings.values().forEach(pairing -> pairing.noteReachable(node.rpc().reachable(pairing.peer)));
+        pairings.values().forEach(pairing -> pairing.planProof(proofOf(pairing)));
         comparedEpoch =
                 searched && pairings.values().stream().allMatch(pairing -> pairing.compared) ? informedEpoch : 0;
         if (comparedEpoch > 0) {
@@ -224,12 +257,14 @@ public final class AntiEntropy implements PausableJob {
         }
     }
 
-    /** A pause must not stop the healing of the cluster, a drain or the collector. */
+    /** A pause must not stop the healing of the cluster, a proof, a drain or the collector. */
     private boolean mayRun(Pairing pairing) {
         if (pairing.topic.kind == DigestKind.REGISTERS && node.queue().pace().hintsFlowTo(pairing.peer)) {
             return false;
         }
-        return !paused || (pairing.topic != Topic.TAKE_REGISTERS && (!pairing.compared || pairing.demanded));
+        return !paused
+                || proofOf(pairing) > 0
+                || (pairing.topic != Topic.TAKE_REGISTERS && (!pairing.compared || pairing.demanded));
     }
 
     private OwnedPartitions enter(View view) {
@@ -344,11 +379,17 @@ public final class AntiEntropy implements PausableJob {
 
     private void compare(OwnedPartitions mine, long stage, Pairing pairing) {
         DigestClient client = new DigestClient(node.rpc(), pairing.peer, stage);
+        long proof = proofOf(pairing);
         DigestComparison comparison = new DigestComparison(
-                node, client, registers, references, pairing.topic, () -> node.isIn(stage) && mayRun(pairing));
+                node,
+                client,
+                proof > 0 ? registers.insisting() : registers,
+                references,
+                pairing.topic,
+                () -> node.isIn(stage) && mayRun(pairing));
         boolean informs = pairing.topic == Topic.TAKE_REFERENCES;
         running = comparison;
-        pairing.begin();
+        pairing.begin(proof);
         loop.when(comparison.run(pairing.partitions), (done, failure) -> {
             running = null;
             if (failure != null) {

@@ -43,6 +43,9 @@ public final class Pairing {
 
     boolean doneInRound;
 
+    /** The latest {@linkplain AntiEntropy#demandProof proof} that a comparison has given. */
+    long proved;
+
     /** See {@link DigestComparison#lacking}. Null before the first comparison. */
     @Nullable
     Multiset<Integer> lacking;
@@ -58,6 +61,14 @@ public final class Pairing {
 
     /** Whether the last pause was a short one. */
     private boolean hurried;
+
+    /** The latest proof that was demanded before the last comparison began. */
+    private long proving;
+
+    private boolean proofIsPlanned;
+
+    /** Comparisons in a row that were to give a proof, and had to leave a register out. */
+    private int failedProofs;
 
     private @Nullable ChunkId awaited;
     private long awaitedUntilNanos;
@@ -101,6 +112,19 @@ public final class Pairing {
         }
     }
 
+    /** Makes a comparison due soon, unless one has given this proof. */
+    void planProof(long proof) {
+        if (proved < proof && !proofIsPlanned) {
+            proofIsPlanned = true;
+            long now = loop.nanoTime();
+            long atNanos = now
+                    + Math.max(0, restedNanos - now)
+                    + loop.random().nextLong(SPREAD.toNanos())
+                    + Math.min(SOON.toNanos(), failedProofs * SPREAD.toNanos());
+            dueNanos -= Math.max(0, dueNanos - atNanos);
+        }
+    }
+
     /** A chunk that the peer is still fetching. Another comparison before its arrival would read the same rows again. */
     Optional<ChunkId> awaited() {
         return Optional.ofNullable(awaited).filter(chunk -> loop.nanoTime() - awaitedUntilNanos < 0);
@@ -123,7 +147,9 @@ public final class Pairing {
         dueNanos = loop.nanoTime();
     }
 
-    void begin() {
+    /** @param proof the latest one that is demanded */
+    void begin(long proof) {
+        proving = proof;
         awaited = null;
         beganNanos = loop.nanoTime();
         beganMillis = loop.time().millis();
@@ -144,6 +170,9 @@ public final class Pairing {
             return;
         }
         attempts = 0;
+        proofIsPlanned = false;
+        proved = imported.retry() == 0 ? Math.max(proved, proving) : proved;
+        failedProofs = proved < proving ? failedProofs + 1 : 0;
         hurried = hurried ? imported.retry() > 0 && imported.taken() > 0 : imported.retry() + imported.taken() > 0;
         long period = AntiEntropy.PERIOD.toNanos();
         dueNanos = loop.nanoTime()

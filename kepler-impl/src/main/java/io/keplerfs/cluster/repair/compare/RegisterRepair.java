@@ -21,10 +21,15 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A value arrives as a late accept. The acceptor refuses it where it would undo something: below a promise, below an accepted
  * value, or below the floor that removed tombstones leave.
+ *
+ * @param insists whether a refused value is written again even while it is young
  */
-record RegisterRepair(Loop loop, Store store, Registers registers, OwnershipStageGate gate) {
+record RegisterRepair(Loop loop, Store store, Registers registers, OwnershipStageGate gate, boolean insists) {
     /** A younger value is probably still arriving by itself. */
     static final Duration YOUNG = Duration.ofMinutes(1);
+
+    /** A writer that lives sends its value within this time after it has got a promise. */
+    private static final Duration WRITE_UNDER_WAY = Duration.ofMillis(250);
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final Logger log = LoggerFactory.getLogger(RegisterRepair.class);
@@ -47,6 +52,15 @@ record RegisterRepair(Loop loop, Store store, Registers registers, OwnershipStag
         }
     }
 
+    RegisterRepair(Loop loop, Store store, Registers registers, OwnershipStageGate gate) {
+        this(loop, store, registers, gate, false);
+    }
+
+    /** For a comparison that must leave nothing out. Under constant writes, each one may meet a young value. */
+    RegisterRepair insisting() {
+        return new RegisterRepair(loop, store, registers, gate, true);
+    }
+
     /** @param stage in which the row was read. In a later one it is ignored */
     CompletableFuture<ImportResult> take(long stage, RegisterEntry row) {
         RegisterValue value;
@@ -62,25 +76,31 @@ record RegisterRepair(Loop loop, Store store, Registers registers, OwnershipStag
                     case TAKEN -> CompletableFuture.completedFuture(ImportResult.TAKEN);
                     // This disk is full, so writing the value again on every owner would not help.
                     case TURNED_AWAY -> CompletableFuture.completedFuture(ImportResult.RETRY);
-                    case REFUSED -> handleRefusal(stage, row, value);
+                    case REFUSED -> handleRefusal(stage, row, value, false);
                 });
     }
 
-    private CompletableFuture<ImportResult> handleRefusal(long stage, RegisterEntry theirs, RegisterValue value) {
-        return store.read(tables -> explainRefusal(tables, stage, theirs, value))
-                .thenCompose(
-                        result -> result.map(CompletableFuture::completedFuture).orElseGet(() -> writeAgain(theirs)));
+    private CompletableFuture<ImportResult> handleRefusal(
+            long stage, RegisterEntry theirs, RegisterValue value, boolean hasWaited) {
+        return store.read(tables -> explainRefusal(tables, stage, theirs, value, hasWaited))
+                .thenCompose(result -> {
+                    if (insists && !hasWaited && result.equals(Optional.of(ImportResult.RETRY))) {
+                        return loop.elapsed(WRITE_UNDER_WAY)
+                                .thenCompose(over -> handleRefusal(stage, theirs, value, true));
+                    }
+                    return result.map(CompletableFuture::completedFuture).orElseGet(() -> writeAgain(theirs));
+                });
     }
 
     /** Empty if only a promise or the floor is in the way. */
     private Optional<ImportResult> explainRefusal(
-            Store.Snapshot tables, long stage, RegisterEntry theirs, RegisterValue value) {
+            Store.Snapshot tables, long stage, RegisterEntry theirs, RegisterValue value, boolean hasWaited) {
         RegisterRow mine = tables.register(theirs.key());
         long ageMillis = loop.time().millis()
                 - Math.max(mine.promised().millis(), theirs.accepted().millis());
         if (has(tables, theirs)) {
             return Optional.of(ImportResult.NOTHING);
-        } else if (gate.stage(tables) != stage || ageMillis < YOUNG.toMillis()) {
+        } else if (gate.stage(tables) != stage || (!hasWaited && ageMillis < YOUNG.toMillis())) {
             return Optional.of(ImportResult.RETRY);
         } else if (mine.promised().isZero() && mine.accepted().isZero() && value.absent()) {
             // A tombstone that this node has removed. The other owners remove it too once all agree.
