@@ -444,8 +444,11 @@ class ChunkLifeCycleTest {
         cluster.pass(Duration.ofSeconds(2));
         cluster.delete(1, "a");
         cluster.pass(Duration.ofSeconds(20));
-        cluster.network.courier((from, to, kind) ->
-                kind == MessageKind.PIN && to.equals(cluster.node(3).id()) ? Courier.LOST : 0);
+        // The demand that follows a lost pin is lost too, so that only the collector makes the owner compare.
+        cluster.network.courier((from, to, kind) -> (kind == MessageKind.PIN || kind == MessageKind.REDUNDANCY)
+                        && to.equals(cluster.node(3).id())
+                ? Courier.LOST
+                : 0);
         cluster.put(1, "b", content);
 
         cluster.pass(HOUR.multipliedBy(3));
