@@ -10,18 +10,21 @@ public final class GetOptions {
     private static final Duration LONGEST = Duration.ofDays(36_500);
 
     private static final GetOptions DEFAULTS =
-            new GetOptions(Consistency.QUORUM, false, PutOptions.DEFAULT_TIMEOUT, false);
+            new GetOptions(Consistency.QUORUM, false, PutOptions.DEFAULT_TIMEOUT, false, false);
 
     private final Consistency consistency;
     private final boolean verifySha256;
     private final Duration timeout;
     private final boolean storedBytes;
+    private final boolean hedged;
 
-    private GetOptions(Consistency consistency, boolean verifySha256, Duration timeout, boolean storedBytes) {
+    private GetOptions(
+            Consistency consistency, boolean verifySha256, Duration timeout, boolean storedBytes, boolean hedged) {
         this.consistency = Objects.requireNonNull(consistency, "consistency");
         this.verifySha256 = verifySha256;
         this.timeout = checkTimeout(timeout);
         this.storedBytes = storedBytes;
+        this.hedged = hedged;
     }
 
     /** Reads the latest acknowledged version, with {@link Consistency#QUORUM}. */
@@ -36,22 +39,44 @@ public final class GetOptions {
 
     /** Replaces {@link #consistency()}. */
     public GetOptions withConsistency(Consistency value) {
-        return new GetOptions(value, verifySha256, timeout, storedBytes);
+        return new GetOptions(value, verifySha256, timeout, storedBytes, hedged);
     }
 
     /** Turns {@link #verifySha256()} on. */
     public GetOptions withVerifySha256() {
-        return new GetOptions(consistency, true, timeout, storedBytes);
+        return new GetOptions(consistency, true, timeout, storedBytes, hedged);
     }
 
     /** Replaces {@link #timeout()}. */
     public GetOptions withTimeout(Duration value) {
-        return new GetOptions(consistency, verifySha256, value, storedBytes);
+        return new GetOptions(consistency, verifySha256, value, storedBytes, hedged);
     }
 
     /** Turns {@link #storedBytes()} on. */
     public GetOptions withStoredBytes() {
-        return new GetOptions(consistency, verifySha256, timeout, true);
+        return new GetOptions(consistency, verifySha256, timeout, true, hedged);
+    }
+
+    /**
+     * Lets a remote client send a head to further gateways while the first has not answered. A node ignores this option.
+     *
+     * <p>Internal: it is public only for leases, and is not for applications.
+     *
+     * @hidden
+     */
+    @SuppressWarnings("InvalidBlockTag") // Error Prone does not know @hidden
+    public GetOptions withHedging() {
+        return new GetOptions(consistency, verifySha256, timeout, storedBytes, true);
+    }
+
+    /**
+     * Internal: true after {@code withHedging()}.
+     *
+     * @hidden
+     */
+    @SuppressWarnings("InvalidBlockTag")
+    public boolean isHedged() {
+        return hedged;
     }
 
     /**
@@ -84,7 +109,7 @@ public final class GetOptions {
 
     @Override
     public boolean equals(Object other) {
-        return other instanceof GetOptions options && all().equals(options.all());
+        return other instanceof GetOptions options && all().equals(options.all()) && hedged == options.hedged;
     }
 
     @Override

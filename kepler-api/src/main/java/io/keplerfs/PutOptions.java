@@ -243,6 +243,29 @@ public final class PutOptions {
         return values.inherits;
     }
 
+    /**
+     * Lets a remote client send the put of a short array to further gateways while the first has not answered. The put still happens at
+     * most once. A node ignores this option.
+     *
+     * <p>Internal: it is public only for leases, and is not for applications.
+     *
+     * @hidden
+     */
+    @SuppressWarnings("InvalidBlockTag")
+    public PutOptions withHedging() {
+        return with(changed -> changed.hedged = true);
+    }
+
+    /**
+     * Internal: true after {@code withHedging()}.
+     *
+     * @hidden
+     */
+    @SuppressWarnings("InvalidBlockTag")
+    public boolean isHedged() {
+        return values.hedged;
+    }
+
     /** Replaces {@link #timeout()}. */
     public PutOptions withTimeout(Duration value) {
         Duration checked = GetOptions.checkTimeout(value);
@@ -516,6 +539,7 @@ public final class PutOptions {
         boolean expires = true;
         boolean storedBytes;
         boolean inherits;
+        boolean hedged;
         OptionalLong fencingToken = OptionalLong.empty();
         String contentType = FileInfo.DEFAULT_CONTENT_TYPE;
         boolean hasContentType;
@@ -539,6 +563,7 @@ public final class PutOptions {
             expires = from.expires;
             storedBytes = from.storedBytes;
             inherits = from.inherits;
+            hedged = from.hedged;
             fencingToken = from.fencingToken;
             contentType = from.contentType;
             hasContentType = from.hasContentType;
@@ -568,7 +593,8 @@ public final class PutOptions {
                     timeout,
                     progress,
                     storedBytes,
-                    inherits);
+                    inherits,
+                    hedged);
         }
     }
 }

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -64,6 +65,7 @@ final class FailoverCall<T> {
     FailoverCall(
             Connections connections,
             GatewaySelector selector,
+            List<Gateway> gateways,
             GatewayRequest request,
             Deadline deadline,
             GatewayClient.ResponseReader<T> reader,
@@ -75,7 +77,7 @@ final class FailoverCall<T> {
         this.request = request;
         this.deadline = deadline;
         this.reader = reader;
-        this.candidates = new ArrayDeque<>(selector.inOrder());
+        this.candidates = new ArrayDeque<>(gateways);
     }
 
     /** Sends the request. Throws a KeplerException, or the exception of the caller's own stream. */

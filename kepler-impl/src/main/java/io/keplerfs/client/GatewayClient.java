@@ -182,7 +182,24 @@ final class GatewayClient implements AutoCloseable {
         if (connections.isClosed()) {
             throw closed(request.what());
         }
-        return new FailoverCall<>(connections, selector, request, deadline, reader, givenUp).run();
+        return new FailoverCall<>(connections, selector, selector.inOrder(), request, deadline, reader, givenUp).run();
+    }
+
+    /** As {@link #send}, but as a {@link HedgedCall}. Several threads must be able to send the body of the request at once. */
+    <T> T sendHedged(GatewayRequest request, ResponseReader<T> reader) throws KeplerException {
+        if (connections.isClosed()) {
+            throw closed(request.what());
+        }
+        HedgedCall.Sender<T> toOne = (gateway, sent, givenUp) -> direct().async(() -> new FailoverCall<>(
+                        connections,
+                        selector,
+                        List.of(gateway),
+                        sent,
+                        deadline(sent.timeout()),
+                        closing(reader),
+                        givenUp)
+                .run());
+        return new HedgedCall<>(connections, selector, request, toOne).run();
     }
 
     /** Notes that a response broke off while it was read, so that the next request goes to another gateway. */

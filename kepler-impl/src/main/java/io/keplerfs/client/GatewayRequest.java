@@ -50,6 +50,12 @@ record GatewayRequest(String what, Request http, Optional<VersionId> write, bool
         return repeated ? sent.removeHeader(FIRST_ATTEMPT).build() : sent.build();
     }
 
+    /** The same request, after an earlier attempt that may have changed something. */
+    GatewayRequest repeated() {
+        return new GatewayRequest(
+                what, http.newBuilder().removeHeader(FIRST_ATTEMPT).build(), write, repeatable, timeout);
+    }
+
     /** Whether its sender says that the write is new. */
     boolean isFirstAttempt() {
         return http.header(FIRST_ATTEMPT) != null;

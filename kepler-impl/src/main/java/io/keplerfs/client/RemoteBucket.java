@@ -210,10 +210,12 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
     }
 
     private FileInfo send(String key, UploadBody body, PutOptions options, Deadline deadline) throws IOException {
-        return client.send(
-                requests.put("put " + name + "/" + key, () -> ApiUrls.file(name, key), body, options),
-                deadline,
-                as(UNFILTERED.file()));
+        GatewayRequest request = requests.put("put " + name + "/" + key, () -> ApiUrls.file(name, key), body, options);
+        boolean mayOverlap =
+                body instanceof BytesBody && !request.isLongUpload() && options.progress() == ProgressListener.NONE;
+        return options.isHedged() && mayOverlap
+                ? client.sendHedged(request, as(UNFILTERED.file()))
+                : client.send(request, deadline, as(UNFILTERED.file()));
     }
 
     @Override

@@ -26,6 +26,7 @@ import io.keplerfs.admin.MetadataBackup;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.admin.NodeMaintenance;
 import io.keplerfs.admin.Quotas;
+import io.keplerfs.client.events.EventPoller;
 import io.keplerfs.json.ClusterJson;
 import io.keplerfs.json.FileJson;
 import io.keplerfs.json.NotesJson;
@@ -58,7 +59,7 @@ import java.util.random.RandomGenerator;
  *
  * <p>The timeout of a call covers its wait for a thread and all its attempts. A stream, or content above 64 KiB, waits for a thread as long
  * as that takes, and has the whole timeout for each attempt. A gateway that stays silent is given up 5 s after the timeout, and the next one
- * gets the timeout anew.
+ * gets the timeout anew. Only the calls of leases do not wait for that, as {@link HedgedCall} explains.
  *
  * <p>Blocking calls run on the thread of the caller. Async calls run on threads of the client, up to 64 for puts with a stream
  * or a progress function and 64 for all others. {@link #close} cancels them and ends the threads. The daemon threads {@code

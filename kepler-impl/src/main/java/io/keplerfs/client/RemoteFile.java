@@ -129,10 +129,11 @@ record RemoteFile(
     }
 
     private FileSnapshot head(Deadline deadline) throws IOException {
-        Map.Entry<FileInfo, Response> head = client.send(
-                request(location, Request.Builder::head),
-                deadline,
-                response -> Map.entry(FileHeaders.read(bucket, key, response), response));
+        GatewayRequest request = request(location, Request.Builder::head);
+        GatewayClient.ResponseReader<Map.Entry<FileInfo, Response>> reader =
+                response -> Map.entry(FileHeaders.read(bucket, key, response), response);
+        Map.Entry<FileInfo, Response> head =
+                options.isHedged() ? client.sendHedged(request, reader) : client.send(request, deadline, reader);
         FileInfo file =
                 FileHeaders.omitNotes(head.getValue()) ? show("info", deadline, as(UNFILTERED.file())) : head.getKey();
         // The notes keep these headers, but a key may not see those, and an older gateway sends only them.

@@ -4,7 +4,7 @@
  * <pre>
  * call:      RemoteCluster, RemoteBucket, RemoteFile, ... → RequestFactory (ApiUrls, FileHeaders, UploadBody) → GatewayRequest
  * sending:   GatewayClient (threads of async calls) → FailoverCall → GatewaySelector (which gateway is next)
- *            → Attempt → Connections → OkHttp
+ *            → Attempt → Connections → OkHttp. HedgedCall lets the attempts of a lease overlap
  * response:  ResponseJson, FileHeaders, RemoteStream (content), ProblemResponse → exception of the API
  * events:    EventPoller → ClusterChanges → listeners
  * </pre>

@@ -10,7 +10,11 @@ import io.keplerfs.PutOptions;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Reads and replaces one lock file. Each replacement names the version that it replaces. Thread-safe. Calls block. */
+/**
+ * Reads and replaces one lock file. Each replacement names the version that it replaces. Thread-safe. Calls block.
+ *
+ * <p>All calls are hedged, because a silent gateway would hold up an ordinary call until the lease is over.
+ */
 public record LeaseFile(Bucket bucket, String key, Duration timeout) {
     private static final byte[] EMPTY = {};
 
@@ -23,7 +27,8 @@ public record LeaseFile(Bucket bucket, String key, Duration timeout) {
 
     public Optional<FileInfo> read() throws KeplerException {
         try {
-            return Optional.of(bucket.head(key, GetOptions.defaults().withTimeout(timeout)));
+            return Optional.of(
+                    bucket.head(key, GetOptions.defaults().withTimeout(timeout).withHedging()));
         } catch (NotFoundException missing) {
             // If the bucket is missing, the put that follows says so.
             return Optional.empty();
@@ -62,6 +67,7 @@ public record LeaseFile(Bucket bucket, String key, Duration timeout) {
         return PutOptions.defaults()
                 .withFencingToken(record.token())
                 .withTimeout(timeout)
+                .withHedging()
                 .withMetadata(record.toMetadata());
     }
 

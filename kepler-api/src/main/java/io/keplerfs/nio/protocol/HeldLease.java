@@ -8,6 +8,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.Subscription;
 import io.keplerfs.lock.file.LeaseRecord;
+import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -42,16 +43,31 @@ final class HeldLease {
 
     /** @param isWanted false once nobody can release the lease any more */
     void keepRenewing(BooleanSupplier isWanted) {
-        renewals = environment.repeat(LockFile.TTL.dividedBy(3), () -> {
+        Subscription renewing = repeat(() -> {
+            if (isLost || !isWanted.getAsBoolean()) {
+                release();
+            } else {
+                renew();
+            }
+        });
+        // The removal can wait long for a silent gateway, so it must not share its task with the renewals.
+        Subscription removing = repeat(this::removeOldVersions);
+        renewals = () -> {
+            renewing.close();
+            removing.close();
+        };
+    }
+
+    private interface Chore {
+        void run() throws IOException;
+    }
+
+    private Subscription repeat(Chore chore) {
+        return environment.repeat(LockFile.TTL.dividedBy(3), () -> {
             try {
-                if (isLost || !isWanted.getAsBoolean()) {
-                    release();
-                } else {
-                    renew();
-                    removeOldVersions();
-                }
+                chore.run();
             } catch (IOException failure) {
-                // The next renewal may still be in time.
+                // The next run may still be in time.
             }
         });
     }
@@ -71,7 +87,7 @@ final class HeldLease {
     /** Asks the cluster whether the lease still belongs to this process, and for long enough to act on it. */
     boolean confirm() throws IOException {
         if (environment.nanoTime() - written.sentNanos < LockFile.TTL.toNanos() / 2) {
-            return !isLost && recover().isPresent();
+            return !isLost && recover(file::find).isPresent();
         }
         renew();
         return !isLost;
@@ -100,15 +116,15 @@ final class HeldLease {
                 if (attempt == MOST_ATTEMPTS) {
                     throw changed;
                 }
-                last = recover();
+                last = recover(file::findInTime);
             }
         }
     }
 
     /** Finds the version of this holder, or writes it again if a client has deleted it. Empty if the lease is lost. */
-    private Optional<Written> recover() throws IOException {
+    private Optional<Written> recover(Retry.Call<Optional<FileInfo>> find) throws IOException {
         Written last = written;
-        Optional<FileInfo> found = file.find();
+        Optional<FileInfo> found = find.run();
         Optional<LeaseRecord> held = found.flatMap(LockFile::heldIn);
         if (held.isPresent() && held.get().holder().equals(last.record.holder())) {
             LeaseRecord newer = held.get().token() > last.record.token() ? held.get() : last.record;

@@ -50,6 +50,11 @@ record LockFile(Bucket bucket, String key, Repeats repeats, boolean outlivesDele
         return bucket.find(key);
     }
 
+    /** As {@link #find}, for a holder whose lease is running out meanwhile. */
+    Optional<FileInfo> findInTime() throws KeplerException {
+        return LeaseFile.of(bucket, key, TTL).read();
+    }
+
     /** Whether the caller has watched this version of a held lease for long enough to replace it. */
     boolean isAbandoned(FileInfo held, Takeover watch) {
         return watch.isDue(held.etag(), TTL, repeats.environment().nanoTime());

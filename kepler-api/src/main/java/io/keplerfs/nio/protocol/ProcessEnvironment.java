@@ -12,14 +12,24 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** The real clocks, and daemon threads that end when they have nothing to do. Thread-safe. */
 final class ProcessEnvironment implements Environment {
-    /** A renewal that hangs must not hold up those of other locks. */
-    private static final int THREADS = 8;
+    /** So many renewals may hang, as those of a cluster that is down do, before they hold up the locks in other clusters. */
+    private static final int MOST_RUNNING = 256;
 
-    private final ScheduledThreadPoolExecutor timers =
-            new ScheduledThreadPoolExecutor(THREADS, daemons("kepler-file-locks"));
+    private final ScheduledThreadPoolExecutor timers = new ScheduledThreadPoolExecutor(1, daemons("kepler-file-locks"));
+
+    /** If all its threads are busy, the timer runs the task itself, and further tasks wait. */
+    private final Executor renewals = new ThreadPoolExecutor(
+            0,
+            MOST_RUNNING,
+            1,
+            TimeUnit.SECONDS,
+            new SynchronousQueue<>(),
+            daemons("kepler-file-locks"),
+            new ThreadPoolExecutor.CallerRunsPolicy());
 
     private final Executor threads = new ThreadPoolExecutor(
             0, Integer.MAX_VALUE, 1, TimeUnit.SECONDS, new SynchronousQueue<>(), daemons("kepler-file-calls"));
@@ -63,7 +73,42 @@ final class ProcessEnvironment implements Environment {
 
     @Override
     public Subscription repeat(Duration pause, Runnable task) {
-        Future<?> runs = timers.scheduleWithFixedDelay(task, pause.toNanos(), pause.toNanos(), TimeUnit.NANOSECONDS);
-        return () -> runs.cancel(false);
+        Repetition repetition = new Repetition(pause, task);
+        repetition.scheduleNext();
+        return repetition;
+    }
+
+    private final class Repetition implements Subscription {
+        private final Duration pause;
+        private final Runnable task;
+
+        /** Guarded by this object, as {@link #isClosed} is. */
+        private @Nullable Future<?> next;
+
+        private boolean isClosed;
+
+        Repetition(Duration pause, Runnable task) {
+            this.pause = pause;
+            this.task = task;
+        }
+
+        synchronized void scheduleNext() {
+            if (!isClosed) {
+                next = timers.schedule(() -> renewals.execute(this::run), pause.toNanos(), TimeUnit.NANOSECONDS);
+            }
+        }
+
+        private void run() {
+            task.run();
+            scheduleNext();
+        }
+
+        @Override
+        public synchronized void close() {
+            isClosed = true;
+            if (next != null) {
+                next.cancel(false);
+            }
+        }
     }
 }

@@ -1,7 +1,7 @@
-package io.keplerfs.client;
+package io.keplerfs.client.events;
 
-import static io.keplerfs.client.ClusterChangesTest.member;
-import static io.keplerfs.client.ClusterChangesTest.status;
+import static io.keplerfs.client.events.ClusterChangesTest.member;
+import static io.keplerfs.client.events.ClusterChangesTest.status;
 import static io.keplerfs.values.MemberState.ALIVE;
 import static io.keplerfs.values.MemberState.DEAD;
 import static io.keplerfs.values.MemberState.SUSPECT;

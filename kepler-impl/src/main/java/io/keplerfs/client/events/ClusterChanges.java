@@ -1,4 +1,4 @@
-package io.keplerfs.client;
+package io.keplerfs.client.events;
 
 import io.keplerfs.ClusterStatus;
 import io.keplerfs.KeplerEvent;

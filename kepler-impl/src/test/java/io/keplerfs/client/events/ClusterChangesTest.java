@@ -1,4 +1,4 @@
-package io.keplerfs.client;
+package io.keplerfs.client.events;
 
 import static io.keplerfs.values.MemberState.ALIVE;
 import static io.keplerfs.values.MemberState.DEAD;

@@ -1,4 +1,4 @@
-package io.keplerfs.client;
+package io.keplerfs.client.events;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.ClusterStatus;
@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>One thread polls while there are listeners. Listeners run without the lock.
  */
-final class EventPoller implements AutoCloseable {
+public final class EventPoller implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(EventPoller.class);
 
     private final StatusSource source;
@@ -42,11 +42,11 @@ final class EventPoller implements AutoCloseable {
 
     /** Reads the cluster status. It may block. */
     @FunctionalInterface
-    interface StatusSource {
+    public interface StatusSource {
         ClusterStatus status() throws IOException;
     }
 
-    EventPoller(StatusSource source, Duration period, ThreadFactory threads) {
+    public EventPoller(StatusSource source, Duration period, ThreadFactory threads) {
         this.source = source;
         this.period = period;
         this.threads = threads;
@@ -57,7 +57,7 @@ final class EventPoller implements AutoCloseable {
      * Adds a listener, and waits for the first poll to end. So the listener misses no later change, unless that poll fails. After
      * {@link #close} it gets no events.
      */
-    Subscription add(KeplerListener listener) {
+    public Subscription add(KeplerListener listener) {
         Subscription listening = listeners.add(listener);
         lock.lock();
         try {
