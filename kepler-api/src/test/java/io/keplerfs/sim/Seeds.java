@@ -31,13 +31,16 @@ public final class Seeds {
 
     /** Runs the seeds of {@link #range}. The first failure ends the test, and names the command that replays its seed. */
     public static void each(long count, LongConsumer test) {
-        range(count).forEach(seed -> {
-            try {
-                test.accept(seed);
-            } catch (AssertionError | RuntimeException failure) {
-                throw SeedReplay.failure(commandOfCaller() + " -Dseed=" + seed, failure);
-            }
-        });
+        range(count).forEach(seed -> run(seed, test));
+    }
+
+    /** Runs one seed. A failure names the command that replays it. */
+    public static void run(long seed, LongConsumer test) {
+        try {
+            test.accept(seed);
+        } catch (AssertionError | RuntimeException failure) {
+            throw SeedReplay.failure(commandOfCaller() + " -Dseed=" + seed, failure);
+        }
     }
 
     /** Returns the seed for a test that runs only one, and that names {@link SeedReplay} as its extension. */
@@ -53,29 +56,6 @@ public final class Seeds {
     /** Whether the fixed seeds run. Only they are known to reach a rare case, so a test demands that only of them. */
     public static boolean areFixed() {
         return !isReplay() && Long.getLong("seeds.from") == null;
-    }
-
-    /**
-     * Fails unless the recorded seed finds a planted bug. A change of the protocol can make it miss. Then {@code -Dseeds.search=true}
-     * tries the seeds below {@code most}, and prints the one to record.
-     *
-     * @param violations runs one seed
-     * @return the seed that has found the bug
-     */
-    public static long hunt(Object bug, long recorded, long most, LongFunction<List<String>> violations) {
-        if (finds(bug, recorded, violations)) {
-            return recorded;
-        }
-        if (!Boolean.getBoolean("seeds.search")) {
-            throw new AssertionError("the recorded seed " + recorded + " misses " + bug + ". Search for another with: "
-                    + commandOfCaller() + " -Dseeds.search=true");
-        }
-        long found = search(bug, most, seed -> seed == recorded ? List.of() : violations.apply(seed));
-        if (found < 0) {
-            throw new AssertionError("no seed below " + most + " finds " + bug);
-        }
-        System.out.println("record seed " + found + " for " + bug + ", in place of " + recorded);
-        return found;
     }
 
     /** Returns the first seed that finds a planted bug, or -1 if none below {@code most} does. It is meant for measurements. */

@@ -15,22 +15,20 @@ import io.keplerfs.IndeterminateException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.files.VersionModel.Write;
-import io.keplerfs.sim.SeedReplay;
 import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.SimNetwork.Weather;
+import io.keplerfs.sim.recorded.RecordedSeeds;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.api.Test;
 
 /**
  * Puts, deletes, removes and annotates versions of one key through all nodes at once, and suspends versioning now and then. Meanwhile
@@ -42,6 +40,7 @@ class VersionSeedsTest {
 
     private static final String KEY = "a";
     private static final int ROUNDS = 5;
+    private static final long MOST_SEEDS = 50;
 
     private final VirtualCluster cluster = new VirtualCluster(3);
     private final VersionedBucket bucket = new VersionedBucket(cluster);
@@ -53,16 +52,20 @@ class VersionSeedsTest {
 
     private boolean sawPages;
 
-    static LongStream seeds() {
-        return Seeds.range(Seeds.count(1));
-    }
-
-    @ParameterizedTest
-    @MethodSource("seeds")
-    @ExtendWith(SeedReplay.class)
+    @Test
     @Tag("promise")
     @Tag("seeds")
-    void noVersionIsLostOrComesBackAndNoChunkIsLeft(long seed) {
+    @Tag("recorded")
+    void noVersionIsLostOrComesBackAndNoChunkIsLeft() {
+        Set<String> longHistory = Set.of("a history with pages");
+        RecordedSeeds.of(getClass(), "pages").each(Seeds.count(1), longHistory, MOST_SEEDS, seed -> {
+            VersionSeedsTest story = new VersionSeedsTest();
+            story.run(seed);
+            return story.sawPages ? longHistory : Set.of();
+        });
+    }
+
+    private void run(long seed) {
         random = new Random(seed);
         FileInfo unversioned = cluster.put(1, KEY, VirtualCluster.content(-1));
         model.acknowledge(model.begin(unversioned.version(), Optional.of(VirtualCluster.content(-1))), false);
@@ -74,9 +77,6 @@ class VersionSeedsTest {
             if (round == 1 && seed % 2 == 1) {
                 cluster.join();
             }
-        }
-        if (Seeds.areFixed()) {
-            assertThat(sawPages).isTrue();
         }
 
         cluster.pass(DAY.plus(HOUR.multipliedBy(4)));

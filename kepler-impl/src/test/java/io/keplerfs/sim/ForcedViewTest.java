@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewAdmin;
 import io.keplerfs.sim.SimNetwork.Weather;
+import io.keplerfs.sim.recorded.RecordedSeeds;
 import io.keplerfs.spi.RegisterKey;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class ForcedViewTest {
     private static final int SEEDS = 6;
+    private static final int SEEDS_TO_FIND_A_RARE_BUG = 3_000;
     private static final int SIZE = 5;
     private static final int SURVIVORS = 3;
     private static final int SHARDS = 8;
@@ -46,14 +48,27 @@ class ForcedViewTest {
     }
 
     @Test
+    @Tag("recorded")
     void lostFetchesOfValuesDoNotHoldUpTheMove() {
-        assertThat(new Story(51_842_800_257L).wrongAnswers()).isEmpty();
+        String bug = "LOST_FETCH_WAITS_LONG";
+        RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
+        PatchedCode planted = Patch.named(bug).plant();
+        seeds.hunt(SEEDS_TO_FIND_A_RARE_BUG, seed -> {
+            try {
+                return planted.call(() -> new Story(seed).wrongAnswers());
+            } catch (AssertionError unsettled) {
+                assertThat(new Story(seed).wrongAnswers()).isEmpty();
+                return List.of(unsettled.toString());
+            }
+        });
     }
 
     @Test
+    @Tag("recorded")
     void withoutTheBridgeItIsNot() {
         String bug = "FORCES_WITHOUT_BRIDGE";
-        Patch.named(bug).plant().run(() -> Seeds.hunt(bug, 4, SEEDS * 8L, seed -> new Story(seed).wrongAnswers()));
+        RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
+        Patch.named(bug).plant().run(() -> seeds.hunt(SEEDS * 8L, seed -> new Story(seed).wrongAnswers()));
     }
 
     /** The run of one seed. */

@@ -9,6 +9,7 @@ import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.sim.SimNetwork.Weather;
+import io.keplerfs.sim.recorded.RecordedSeeds;
 import io.keplerfs.spi.ClusterCard;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
@@ -91,11 +92,13 @@ class FoundingTest {
     }
 
     @Test
+    @Tag("recorded")
     void aSecondClusterIsFoundedIfVotesAreTakenBack() {
         String bug = "TAKES_VOTES_BACK";
+        RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
         Patch.named(bug)
                 .plant()
-                .run(() -> Seeds.hunt(bug, 26, SEEDS, seed -> {
+                .run(() -> seeds.hunt(SEEDS, seed -> {
                     int clusters = new FoundingSchedule(seed).run().size();
                     return clusters > 1 ? List.of(clusters + " clusters") : List.of();
                 }));

@@ -31,7 +31,8 @@ import java.util.stream.Stream;
  * }</pre>
  *
  * <p>A patch has one or more such hunks. The old code of a hunk must occur exactly once in its class. It can be a part of a
- * line, and white space does not count. So a patch survives the formatter and a move to another package.
+ * line, and white space does not count. So a patch survives the formatter and a move to another package. If two classes have
+ * the same name, a hunk names its folder too, as in {@code paths/Caller}.
  *
  * <p>A patch that does not apply or does not compile throws an {@link IllegalStateException}. No test can take that for a
  * failed check.
@@ -42,6 +43,7 @@ public final class Patch {
             Suppliers.memoize(() -> filesIn("src/test/resources/planted-bugs"));
     private static final Supplier<List<Path>> SOURCES = Suppliers.memoize(() -> Stream.of(
                     "src/main/java",
+                    "src/test/java/io/keplerfs/sim/paths",
                     "../kepler-api/src/main/java/io/keplerfs/lock/file",
                     "../kepler-api/src/main/java/io/keplerfs/nio",
                     "../kepler-api/src/main/java/io/keplerfs/restore",

@@ -5,13 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.sim.History.Result;
 import io.keplerfs.sim.PlantedBugs.TransferBug;
 import io.keplerfs.sim.SimStore.DiskBug;
+import io.keplerfs.sim.recorded.RecordedSeeds;
 import java.util.List;
 import java.util.function.LongFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs the production proposer and acceptor in {@link RegisterSimulation}. More seeds: {@code -Dseeds=20000}. One seed
@@ -80,56 +82,52 @@ class RegisterSimulationTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "RETRY_WITHOUT_MEMORY, 2",
-        "TRUST_SHORT_LINES, 12",
-        "REFUSE_WITHOUT_FINISHING, 60",
-        "READ_WITHOUT_FINISHING, 22",
-        "CARRY_AT_FRESH_BALLOT, 26",
-        "REFUSE_FROM_CARRIED, 9",
-        "FORGET_FENCE, 29",
-        "REFUSE_TIMES_AHEAD, 60",
-        "DELETE_AT_OWN_TIME, 1"
-    })
-    void aBugOfTheProtocolIsFound(String bug, long knownSeed) {
+    @ValueSource(
+            strings = {
+                "RETRY_WITHOUT_MEMORY",
+                "TRUST_SHORT_LINES",
+                "REFUSE_WITHOUT_FINISHING",
+                "READ_WITHOUT_FINISHING",
+                "CARRY_AT_FRESH_BALLOT",
+                "REFUSE_FROM_CARRIED",
+                "FORGET_FENCE",
+                "REFUSE_TIMES_AHEAD",
+                "DELETE_AT_OWN_TIME"
+            })
+    @Tag("recorded")
+    void aBugOfTheProtocolIsFound(String bug) {
+        RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
         Patch.named(bug)
                 .plant()
-                .run(() -> Seeds.hunt(
-                        bug,
-                        knownSeed,
-                        SEEDS_TO_FIND_A_BUG,
-                        seed -> new RegisterSimulation(seed, false, PlantedBugs.NONE).run()));
+                .run(() -> seeds.hunt(
+                        SEEDS_TO_FIND_A_BUG, seed -> new RegisterSimulation(seed, false, PlantedBugs.NONE).run()));
     }
 
     @Test
+    @Tag("recorded")
     void aDeltaOnAnotherBaseIsFound() {
         String bug = "DELTA_ON_ANY_BASE";
+        RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
         Patch.named(bug)
                 .plant()
-                .run(() -> Seeds.hunt(
-                        bug,
-                        16,
+                .run(() -> seeds.hunt(
                         SEEDS_TO_FIND_A_BUG,
                         seed -> RegisterSimulation.crowded(seed, false).run()));
     }
 
     @ParameterizedTest
-    @CsvSource({"ACK_BEFORE_DURABLE, 4", "PROMISE_DROPPED, 0", "MEMORY_DROPPED, 12"})
-    void aBugOfTheDisksIsFound(DiskBug bug, long knownSeed) {
-        Seeds.hunt(
-                bug,
-                knownSeed,
-                SEEDS_TO_FIND_A_BUG,
-                seed -> new RegisterSimulation(seed, false, PlantedBugs.of(bug)).run());
+    @EnumSource(names = {"ACK_BEFORE_DURABLE", "PROMISE_DROPPED", "MEMORY_DROPPED"})
+    @Tag("recorded")
+    void aBugOfTheDisksIsFound(DiskBug bug) {
+        RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug.name());
+        seeds.hunt(SEEDS_TO_FIND_A_BUG, seed -> new RegisterSimulation(seed, false, PlantedBugs.of(bug)).run());
     }
 
     @ParameterizedTest
-    @CsvSource({"OLD_MAJORITY_ONLY, 56", "ONE_OLD_OWNER, 397", "HEEDS_PROMISES, 88"})
-    void aBugOfTheMoveIsFound(TransferBug bug, long knownSeed) {
-        Seeds.hunt(
-                bug,
-                knownSeed,
-                SEEDS_TO_FIND_A_BUG,
-                seed -> new RegisterSimulation(seed, true, PlantedBugs.of(bug)).run());
+    @EnumSource(names = {"OLD_MAJORITY_ONLY", "ONE_OLD_OWNER", "HEEDS_PROMISES"})
+    @Tag("recorded")
+    void aBugOfTheMoveIsFound(TransferBug bug) {
+        RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug.name());
+        seeds.hunt(SEEDS_TO_FIND_A_BUG, seed -> new RegisterSimulation(seed, true, PlantedBugs.of(bug)).run());
     }
 }

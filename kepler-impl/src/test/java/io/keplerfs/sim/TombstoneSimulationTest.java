@@ -2,11 +2,11 @@ package io.keplerfs.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.concurrent.atomic.AtomicInteger;
+import io.keplerfs.sim.recorded.RecordedSeeds;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@link RegisterSimulation} with tombstones that are removed after seconds, while clients delete and create. */
@@ -21,28 +21,27 @@ class TombstoneSimulationTest {
     @ValueSource(booleans = {false, true})
     @Tag("promise")
     @Tag("seeds")
+    @Tag("recorded")
     void nothingDeletedComesBackWhenItsTombstoneGoes(boolean moves) {
-        AtomicInteger removedTombstones = new AtomicInteger();
-        Seeds.each(SEEDS, seed -> {
+        // A seed shows only the case of its remainder, so three runs must remove a tombstone.
+        Set<String> removals = Set.of("removal 0", "removal 1", "removal 2");
+        RecordedSeeds.of(getClass(), moves ? "moving" : "resting").each(SEEDS, removals, SEEDS_TO_FIND_A_BUG, seed -> {
             RegisterSimulation simulation = new RegisterSimulation(seed, moves, PlantedBugs.NONE, true);
             assertThat(simulation.run())
                     .as("seed %d, moves %s%n%s", seed, moves, simulation.history())
                     .isEmpty();
-            removedTombstones.addAndGet(simulation.removedTombstones());
+            return simulation.removedTombstones() > 0 ? Set.of("removal " + seed % 3) : Set.of();
         });
-        if (Seeds.areFixed()) {
-            assertThat(removedTombstones).hasValueGreaterThan((int) SEEDS / 12);
-        }
     }
 
     @ParameterizedTest
-    @CsvSource({"SWEEP_WITHOUT_ALL, 24", "SWEEP_WITHOUT_FLOOR, 57"})
-    void aTombstoneDroppedTooSoonIsFound(String bug, long knownSeed) {
+    @ValueSource(strings = {"SWEEP_WITHOUT_ALL", "SWEEP_WITHOUT_FLOOR"})
+    @Tag("recorded")
+    void aTombstoneDroppedTooSoonIsFound(String bug) {
+        RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
         Patch.named(bug)
                 .plant()
-                .run(() -> Seeds.hunt(
-                        bug,
-                        knownSeed,
+                .run(() -> seeds.hunt(
                         SEEDS_TO_FIND_A_BUG,
                         seed -> new RegisterSimulation(seed, false, PlantedBugs.NONE, true).run()));
     }

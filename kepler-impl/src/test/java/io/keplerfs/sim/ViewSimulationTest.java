@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.sim.History.Result;
 import io.keplerfs.sim.ViewNode.ViewBug;
 import io.keplerfs.sim.ViewSimulation.Extent;
+import io.keplerfs.sim.recorded.RecordedSeeds;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.Tag;
@@ -67,33 +68,30 @@ class ViewSimulationTest {
     /** Bugs that random runs find too rarely have a scenario in {@link ViewScenarioTest} or {@link FoundingTest}. */
     @ParameterizedTest
     @CsvSource({
-        "MERGES_FROM_ONE, 57, linearizable",
-        "SETTLES_AT_ONCE, 3, linearizable",
-        "EVICTS_BELOW_N, 52, fewer owners than copies",
-        "MINORITY_DECIDES, 117, ', others '"
+        "MERGES_FROM_ONE, linearizable",
+        "SETTLES_AT_ONCE, linearizable",
+        "EVICTS_BELOW_N, fewer owners than copies",
+        "MINORITY_DECIDES, ', others '"
     })
-    void aBugOfTheProtocolIsFound(String bug, long knownSeed, String symptom) {
+    @Tag("recorded")
+    void aBugOfTheProtocolIsFound(String bug, String symptom) {
+        RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
         Patch.named(bug)
                 .plant()
-                .run(() -> Seeds.hunt(
-                        bug,
-                        knownSeed,
-                        SEEDS_TO_FIND_A_BUG,
-                        seed -> violations(new ViewSimulation(seed, ViewBug.NONE), symptom)));
+                .run(() -> seeds.hunt(
+                        SEEDS_TO_FIND_A_BUG, seed -> violations(new ViewSimulation(seed, ViewBug.NONE), symptom)));
     }
 
     @ParameterizedTest
     @CsvSource({
-        "OLD_MAJORITY_ONLY, 24, SMALL, linearizable",
-        "NOTHING_SYNCED, 10, SMALL, linearizable",
-        "DRAINS_UNSEEN, 8, LARGE, of the drained"
+        "OLD_MAJORITY_ONLY, SMALL, linearizable",
+        "NOTHING_SYNCED, SMALL, linearizable",
+        "DRAINS_UNSEEN, LARGE, of the drained"
     })
-    void aBugAroundTheProtocolIsFound(ViewBug bug, long knownSeed, Extent extent, String symptom) {
-        Seeds.hunt(
-                bug,
-                knownSeed,
-                SEEDS_TO_FIND_A_BUG,
-                seed -> violations(new ViewSimulation(seed, bug, extent), symptom));
+    @Tag("recorded")
+    void aBugAroundTheProtocolIsFound(ViewBug bug, Extent extent, String symptom) {
+        RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug.name());
+        seeds.hunt(SEEDS_TO_FIND_A_BUG, seed -> violations(new ViewSimulation(seed, bug, extent), symptom));
     }
 
     private static List<String> violations(ViewSimulation simulation, String symptom) {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.keplerfs.sim.Patch;
-import io.keplerfs.sim.Seeds;
+import io.keplerfs.sim.recorded.RecordedSeeds;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -29,34 +29,36 @@ class SwimMistakesTest {
 
     record Failure(long seed, String message) {}
 
-    /** Each bug, with a scenario and a seed that are known to find it. */
+    /** Each bug, with a scenario that is known to find it. */
     static Stream<Arguments> bugs() {
         return Stream.of(
-                arguments("NO_REFUTATION", GossipScenario.HALVES, 1),
-                arguments("REFUTES_WITHOUT_RAISING", GossipScenario.HALVES, 1),
-                arguments("SUSPICION_NEVER_SHRINKS", GossipScenario.ONE_DIES, 1),
-                arguments("LATE_NACK", GossipScenario.ONE_DIES, 1),
-                arguments("NO_LOCAL_HEALTH", GossipScenario.SLOW_MEMBERS, 1),
-                arguments("NO_BUDDY_PING", GossipScenario.ONE_DIES, 1),
-                arguments("DEAD_FORGOTTEN", GossipScenario.HALVES, 1),
-                arguments("DEAD_NOT_RETRIED", GossipScenario.HALVES, 1),
-                arguments("OLD_ACCUSATION_HOLDS", GossipScenario.HALVES, 1),
-                arguments("LEFT_COMES_BACK", GossipScenario.LEAVES_AMONG_REPLAYS, 1),
-                arguments("REPLAY_REVIVES", GossipScenario.HALVES, 1),
-                arguments("PAUSE_NOT_FORGIVEN", GossipScenario.SWARM, 1),
-                arguments("RETRANSMITS_FOR_EVER", GossipScenario.ONE_DIES, 1),
-                arguments("ROUNDS_NOT_SHUFFLED", GossipScenario.ONE_DIES, 1),
-                arguments("NO_INDIRECT_PROBES", GossipScenario.ONE_LINK_IS_CUT, 1),
-                arguments("DEAD_NOT_LEARNED", GossipScenario.SWARM, 4),
-                arguments("FULL_STATE_BURIES", GossipScenario.HALVES, 1));
+                arguments("NO_REFUTATION", GossipScenario.HALVES),
+                arguments("REFUTES_WITHOUT_RAISING", GossipScenario.HALVES),
+                arguments("SUSPICION_NEVER_SHRINKS", GossipScenario.ONE_DIES),
+                arguments("LATE_NACK", GossipScenario.ONE_DIES),
+                arguments("NO_LOCAL_HEALTH", GossipScenario.SLOW_MEMBERS),
+                arguments("NO_BUDDY_PING", GossipScenario.ONE_DIES),
+                arguments("DEAD_FORGOTTEN", GossipScenario.HALVES),
+                arguments("DEAD_NOT_RETRIED", GossipScenario.HALVES),
+                arguments("OLD_ACCUSATION_HOLDS", GossipScenario.HALVES),
+                arguments("LEFT_COMES_BACK", GossipScenario.LEAVES_AMONG_REPLAYS),
+                arguments("REPLAY_REVIVES", GossipScenario.HALVES),
+                arguments("PAUSE_NOT_FORGIVEN", GossipScenario.SWARM),
+                arguments("RETRANSMITS_FOR_EVER", GossipScenario.ONE_DIES),
+                arguments("ROUNDS_NOT_SHUFFLED", GossipScenario.ONE_DIES),
+                arguments("NO_INDIRECT_PROBES", GossipScenario.ONE_LINK_IS_CUT),
+                arguments("DEAD_NOT_LEARNED", GossipScenario.SWARM),
+                arguments("FULL_STATE_BURIES", GossipScenario.HALVES));
     }
 
     @ParameterizedTest
     @MethodSource("bugs")
-    void eachPlantedBugIsFound(String bug, GossipScenario knownScenario, long knownSeed) {
+    @Tag("recorded")
+    void eachPlantedBugIsFound(String bug, GossipScenario knownScenario) {
+        RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
         Patch.named(bug)
                 .plant()
-                .run(() -> Seeds.hunt(bug, knownSeed, ENOUGH_SEEDS, seed -> {
+                .run(() -> seeds.hunt(ENOUGH_SEEDS, seed -> {
                     Optional<String> found = failure(knownScenario, seed).map(Failure::message);
                     found.ifPresent(message -> assertThat(message)
                             .contains("of seed " + seed)

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.base.async.Thresholds;
 import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.PatchedCode;
+import io.keplerfs.sim.recorded.RecordedSeeds;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -18,6 +18,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("busy")
 @Isolated
 class AppendSimulationTest {
+    private static final long SEEDS_TO_FIND_A_BUG = 40;
+
     /** Three short chunks are merged, and four chunks need an index chunk. */
     private static final SimLimits LOW = new SimLimits(
             new Thresholds(Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE, 3),
@@ -51,18 +53,17 @@ class AppendSimulationTest {
             failed-append-releases-the-upload, the upload of a file is released
             append-uses-a-salt-twice,          a keystream is used twice
             """)
+    @Tag("recorded")
     void aPlantedBugIsFound(String bug, String violation) {
+        RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
         PatchedCode planted = Patch.named(bug).plant().inPlace();
 
-        assertThat(planted.call(() -> new Simulation(quiet(0).with(Feature.ENCRYPTION)).run()))
-                .singleElement()
-                .asString()
-                .startsWith(violation);
-    }
-
-    @Test
-    void thePlanOfThePlantedBugsPassesWithoutThem() {
-        assertThat(new Simulation(quiet(0).with(Feature.ENCRYPTION)).run()).isEmpty();
+        seeds.hunt(SEEDS_TO_FIND_A_BUG, seed -> {
+            Simulation.check(quiet(seed).with(Feature.ENCRYPTION));
+            return planted.call(() -> new Simulation(quiet(seed).with(Feature.ENCRYPTION)).run()).stream()
+                    .filter(found -> found.startsWith(violation))
+                    .toList();
+        });
     }
 
     private static Plan quiet(long seed) {

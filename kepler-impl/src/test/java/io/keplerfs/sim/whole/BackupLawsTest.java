@@ -7,6 +7,7 @@ import com.google.common.base.Throwables;
 import io.keplerfs.follow.s3.LoopbackS3Server;
 import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.Seeds;
+import io.keplerfs.sim.recorded.RecordedSeeds;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -98,28 +99,28 @@ class BackupLawsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "CREATED_BUCKET_KEEPS_NO_SETTINGS, 1, 0",
-        "VERIFY_READS_NO_BYTES, 2, 18",
-        "RESTORE_REOPENS_FILES, 3, 2",
-        "RESTORE_SETS_NO_RETENTION, 4, 16",
-        "IMPORT_FORGETS_ITS_MARK, 5, 10",
-        "REFUSALS_STOP_THE_RESTORE, 6, 10"
+        "CREATED_BUCKET_KEEPS_NO_SETTINGS, 1",
+        "VERIFY_READS_NO_BYTES, 2",
+        "RESTORE_REOPENS_FILES, 3",
+        "RESTORE_SETS_NO_RETENTION, 4",
+        "IMPORT_FORGETS_ITS_MARK, 5",
+        "REFUSALS_STOP_THE_RESTORE, 6"
     })
-    void eachLawFindsAPlantedBug(String bug, int law, long knownSeed, @TempDir Path home) {
+    @Tag("recorded")
+    void eachLawFindsAPlantedBug(String bug, int law, @TempDir Path home) {
+        RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
         String directory = home.toString();
         Patch.named(bug)
                 .plant()
                 .inPlace()
-                .run(() -> with(
-                        "kepler",
-                        Path.of(directory),
-                        s3 -> Seeds.hunt(
-                                bug,
-                                knownSeed,
-                                SEEDS_TO_FIND_A_BUG,
-                                seed -> run(seed, s3, false, new TreeMap<>()).stream()
-                                        .filter(violation -> violation.startsWith("law " + law))
-                                        .toList())));
+                .run(() -> with("kepler", Path.of(directory), s3 -> {
+                    seeds.hunt(
+                            SEEDS_TO_FIND_A_BUG,
+                            seed -> run(seed, s3, false, new TreeMap<>()).stream()
+                                    .filter(violation -> violation.startsWith("law " + law))
+                                    .toList());
+                    return true;
+                }));
     }
 
     private static <T> T with(String server, Path home, Function<LoopbackS3Server, T> test) {

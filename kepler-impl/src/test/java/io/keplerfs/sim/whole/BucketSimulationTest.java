@@ -2,6 +2,7 @@ package io.keplerfs.sim.whole;
 
 import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.Seeds;
+import io.keplerfs.sim.recorded.RecordedSeeds;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -13,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("long")
 @Isolated
 class BucketSimulationTest {
-    private static final long SEEDS_TO_FIND_A_BUG = Long.getLong("seeds.most", 40);
+    private static final long SEEDS_TO_FIND_A_BUG = 200;
 
     private static Plan plan(long seed, boolean hasLongFaults) {
         Plan plan = Plan.quiet(seed).withFewFiles().with(Feature.NAMESAKES, Fault.PARTITION);
@@ -29,18 +30,18 @@ class BucketSimulationTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = ';', textBlock = """
-            FastWriteTarget; !isBefore(written, record.sinceMillis()); true; false; 0; is of a deleted bucket
-            FastWriteTarget; !isBefore(written, record.sinceMillis()); record.sinceMillis() == 0; true; 0; a fast put, is lost
-            BucketRemoval; left -> requireEmpty(name, record); left -> completedFuture(left); false; 0; is lost
+            KEEPS_OLD_FAST_WRITES; FastWriteTarget; !isBefore(written, record.sinceMillis()); true; false; is of a deleted bucket
+            DROPS_NEW_FAST_WRITES; FastWriteTarget; !isBefore(written, record.sinceMillis()); record.sinceMillis() == 0; true; a fast put, is lost
+            REMOVES_WITHOUT_LOOKING; BucketRemoval; left -> requireEmpty(name, record); left -> completedFuture(left); false; is lost
             """)
+    @Tag("recorded")
     void aPlantedBugIsFound(
-            String file, String right, String wrong, boolean hasLongFaults, long knownSeed, String violation) {
+            String bug, String file, String right, String wrong, boolean hasLongFaults, String violation) {
+        RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
         Patch.replacing(file, right, wrong)
                 .plant()
                 .inPlace()
-                .run(() -> Seeds.hunt(
-                        wrong,
-                        knownSeed,
+                .run(() -> seeds.hunt(
                         SEEDS_TO_FIND_A_BUG,
                         seed -> new Simulation(plan(seed, hasLongFaults))
                                 .run().stream()

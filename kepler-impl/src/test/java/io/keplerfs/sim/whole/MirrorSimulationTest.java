@@ -2,6 +2,7 @@ package io.keplerfs.sim.whole;
 
 import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.Seeds;
+import io.keplerfs.sim.recorded.RecordedSeeds;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -13,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("long")
 @Isolated
 class MirrorSimulationTest {
-    private static final long SEEDS_TO_FIND_A_BUG = Long.getLong("seeds.most", 40);
+    private static final long SEEDS_TO_FIND_A_BUG = 200;
 
     private static Plan plan(long seed) {
         return Plan.quiet(seed)
@@ -32,22 +33,21 @@ class MirrorSimulationTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = ';', textBlock = """
-            CURSOR_BEFORE_DELIVERY; 13; at rest|no event
-            NO_SECOND_READ; 20; at rest
-            HEALED_NODE_IS_A_WITNESS; 20; a follower has stopped
-            IGNORE_CLAIM; 1; the backup has lost
-            IGNORE_MARKS; 5; the backup has lost .* put back
-            PAUSE_IS_NOT_AWAITED; 0; after the pause, a running node
-            PERMIT_NEVER_ENDS; 4; after the pause, a frozen node
+            CURSOR_BEFORE_DELIVERY; at rest|no event
+            NO_SECOND_READ; at rest
+            HEALED_NODE_IS_A_WITNESS; a follower has stopped
+            IGNORE_CLAIM; the backup has lost
+            IGNORE_MARKS; the backup has lost .* put back
+            PAUSE_IS_NOT_AWAITED; after the pause, a running node
+            PERMIT_NEVER_ENDS; after the pause, a frozen node
             """)
-    void aPlantedBugIsFound(String bug, long knownSeed, String violation) {
-        PlantedWorldBugsTest.assumeChosen(bug);
+    @Tag("recorded")
+    void aPlantedBugIsFound(String bug, String violation) {
+        RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
         Patch.named(bug)
                 .plant()
                 .inPlace()
-                .run(() -> Seeds.hunt(
-                        bug,
-                        knownSeed,
+                .run(() -> seeds.hunt(
                         SEEDS_TO_FIND_A_BUG,
                         seed -> new Simulation(plan(seed))
                                 .run().stream()

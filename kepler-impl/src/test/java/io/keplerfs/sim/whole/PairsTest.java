@@ -2,22 +2,20 @@ package io.keplerfs.sim.whole;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.collect.Iterables;
-import com.google.common.collect.Sets;
-import io.keplerfs.sim.Seeds;
+import io.keplerfs.sim.recorded.RecordedSeeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
@@ -25,21 +23,20 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Checks that the recorded seeds of {@code pairs.txt} let each pair of features, faults and orders overlap in time. After a change of the
- * product or the plans, {@code -Dseeds.search=true} looks for seeds that reach the missing pairs, and rewrites that file.
- */
+/** Checks that the recorded seeds let each pair of features, faults and orders overlap in time, except those that {@code pairs.txt} names. */
 @Tag("long")
 @Tag("busy")
 class PairsTest {
     private static final Path TABLE = Path.of("src/test/resources/pairs.txt");
-    private static final String SEEDS = "seeds ";
+    private static final String END_OF_ROW = "\\";
     private static final Pattern NEVER = Pattern.compile("never (\\w+) with (\\w+): .+");
-    private static final long MOST_SEEDS = Long.getLong("seeds.most", 20_000);
+    private static final long MOST_SEEDS = 1_000;
+    /** A search chooses among the scripts of so many seeds. */
+    private static final long CANDIDATES = 20_000;
 
     private final List<Enum<?>> subjects = Plan.subjects();
     private final List<String> lines = new ArrayList<>();
-    private final Map<Long, Set<Pair>> reached = new TreeMap<>();
+    private final Map<Long, Promise> promises = new TreeMap<>();
 
     private record Pair(Enum<?> one, Enum<?> other) {
         @Override
@@ -48,22 +45,25 @@ class PairsTest {
         }
     }
 
+    /** What the script of a seed lets expect. */
+    private record Promise(long[] seconds, int steps) {}
+
     @Test
+    @Tag("recorded")
     void theRecordedSeedsReachEveryPairThatCanOccur() throws IOException {
+        RecordedSeeds seeds = RecordedSeeds.of(getClass(), "pairs");
         lines.addAll(Files.readAllLines(TABLE));
-        LongStream recorded = lines.stream()
-                .filter(line -> line.startsWith(SEEDS))
-                .flatMap(line -> Stream.of(line.split(" ", -1)).skip(1))
-                .mapToLong(Long::parseLong);
-        List<Long> failed = SeedRuns.failing(recorded, this::record);
-        if (Boolean.getBoolean("seeds.search")) {
-            search();
+        Set<String> wanted = names(pair -> !isExcused(pair) && !lines.contains("unreached " + pair));
+
+        Map<Long, Set<String>> reached = seeds.cover(wanted, MOST_SEEDS, this::mostPromising, seed -> {
+            Overlaps overlaps = SeedRuns.check(seed).overlaps;
+            return names(pair -> overlaps.have(pair.one(), pair.other()));
+        });
+
+        if (RecordedSeeds.areBeingRecorded()) {
+            write(reached.values());
         }
-        assertThat(failed).as("seeds with a violation").isEmpty();
-        assertThat(missing().stream().filter(pair -> !lines.contains("unreached " + pair)))
-                .as("pairs that no seed reaches. Run again with -Dseeds.search=true")
-                .isEmpty();
-        assertThat(pairs().filter(pair -> isExcused(pair) && count(pair) > 0))
+        assertThat(pairs().filter(pair -> isExcused(pair) && count(pair, reached.values()) > 0))
                 .as("pairs that the table calls impossible")
                 .isEmpty();
     }
@@ -74,15 +74,12 @@ class PairsTest {
                         subjects.subList(0, subjects.indexOf(one)).stream().map(other -> new Pair(one, other)));
     }
 
-    private void record(Simulation run) {
-        reached.put(
-                run.plan.seed,
-                pairs().filter(pair -> run.overlaps.have(pair.one(), pair.other()))
-                        .collect(Collectors.toSet()));
+    private Set<String> names(Predicate<Pair> which) {
+        return pairs().filter(which).map(Pair::toString).collect(Collectors.toSet());
     }
 
-    private long count(Pair pair) {
-        return reached.values().stream().filter(pairs -> pairs.contains(pair)).count();
+    private static long count(Pair pair, Collection<Set<String>> runs) {
+        return runs.stream().filter(pairs -> pairs.contains(pair.toString())).count();
     }
 
     private boolean isExcused(Pair pair) {
@@ -93,38 +90,30 @@ class PairsTest {
                                 .equals(Set.of(pair.one().name(), pair.other().name())));
     }
 
-    private List<Pair> missing() {
-        return pairs().filter(pair -> count(pair) == 0 && !isExcused(pair)).toList();
+    /** Returns the seed whose script promises the most missing pairs. */
+    private long mostPromising(Set<String> missing, Set<Long> tried) {
+        List<int[]> wanted = pairs().filter(pair -> missing.contains(pair.toString()))
+                .map(pair -> new int[] {subjects.indexOf(pair.one()), subjects.indexOf(pair.other())})
+                .toList();
+        // Some orders take effect only in a calm cluster, so every other search prefers a short script.
+        boolean prefersCalm = tried.size() % 2 == 0;
+        Map<Long, Double> promised = new TreeMap<>();
+        LongStream.iterate(RecordedSeeds.firstToSearch(), seed -> seed + 1)
+                .filter(seed -> !tried.contains(seed))
+                .limit(CANDIDATES)
+                .forEach(seed -> {
+                    Promise promise = promises.computeIfAbsent(seed, this::promiseOf);
+                    double overlaps = wanted.stream()
+                            .mapToInt(at -> Math.min(4, Long.bitCount(promise.seconds[at[0]] & promise.seconds[at[1]])))
+                            .sum();
+                    promised.put(seed, overlaps / (prefersCalm ? 1 + promise.steps : 1));
+                });
+        return Collections.max(promised.keySet(), Comparator.comparing(promised::get));
     }
 
-    /** Runs next the seed whose script promises the most missing pairs. It writes the table after each find, so that it may be interrupted. */
-    private void search() throws IOException {
-        long first = Seeds.one(0);
-        Map<Long, long[]> untried = new TreeMap<>();
-        LongStream.range(first, first + MOST_SEEDS).forEach(seed -> untried.put(seed, seconds(Plan.of(seed))));
-        untried.keySet().removeAll(reached.keySet());
-        for (List<Pair> missing = missing(); !missing.isEmpty() && !untried.isEmpty(); missing = missing()) {
-            List<int[]> wanted = missing.stream()
-                    .map(pair -> new int[] {subjects.indexOf(pair.one()), subjects.indexOf(pair.other())})
-                    .toList();
-            // Some orders take effect only in a calm cluster, so every other search prefers a short script.
-            boolean prefersCalm = untried.size() % 2 == 0;
-            Map<Long, Double> promised = new TreeMap<>();
-            untried.forEach((seed, times) -> {
-                double overlaps = wanted.stream()
-                        .mapToInt(at -> Math.min(4, Long.bitCount(times[at[0]] & times[at[1]])))
-                        .sum();
-                promised.put(
-                        seed,
-                        overlaps / (prefersCalm ? 1 + Plan.of(seed).script().size() : 1));
-            });
-            long best = Collections.max(promised.keySet(), Comparator.comparing(promised::get));
-            untried.remove(best);
-            System.out.println(missing.size() + " pairs are missing, such as " + missing.get(0) + ". Next: " + best);
-            SeedRuns.failing(LongStream.of(best), this::record);
-            write();
-        }
-        write();
+    private Promise promiseOf(long seed) {
+        Plan plan = Plan.of(seed);
+        return new Promise(seconds(plan), plan.script().size());
     }
 
     /** Guesses for each subject in which seconds it is in effect, with one bit for each second. */
@@ -159,35 +148,17 @@ class PairsTest {
         return bits;
     }
 
-    /** Keeps few seeds: again and again the one that adds the most pairs. */
-    private void write() throws IOException {
-        Set<Pair> left = new HashSet<>();
-        reached.values().forEach(left::addAll);
-        Set<Long> kept = new TreeSet<>();
-        while (!left.isEmpty()) {
-            long best = Collections.max(
-                    reached.keySet(),
-                    Comparator.comparing(
-                            seed -> Sets.intersection(left, reached.get(seed)).size()));
-            kept.add(best);
-            left.removeAll(reached.get(best));
-        }
+    private void write(Collection<Set<String>> runs) throws IOException {
         List<String> text = new ArrayList<>(
-                lines.stream().takeWhile(line -> !line.startsWith(SEEDS)).toList());
-        Iterables.partition(kept, 20)
-                .forEach(some ->
-                        text.add(SEEDS + some.stream().map(String::valueOf).collect(Collectors.joining(" "))));
-        text.add("");
+                lines.stream().takeWhile(line -> !line.endsWith(END_OF_ROW)).toList());
         for (Enum<?> one : subjects) {
             StringBuilder row = new StringBuilder("%-19s".formatted(one));
             for (Enum<?> other : subjects.subList(0, subjects.indexOf(one))) {
                 Pair pair = new Pair(one, other);
-                long seeds = kept.stream()
-                        .filter(seed -> reached.get(seed).contains(pair))
-                        .count();
+                long seeds = count(pair, runs);
                 row.append(seeds > 0 ? Long.toString(Math.min(9, seeds)) : isExcused(pair) ? "-" : "?");
             }
-            text.add(row + "\\");
+            text.add(row + END_OF_ROW);
         }
         Files.write(TABLE, text);
     }

@@ -2,15 +2,16 @@ package io.keplerfs.sim.whole;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Sets;
 import io.keplerfs.nio.AllowedDifference;
 import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.paths.Round;
 import io.keplerfs.sim.paths.Theme;
+import io.keplerfs.sim.recorded.RecordedSeeds;
 import java.util.EnumSet;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -23,6 +24,10 @@ class PathsModelTest {
             AllowedDifference.MAP,
             AllowedDifference.LINKS);
 
+    private static final Set<String> FAULTS =
+            Set.of("kill of a caller", "stall of a caller", "lost request of a caller", "lost response of a caller");
+    private static final long MOST_SEEDS = 1_000;
+
     @Test
     void racingCallersSeeADirectory() {
         Seeds.each(
@@ -30,53 +35,39 @@ class PathsModelTest {
                 seed -> assertThat(PathsSimulation.run(seed).world.violations).isEmpty());
     }
 
-    @Test
-    void aListingThatCompletesAMoveMayBringItsDirectoryBack() {
-        PathsWorkload run = PathsSimulation.run(31_605_355_365L);
-
-        assertThat(run.world.violations).isEmpty();
-        assertThat(needs(run, AllowedDifference.DIRECTORY_RACE)).isTrue();
-    }
-
-    @Test
-    void aMoveWhoseCopyIsOverwrittenMayStayInDoubt() {
-        assertThat(PathsSimulation.run(31_605_355_376L).world.violations).isEmpty();
-    }
-
-    @Test
-    void aPatchMayFailForTheFirstClaimOfAMoveThatSucceedsLater() {
-        assertThat(PathsSimulation.run(31_605_355_476L).world.violations).isEmpty();
-    }
-
     /** A row that no history needs would only make the model looser than the product. */
     @Test
     @Tag("long")
     @Tag("busy")
     @Tag("seeds")
+    @Tag("recorded")
     void theManualHasEveryDifferenceFromADiskAndNoOther() {
         Set<AllowedDifference> unneeded = EnumSet.complementOf(EnumSet.copyOf(WITHOUT_CALLS));
-        Map<String, Long> counts = new TreeMap<>();
-        Seeds.each(Seeds.count(100), seed -> {
+        unneeded.remove(AllowedDifference.MOVE_RACE);
+        Set<String> cases = new TreeSet<>(FAULTS);
+        unneeded.forEach(row -> cases.add(row.name()));
+        RecordedSeeds.of(getClass(), "differences").each(Seeds.count(100), cases, MOST_SEEDS, seed -> {
             PathsWorkload run = PathsSimulation.run(seed);
             assertThat(run.world.violations).isEmpty();
-            run.world.counts.forEach((event, count) -> counts.merge(event, count, Long::sum));
-            unneeded.removeIf(row -> needs(run, row));
+            Set<String> reached = new TreeSet<>(Sets.intersection(FAULTS, run.world.counts.keySet()));
+            unneeded.removeIf(row -> needs(run, row) && reached.add(row.name()));
+            return reached;
         });
-        if (Seeds.areFixed()) {
-            // The race of a move is rare among drawn jobs.
-            for (long seed = 0; seed < 300 && unneeded.contains(AllowedDifference.MOVE_RACE); seed++) {
-                PathsWorkload run = PathsSimulation.run(seed, Optional.of(Theme.PUBLISHING));
-                assertThat(run.world.violations).isEmpty();
-                unneeded.removeIf(row -> needs(run, row));
-            }
-            assertThat(unneeded).as("differences that no seed has shown").isEmpty();
-            assertThat(counts)
-                    .containsKeys(
-                            "kill of a caller",
-                            "stall of a caller",
-                            "lost request of a caller",
-                            "lost response of a caller");
-        }
+    }
+
+    /** The race of a move is rare among drawn jobs. */
+    @Test
+    @Tag("long")
+    @Tag("busy")
+    @Tag("recorded")
+    void theManualNeedsTheRaceOfAMove() {
+        Set<String> race = Set.of(AllowedDifference.MOVE_RACE.name());
+        RecordedSeeds.of(getClass(), "move-race")
+                .cover(race, MOST_SEEDS, RecordedSeeds.Search.inOrder(any -> true), seed -> {
+                    PathsWorkload run = PathsSimulation.run(seed, Optional.of(Theme.PUBLISHING));
+                    assertThat(run.world.violations).as("seed %d", seed).isEmpty();
+                    return needs(run, AllowedDifference.MOVE_RACE) ? race : Set.of();
+                });
     }
 
     private static boolean needs(PathsWorkload run, AllowedDifference row) {

@@ -1,13 +1,12 @@
 package io.keplerfs.sim.whole;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.PatchedCode;
-import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.paths.Round;
 import io.keplerfs.sim.paths.Theme;
+import io.keplerfs.sim.recorded.RecordedSeeds;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -15,17 +14,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Proves that the {@link PathsWorkload} finds the faults that the file system once had, or could have. Any change of its calls to the
- * cluster gives each seed another run. So no seed is recorded, and each search begins at 0.
- */
+/** Proves that the {@link PathsWorkload} finds the faults that the file system once had, or could have. */
 @Tag("long")
 @Tag("busy")
 @Isolated
 class PlantedPathBugsTest {
-    private static final long MOST_SEEDS = Long.getLong("seeds.most", 300);
+    private static final long MOST_SEEDS = 2_000;
 
     /** A theme shortens the search. The bugs without one must be found by the seeds that every run has. */
     static List<Arguments> bugs() {
@@ -45,23 +42,41 @@ class PlantedPathBugsTest {
                 Arguments.of("lost-lock-overwrites", Theme.FILE_LOCK));
     }
 
-    /** {@code -Dbug=REGEX} runs only some of the bugs. */
     @ParameterizedTest
     @MethodSource("bugs")
+    @Tag("recorded")
     void aPlantedBugIsFound(String bug, @Nullable Theme theme) {
-        assumeTrue(bug.matches(System.getProperty("bug", ".*")));
-        PatchedCode planted = Patch.named(bug).plant().inPlace();
+        hunt(RecordedSeeds.of(getClass(), bug), Patch.named(bug).plant().inPlace(), theme);
+    }
 
-        long found = Seeds.search(bug, MOST_SEEDS, seed -> {
+    /**
+     * Each patch takes a rare outcome out of the model, so its seed proves that the product has that outcome. It runs in a copy, because
+     * the JVM cannot swap the records of the model back.
+     */
+    @ParameterizedTest
+    @CsvSource({
+        "completed-move-brings-no-directory-back,",
+        "overwritten-copy-leaves-no-doubt,",
+        "successful-move-has-one-claim,"
+    })
+    @Tag("recorded")
+    void theModelNeedsEachOfItsRareOutcomes(String patch, @Nullable Theme theme) {
+        hunt(RecordedSeeds.of(getClass(), patch), Patch.named(patch).plant(), theme);
+    }
+
+    /** The recorded seed fails with the patch, and passes without it. */
+    private static void hunt(RecordedSeeds seeds, PatchedCode planted, @Nullable Theme theme) {
+        seeds.hunt(MOST_SEEDS, seed -> {
             List<String> violations = planted.call(() -> violations(seed, theme)).stream()
                     .filter(text -> !text.startsWith(Round.UNDECIDED))
                     .toList();
-            return violations.isEmpty() || violations(seed, theme).isEmpty() ? violations : List.of();
+            if (!violations.isEmpty()) {
+                assertThat(violations(seed, theme))
+                        .as("seed %d without the bug", seed)
+                        .isEmpty();
+            }
+            return violations;
         });
-
-        assertThat(found)
-                .as("the first seed that fails with the bug, and passes without it")
-                .isNotNegative();
     }
 
     private static List<String> violations(long seed, @Nullable Theme theme) {

@@ -46,6 +46,18 @@ final class SeedRuns {
         return failed;
     }
 
+    /** Runs one drawn plan, and fails with the command that replays it if it has a violation. */
+    static Simulation check(long seed) {
+        Simulation run = new Simulation(Plan.of(seed));
+        List<String> violations = run.run();
+        if (!violations.isEmpty()) {
+            writeStory(run);
+            throw new AssertionError(
+                    "replay with -Plong -Dtest='WorldTest#drawnPlans*' -Dseed=" + seed + "\n" + violations.get(0));
+        }
+        return run;
+    }
+
     private static void writeStory(Simulation run) {
         List<String> lines = new ArrayList<>(List.of(run.plan.toString()));
         lines.addAll(run.world.story);

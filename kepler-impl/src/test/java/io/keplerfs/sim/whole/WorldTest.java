@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Sets;
 import io.keplerfs.sim.Seeds;
+import io.keplerfs.sim.recorded.RecordedSeeds;
 import java.util.Set;
 import java.util.function.LongFunction;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,6 +21,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("long")
 @Tag("busy")
 class WorldTest {
+    private static final long MOST_SEEDS = 50;
+
     @Test
     @Tag("gate")
     @Tag("seeds")
@@ -65,15 +69,21 @@ class WorldTest {
     @Test
     @Tag("promise")
     @Tag("seeds")
+    @Tag("recorded")
     void clustersThatMeetBecomeOneAndLoseNothing() {
-        check(2, seed -> Plan.quiet(seed).nodes(3, 1 + (int) (seed % 3)).with(Order.MERGE, Fault.CRASH));
+        check(
+                "merge",
+                2,
+                seed -> Plan.quiet(seed).nodes(3, 1 + (int) (seed % 3)).with(Order.MERGE, Fault.CRASH));
     }
 
     @Test
     @Tag("gate")
     @Tag("seeds")
+    @Tag("recorded")
     void nothingEndsWithTheMembersWithoutData() {
         check(
+                "members-without-data",
                 1,
                 seed -> Plan.quiet(seed)
                         .with(Feature.NON_OWNERS, Feature.FAST_WRITES, Feature.SETTINGS)
@@ -83,16 +93,22 @@ class WorldTest {
     @Test
     @Tag("gate")
     @Tag("seeds")
+    @Tag("recorded")
     void noCopyOfADiskLosesAnAcknowledgedWrite() {
-        check(3, seed -> Plan.quiet(seed).with(Fault.ROLLBACK, Fault.TWIN, Feature.CONDITIONS, Feature.FAST_WRITES));
+        check(
+                "copied-disks",
+                3,
+                seed -> Plan.quiet(seed).with(Fault.ROLLBACK, Fault.TWIN, Feature.CONDITIONS, Feature.FAST_WRITES));
     }
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3})
     @Tag("gate")
     @Tag("seeds")
+    @Tag("recorded")
     void nodesAreUpdatedAndGoBackWithoutLoss(int release) {
         check(
+                "update-" + release,
                 1,
                 seed -> Plan.quiet(seed)
                         .from(Plan.OLD_RELEASES.get(release))
@@ -104,14 +120,17 @@ class WorldTest {
         Seeds.each(Seeds.count(3), seed -> assertThat(sumOf(seed)).isNotZero().isEqualTo(sumOf(seed)));
     }
 
-    /** With the fixed seeds, each fault and order of a short plan must really take effect. */
-    private static void check(int seeds, LongFunction<Plan> plans) {
-        Set<Enum<?>> missed = Sets.newHashSet(Iterables.concat(plans.apply(0).faults, plans.apply(0).orders));
-        Seeds.each(Seeds.count(seeds), seed -> {
+    /** With the fixed and the recorded seeds, each fault and order of a short plan must really take effect. */
+    private static void check(String name, int count, LongFunction<Plan> plans) {
+        Set<Enum<?>> subjects = Sets.newHashSet(Iterables.concat(plans.apply(0).faults, plans.apply(0).orders));
+        RecordedSeeds.of(WorldTest.class, name).each(Seeds.count(count), names(subjects), MOST_SEEDS, seed -> {
             Overlaps reached = Simulation.check(plans.apply(seed)).overlaps;
-            missed.removeIf(subject -> !Seeds.areFixed() || reached.have(subject, subject));
+            return names(Sets.filter(subjects, subject -> reached.have(subject, subject)));
         });
-        assertThat(missed).as("faults and orders that never took effect").isEmpty();
+    }
+
+    private static Set<String> names(Set<Enum<?>> subjects) {
+        return subjects.stream().map(Enum::name).collect(Collectors.toSet());
     }
 
     private static long sumOf(long seed) {
