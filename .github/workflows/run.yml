@@ -1,8 +1,9 @@
-# Runs .ci/run. Each push gets the gate. Everything runs each night, and before a release.
+# Runs .ci/run. Each push gets the gate. Everything runs each night, and before a release. Each night also has 500 fresh plans.
 name: Run
 on:
   schedule:
     - cron: "17 2 * * *"
+    - cron: "47 2 * * *"
   workflow_dispatch:
     inputs:
       groups: { type: string, default: all, description: The arguments of .ci/run }
@@ -44,4 +45,4 @@ jobs:
           init-shell: none
       - run: bash .ci/run $ARGUMENTS
         env:
-          ARGUMENTS: ${{ github.event_name == 'schedule' && 'all' || inputs.groups }}
+          ARGUMENTS: ${{ github.event.schedule == '47 2 * * *' && 'plans' || github.event_name == 'schedule' && 'all' || inputs.groups }}
