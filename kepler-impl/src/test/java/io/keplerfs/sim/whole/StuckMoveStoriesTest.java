@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.PatchedCode;
@@ -257,6 +258,9 @@ class StuckMoveStoriesTest {
         DiskContent snapshot = story.node(2).diskContent.copy();
         story.put(0, "later", "than the snapshot");
         story.world.pass(Duration.ofSeconds(15));
+        // The node must not get ready before it is put back.
+        story.world.world.network().gate =
+                (from, to, kind) -> from.equals(story.node(2).id()) && kind == MessageKind.SYNC_PULL.code();
         story.add().fillUpTo(NO_ROOM);
         story.within(Duration.ofSeconds(30), () -> known(story, 0).next().isPresent());
         // A withdrawal is listed under an id that no member has.
@@ -269,6 +273,7 @@ class StuckMoveStoriesTest {
         story.restart(2);
         story.world.pass(Duration.ofSeconds(90));
         assertThat(story.health(0).reason()).contains("kepler force-view --survivors n1,n2,n3,n4");
+        story.world.world.network().gate = (from, to, kind) -> false;
         story.store(3).foreignBytes = 0;
 
         story.world.await(story.views(0)
