@@ -175,6 +175,11 @@ public final class EmbeddedCluster
         return new RegisterStandIns(node.loop(), services.buckets, node.views()::level);
     }
 
+    /** Starts to look for changes of buckets that this node has missed. Called once, on the loop. */
+    public void startBucketCopies() {
+        services.bucketCopies.start();
+    }
+
     /** Starts the work on what earlier runs left. Called once, on the loop. */
     public void start() {
         services.fastWrites.start();

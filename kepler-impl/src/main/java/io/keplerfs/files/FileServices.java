@@ -9,6 +9,7 @@ import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.files.commit.AgreedDate;
 import io.keplerfs.files.commit.BucketChanges;
+import io.keplerfs.files.commit.BucketRecordCopies;
 import io.keplerfs.files.commit.BucketRemoval;
 import io.keplerfs.files.commit.FileCommit;
 import io.keplerfs.files.commit.HistoryWriter;
@@ -80,6 +81,7 @@ public final class FileServices {
     final RunningUploads uploads;
     final HistoryReader historyReader;
     final HistoryWriter historyWriter;
+    final BucketRecordCopies bucketCopies;
     final BucketChanges bucketChanges;
     final BucketRemoval bucketRemoval;
     final FileCommitter files;
@@ -133,7 +135,8 @@ public final class FileServices {
         uploads = new RunningUploads(node, clock);
         date = new AgreedDate(loop, node.rpc(), views);
         historyWriter = new HistoryWriter(loop, date, committer, historyReader, uploads, views::level);
-        bucketChanges = new BucketChanges(node, clock, buckets, committer, otherNodes);
+        bucketCopies = new BucketRecordCopies(loop, node.store(), views, registers);
+        bucketChanges = new BucketChanges(node, clock, buckets, bucketCopies, committer, otherNodes);
 
         bucketRemoval = new BucketRemoval(node, buckets, bucketChanges, committer);
         conflicts = new ConflictStore(node, registerReader, versions, committer, events);

@@ -31,6 +31,7 @@
  * versions EmbeddedVersions → HistoryReader, VersionLister; HistoryWriter (removals, notes, and pages of older versions)
  *
  * buckets  EmbeddedCluster → BucketChanges (commits, and tells all nodes) → BucketCatalog (the cache of each node)
+ *   copies     → BucketRecordCopies (the records on the disk of every member)
  *   delete     → BucketRemoval → later DeletedBucketSweep
  *
  * quotas   FilePut, ChunkedPut → QuotaGuard; EmbeddedQuotas → UsageReports (package usage)

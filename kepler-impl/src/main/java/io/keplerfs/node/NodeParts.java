@@ -449,6 +449,7 @@ public final class NodeParts {
                 compression::start,
                 antiEntropy::start,
                 lostRegisters::start,
+                cluster::startBucketCopies,
                 new DamagedRegisters(loop, store, registers, lostRegisters)::start);
         OwnershipChange change = new OwnershipChange(views, transfer, antiEntropy, handover, drain, former);
         return new Repair(context, change, audit, server, missing, jobs);

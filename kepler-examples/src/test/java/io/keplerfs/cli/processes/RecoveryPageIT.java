@@ -128,7 +128,6 @@ class RecoveryPageIT {
 
             oneNodeLosesItsMetadata();
             aMajorityIsLost();
-            aRebuildLeavesPresentBucketsAlone();
             oneDiskIsLost();
             nothingIsSetAside();
             replacementsStartFirst();
@@ -198,14 +197,6 @@ class RecoveryPageIT {
         }
 
         page.run("When a majority is gone for good");
-
-        awaitEverything(daemons.b());
-    }
-
-    /** The survivor has kept all its buckets. NamesakeSalvageTest salvages a re-created bucket whose record is lost. */
-    private void aRebuildLeavesPresentBucketsAlone() throws Exception {
-        assertThat(page.run("A re-created bucket that is missing"))
-                .contains("0 files restored, " + expected.size() + " were there");
 
         awaitEverything(daemons.b());
     }

@@ -8,6 +8,7 @@ import io.keplerfs.cluster.register.value.Delta;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.WriteHistory;
 import io.keplerfs.spi.Ballot;
+import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.values.VersionId;
 import java.util.Arrays;
@@ -165,6 +166,12 @@ public final class Acceptor {
                 source.value(),
                 history.encode(),
                 RegisterValue.listedBytes(source.value()));
+    }
+
+    /** The row of an owner that has accepted this value and no other, to {@linkplain #merge merge} a value that was read. */
+    public static RegisterRow chosen(RegisterKey key, Ballot ballot, RegisterValue value) {
+        RegisterRow empty = new RegisterRow(key, Ballot.ZERO, Ballot.ZERO, new byte[0], new byte[0]);
+        return accept(empty, ballot, Ballot.ZERO, value, value.encode()).row();
     }
 
     /** Whether the owner has promised a ballot above this one, and has not voted for this one. */

@@ -20,6 +20,9 @@ public interface OwnerLookup {
      */
     String VIEW_BUCKET = DigestCell.UNPLACED_BUCKET;
 
+    /** The reserved bucket with the records of buckets. Every member keeps its registers, also if it does not own them. */
+    String BUCKET_RECORDS = "$buckets";
+
     /**
      * Returns the owners of the register that this node knows of now. They depend on the bucket and the shard, not on
      * the key. Thread-safe.

@@ -3,6 +3,7 @@ package io.keplerfs.cluster.view;
 import io.keplerfs.base.async.Thresholds;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.OwnerLookup;
 import io.keplerfs.cluster.ring.Ring;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
@@ -31,7 +32,7 @@ public final class FormerClusterRows {
     private static final String PAGES = "former rows";
 
     /** The reserved bucket with the records of buckets. Its name sorts before all others, so its registers begin the pages. */
-    private static final String BUCKET_RECORDS = "$buckets";
+    private static final String BUCKET_RECORDS = OwnerLookup.BUCKET_RECORDS;
 
     private FormerClusterRows() {}
 

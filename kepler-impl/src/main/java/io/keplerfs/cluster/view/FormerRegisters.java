@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Times;
+import io.keplerfs.cluster.register.OwnerLookup;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.ring.Ring;
 import io.keplerfs.spi.Ballot;
@@ -28,7 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Frees the registers of partitions that this node no longer owns, and the rows that it has set aside. Confined to the loop.
+ * Frees the registers of partitions that this node no longer owns, and the rows that it has set aside. The
+ * {@linkplain OwnerLookup#BUCKET_RECORDS records of buckets} stay. Confined to the loop.
  *
  * <p>A register goes when a majority of its owners, and each one that can be reached, shows its accepted ballot or a later one. If all
  * owners answer and none does, no comparison will ever bring it to them. It is a write that never happened, or the owners have lost
@@ -170,6 +172,7 @@ public final class FormerRegisters {
 
         private CompletableFuture<Void> free(List<RegisterRow> rows) {
             Map<String, List<RegisterRow>> byBucket = rows.stream()
+                    .filter(row -> !row.key().bucket().equals(OwnerLookup.BUCKET_RECORDS))
                     .collect(Collectors.groupingBy(row -> row.key().bucket(), TreeMap::new, Collectors.toList()));
             return loop.forEach(
                     List.copyOf(byBucket.values()),

@@ -3,6 +3,7 @@ package io.keplerfs.cluster.view;
 import io.keplerfs.base.async.Thresholds;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.OwnerLookup;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
@@ -27,7 +28,8 @@ import org.slf4j.LoggerFactory;
  *   <li>A member keeps all its registers in a forced view, when its drain is cancelled, when another member is lost and when
  *       it has missed a move, because their owners may be gone.
  *   <li>Any other node removes the registers of the partitions that it gains. Its present stage needs none of them, and their
- *       owners have them since the view settled that moved them. A node that was no member before sets them aside.
+ *       owners have them since the view settled that moved them. A node that was no member before sets them aside. A member keeps its
+ *       {@linkplain OwnerLookup#BUCKET_RECORDS records of buckets}, whose tombstones are never removed.
  * </ul>
  */
 final class StoredOwnership {
@@ -178,6 +180,7 @@ final class StoredOwnership {
         }
         page.rows().stream()
                 .map(RegisterRow::key)
+                .filter(key -> setsAside || !key.bucket().equals(OwnerLookup.BUCKET_RECORDS))
                 .forEach(setsAside ? tables::setAsideRegister : tables::removeRegister);
         return page.next();
     }

@@ -56,8 +56,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates and changes buckets, and tells the other nodes, which would otherwise trust their caches for some seconds.
- * Thread-safe.
+ * Creates and changes buckets, and tells the other nodes, which would otherwise trust their caches for some seconds. A member
+ * confirms a change when it has stored its {@linkplain BucketRecordCopies copy}. Thread-safe.
  *
  * <pre>
  * BUCKET_CHANGED   text bucket | bytes value of its register | long time of a ballot      answer: long time of a later ballot
@@ -85,6 +85,7 @@ public final class BucketChanges {
     private final NodeContext node;
     private final HybridClock clock;
     private final BucketCatalog buckets;
+    private final BucketRecordCopies copies;
     private final ManifestCommitter committer;
     private final Supplier<Set<NodeId>> peers;
     private final WriteTurns turns;
@@ -98,24 +99,30 @@ public final class BucketChanges {
             NodeContext node,
             HybridClock clock,
             BucketCatalog buckets,
+            BucketRecordCopies copies,
             ManifestCommitter committer,
             Supplier<Set<NodeId>> peers) {
         this.node = node;
         this.clock = clock;
         this.buckets = buckets;
+        this.copies = copies;
         this.committer = committer;
         this.peers = peers;
         this.count = new BucketCount(node.loop(), node.registerReader(), buckets, BucketCount.MAX_BUCKETS);
         this.turns = new WriteTurns(node.loop());
         node.rpc().serve(MessageKind.BUCKET_CHANGED, (from, head, body, responder) -> {
-            buckets.hear(head.text(), RegisterValue.decode(head.bytes()));
-            ballotAbove(head.int64()).whenComplete((time, failure) -> {
-                if (time == null) {
-                    responder.fail("this node makes no ballots: " + failure);
-                } else {
-                    responder.respond(new WireWriter().int64(time).toMessage());
-                }
-            });
+            String name = head.text();
+            RegisterValue value = RegisterValue.decode(head.bytes());
+            buckets.hear(name, value);
+            ballotAbove(head.int64())
+                    .thenCombine(copies.keep(name, value), (time, kept) -> time)
+                    .whenComplete((time, failure) -> {
+                        if (time == null) {
+                            responder.fail("this node makes no ballots: " + failure);
+                        } else {
+                            responder.respond(new WireWriter().int64(time).toMessage());
+                        }
+                    });
         });
     }
 
@@ -423,7 +430,9 @@ public final class BucketChanges {
                                     tellAgain(other, message, BucketCatalog.CACHE_TIME);
                                     return false;
                                 }))
-                .thenApply(ended -> awaited.isEmpty() ? Optional.of(Collections.max(times)) : Optional.empty());
+                .thenCombine(
+                        copies.keep(name, value),
+                        (told, kept) -> awaited.isEmpty() ? Optional.of(Collections.max(times)) : Optional.empty());
     }
 
     /** A node that was only paused would otherwise follow its cache for the rest of this time. */

@@ -10,6 +10,7 @@ import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.OwnerLookup;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.text.S3Notes;
@@ -51,7 +52,7 @@ public record BucketRecord(
         boolean isClosing,
         Quota quota) {
     /** Reserved bucket with one register per bucket. It has one shard. */
-    public static final String BUCKETS = "$buckets";
+    public static final String BUCKETS = OwnerLookup.BUCKET_RECORDS;
     /** Reserved bucket with one register per access key. It has one shard. */
     public static final String KEYS = "$keys";
     /** The shards of reserved buckets, and of buckets that were created below format level 3. */

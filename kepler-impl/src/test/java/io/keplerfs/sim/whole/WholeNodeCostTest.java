@@ -147,10 +147,13 @@ class WholeNodeCostTest {
     @ValueSource(ints = {4, 12, 36})
     void aJoinCostsAFewRequestsPerNode(int size) {
         Cluster cluster = new Cluster(size, 0);
+        long withJoin = cluster.of(Cluster::add).requests();
         long idle = cluster.of(nothing -> {}).requests();
-        long join = cluster.of(Cluster::add).requests() - idle * (size + 1) / size;
-        System.out.println(size + " nodes: " + idle + " requests while idle, and " + join + " more for a join");
+        long join = withJoin - idle;
+        System.out.println(
+                size + " nodes and a new one: " + idle + " requests while idle, and " + join + " more for a join");
 
-        assertThat(join).isLessThan(20L * size);
+        // The new member also scans the records of buckets, and reads the only one, at their owners.
+        assertThat(join).isLessThan(20L * size + 2 * World.REPLICATION);
     }
 }
