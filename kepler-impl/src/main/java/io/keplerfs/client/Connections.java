@@ -40,6 +40,9 @@ final class Connections implements AutoCloseable {
 
     private static final int MAX_IDLE = 64;
 
+    /** OkHttp repeats a request after a 503 with {@code Retry-After: 0} even if its retries are off. It gets the header under this name. */
+    static final String RETRY_AFTER = "Hidden-Retry-After";
+
     private final OkHttpClient client;
     private final GatewayClock clock;
 
@@ -158,6 +161,13 @@ final class Connections implements AutoCloseable {
 
     private static Response connected(Interceptor.Chain chain) throws IOException {
         Attempt.of(chain.request()).markConnected();
-        return chain.proceed(chain.request());
+        Response response = chain.proceed(chain.request());
+        String pause = response.header("Retry-After");
+        return pause == null
+                ? response
+                : response.newBuilder()
+                        .removeHeader("Retry-After")
+                        .header(RETRY_AFTER, pause)
+                        .build();
     }
 }

@@ -171,7 +171,7 @@ record ProblemResponse(boolean fromGateway, String type, String detail) {
 
     private static Duration retryAfter(Response response) {
         try {
-            int seconds = Integer.parseInt(String.valueOf(response.header("Retry-After")));
+            int seconds = Integer.parseInt(String.valueOf(response.header(Connections.RETRY_AFTER)));
             return Duration.ofSeconds(Math.max(0, Math.min(seconds, MAX_RETRY_SECONDS)));
         } catch (NumberFormatException absentOrDate) {
             return Duration.ofSeconds(1);

@@ -58,6 +58,9 @@ class FailOverTest {
             .onResponseStart(new SocketEffect.CloseSocket())
             .build();
 
+    private static final MockResponse AGAIN_AT_ONCE =
+            new MockResponse.Builder().code(503).addHeader("Retry-After", 0).build();
+
     private final GatewaysOnLoopback gateways = new GatewaysOnLoopback(2);
 
     @AfterEach
@@ -308,6 +311,31 @@ class FailOverTest {
         assertThat(second.getHeaders().get("X-Kepler-First-Attempt")).isNull();
         assertThat(second.getHeaders().get("If-None-Match")).isEqualTo("*");
         assertThat(second.getBody().utf8()).isEqualTo("hello");
+    }
+
+    /** OkHttp would repeat the request by itself, and the second one would claim to be the first too. */
+    @Test
+    void anAppendThatAProxyWantsAgainAtOnceIsRepeatedAsARetry() throws Exception {
+        gateways.b().close();
+        gateways.a().enqueue(AGAIN_AT_ONCE);
+        gateways.a().enqueue(stored().build());
+
+        gateways.reports().append("q3", new ByteArrayInputStream(new byte[5]), PutOptions.defaults());
+
+        RecordedRequest first = request(gateways.a());
+        RecordedRequest second = request(gateways.a());
+        assertThat(second.getHeaders().get("X-Kepler-Version-Id"))
+                .isEqualTo(first.getHeaders().get("X-Kepler-Version-Id"));
+        assertThat(second.getHeaders().get("X-Kepler-First-Attempt")).isNull();
+    }
+
+    @Test
+    void aRequestThatMustNotBeRepeatedIsSentOnceAlthoughAProxyWantsItAgain() {
+        gateways.a().enqueue(AGAIN_AT_ONCE);
+        gateways.a().enqueue(new MockResponse.Builder().code(204).build());
+
+        assertThatThrownBy(() -> gateways.cluster.deleteBucket("reports")).isInstanceOf(IndeterminateException.class);
+        assertThat(gateways.a().getRequestCount()).isOne();
     }
 
     @Test
