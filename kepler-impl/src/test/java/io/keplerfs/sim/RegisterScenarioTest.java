@@ -98,6 +98,12 @@ class RegisterScenarioTest {
         for (int i = 1; i <= 100; i++) {
             cluster.put(4, i);
         }
+        // The owners have the write in their memory until they restart.
+        for (int owner = 1; owner <= 3; owner++) {
+            cluster.node(owner).crash();
+            cluster.node(owner).restart();
+        }
+        cluster.pass(Duration.ofMillis(20));
         return cluster.await(cluster.at(5).change(KEY, id, true, change, false, TIMEOUT));
     }
 

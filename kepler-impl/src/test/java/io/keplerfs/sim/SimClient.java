@@ -252,8 +252,7 @@ final class SimClient {
         return switch (call.kind) {
             case PUT -> ChangeFunction.overwriteWith(write.payload());
             case ERASE -> ChangeFunction.toTombstone(new byte[0]);
-            case SWAP ->
-                current -> current.id().equals(call.base) ? write : new ChangeFunction.Refuse("is " + current.id());
+            case SWAP -> SimCluster.onlyOn(call.base, write);
             case FENCED ->
                 current -> current.fence() <= call.token
                         ? new ChangeFunction.Write(write.payload(), false, call.token)

@@ -121,8 +121,21 @@ final class SimCluster {
     }
 
     static ChangeFunction swap(int base, int version) {
-        return current ->
-                current.id().equals(version(base)) ? written(version) : new ChangeFunction.Refuse("it is " + current);
+        return onlyOn(version(base), written(version));
+    }
+
+    static ChangeFunction onlyOn(VersionId base, ChangeFunction.Write write) {
+        return new ChangeFunction() {
+            @Override
+            public Decision apply(RegisterValue current) {
+                return current.id().equals(base) ? write : new Refuse("it is " + current);
+            }
+
+            @Override
+            public boolean namesItsBase() {
+                return true;
+            }
+        };
     }
 
     static ChangeFunction.Write written(int version) {

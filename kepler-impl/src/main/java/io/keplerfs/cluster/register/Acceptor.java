@@ -5,6 +5,7 @@ import io.keplerfs.cluster.register.RegisterAnswer.Found;
 import io.keplerfs.cluster.register.RegisterAnswer.Promised;
 import io.keplerfs.cluster.register.RegisterAnswer.Refused;
 import io.keplerfs.cluster.register.value.Delta;
+import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.WriteHistory;
 import io.keplerfs.spi.Ballot;
@@ -99,6 +100,27 @@ public final class Acceptor {
                 || (row.accepted().compareTo(base) <= 0
                         && history.fence() <= value.fence()
                         && !history.remembers(value.id()));
+    }
+
+    /**
+     * Whether an accept would succeed although its write may have skipped the prepare round, as a young unconditional one does.
+     *
+     * @param onOwnPromise whether only the proposer's own node has promised the ballot
+     */
+    static boolean mayLackPrepare(RegisterRow row, Ballot ballot, boolean onOwnPromise, RegisterValue value) {
+        long age =
+                ballot.time() - HybridClock.stamp(value.id().notBeforeMillis().orElse(0));
+        return (onOwnPromise || value.overwrittenAt() == ballot.time())
+                && Math.abs(age) <= HybridClock.stamp(Registers.NEW.toMillis())
+                && ballot.compareTo(highestBallot(row)) > 0;
+    }
+
+    /** Refuses a write that this owner has accepted before. It promises a higher ballot, so a late accept gets an ordinary refusal. */
+    static Step refuseRepetition(RegisterRow row, Ballot ballot) {
+        Ballot above = new Ballot(ballot.time() + 1, ballot.node());
+        return Step.to(
+                new RegisterRow(row.key(), above, row.accepted(), row.value(), row.memory(), row.listedBytes()),
+                new RegisterAnswer.Repeated());
     }
 
     /** Makes the value of a delta. A ballot has only one value, and the checksum finds a base that was damaged on either side. */

@@ -10,6 +10,8 @@ import io.keplerfs.cluster.register.RegisterAnswer.Behind;
 import io.keplerfs.cluster.register.RegisterAnswer.Each;
 import io.keplerfs.cluster.register.RegisterAnswer.Found;
 import io.keplerfs.cluster.register.RegisterAnswer.Held;
+import io.keplerfs.cluster.register.RegisterAnswer.Promised;
+import io.keplerfs.cluster.register.RegisterAnswer.Recalled;
 import io.keplerfs.cluster.register.RegisterAnswer.Stale;
 import io.keplerfs.cluster.register.RegisterAnswer.Stamped;
 import io.keplerfs.cluster.register.RegisterAnswer.Unfit;
@@ -19,7 +21,9 @@ import io.keplerfs.cluster.register.RegisterRequest.BulkQuery;
 import io.keplerfs.cluster.register.RegisterRequest.ListKeys;
 import io.keplerfs.cluster.register.RegisterRequest.Prepare;
 import io.keplerfs.cluster.register.RegisterRequest.Query;
+import io.keplerfs.cluster.register.RegisterRequest.Recall;
 import io.keplerfs.cluster.register.RegisterRequest.StampedAfter;
+import io.keplerfs.cluster.register.value.OlderWrites;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
@@ -53,7 +57,19 @@ public record AcceptorServer(
         OwnershipStageGate gate,
         ReplacedValueListener listener,
         BiPredicate<RegisterKey, RegisterValue> hides,
-        Optional<Feeds> feeds) {
+        Optional<Feeds> feeds,
+        OlderWrites olderWrites) {
+    /** Begins with an empty memory of older writes. */
+    public AcceptorServer(
+            Rpc rpc,
+            Store store,
+            OwnershipStageGate gate,
+            ReplacedValueListener listener,
+            BiPredicate<RegisterKey, RegisterValue> hides,
+            Optional<Feeds> feeds) {
+        this(rpc, store, gate, listener, hides, feeds, new OlderWrites());
+    }
+
     /** What an owner needs to serve change feeds. */
     public record Feeds(Run run, FeedWakeups wakeups) {}
 
@@ -69,6 +85,7 @@ public record AcceptorServer(
                 MessageKind.PREPARE,
                 MessageKind.ACCEPT,
                 MessageKind.QUERY,
+                MessageKind.RECALL,
                 MessageKind.LIST,
                 MessageKind.STAMPED,
                 MessageKind.BULK_QUERY,
@@ -112,7 +129,13 @@ public record AcceptorServer(
 
     private CompletableFuture<RegisterAnswer> answer(NodeId from, RegisterRequest request) {
         if (request instanceof Prepare prepare) {
-            return change(request, prepare.key(), row -> Acceptor.prepare(row, prepare.ballot(), prepare.write()));
+            return change(request, prepare.key(), row -> promise(row, prepare));
+        } else if (request instanceof Recall recall) {
+            // A read could find a row that is older than the memory.
+            return change(
+                    request,
+                    recall.key(),
+                    row -> Acceptor.Step.none(row, new Recalled(olderWrites.mayHaveAccepted(row, recall.write()))));
         } else if (request instanceof Accept accept && accept.deltaOf().isPresent()) {
             return change(request, accept.key(), row -> acceptDelta(row, accept));
         } else if (request instanceof Accept accept) {
@@ -221,6 +244,13 @@ public record AcceptorServer(
         }));
     }
 
+    private Acceptor.Step promise(RegisterRow row, Prepare prepare) {
+        Acceptor.Step step = Acceptor.prepare(row, prepare.ballot(), prepare.write());
+        return step.answer() instanceof Promised promised && olderWrites.hasDropped(row.key(), prepare.write())
+                ? Acceptor.Step.to(step.row(), promised.knowingWrite())
+                : step;
+    }
+
     private Acceptor.Step acceptDelta(RegisterRow row, Accept delta) {
         Optional<byte[]> whole = Acceptor.expand(row, delta.deltaOf().orElseThrow(), delta.value());
         try {
@@ -240,12 +270,22 @@ public record AcceptorServer(
                 && !Acceptor.addsNothing(row, accept.ballot(), accept.base().get(), value)) {
             return Acceptor.refuse(row);
         }
+        boolean lacksPromises =
+                Acceptor.mayLackPrepare(row, accept.ballot(), accept.base().isPresent(), value);
+        if (lacksPromises && olderWrites.remembers(row, value.id())) {
+            // A proxy has repeated a first attempt. Its proposer has not asked this owner about earlier ones.
+            return Acceptor.refuseRepetition(row, accept.ballot());
+        }
         int bytes = accept.value().length;
         boolean grows = bytes > Math.max(SMALL_BYTES, row.value().length)
                 && !accept.key().bucket().equals(OwnerLookup.VIEW_BUCKET);
         if (!grows || store.usage().hasRoomForCopy(bytes)) {
             byte[] stored = hides.test(accept.key(), value) ? RegisterValue.hide(accept.value()) : accept.value();
-            return Acceptor.accept(row, accept.ballot(), accept.next(), value, stored);
+            Acceptor.Step step = Acceptor.accept(row, accept.ballot(), accept.next(), value, stored);
+            if (step.changed()) {
+                olderWrites.accepted(row, step.row(), value);
+            }
+            return step;
         }
         Store.Usage usage = store.usage();
         String room = usage.freeBytes() + " bytes free, " + usage.reserveBytes() + " reserved for deletes";

@@ -46,6 +46,10 @@ record AtMostOnce(Write write, List<Attempt> attempts, int sends, Findings findi
      */
     record Findings(boolean repeated, long newestBefore, long neverBefore, long doubtSince) {
         static final Findings NONE = new Findings(false, NEVER, 0, NEVER);
+
+        Findings asRepeated() {
+            return new Findings(true, newestBefore, neverBefore, doubtSince);
+        }
     }
 
     enum Verdict {

@@ -29,6 +29,8 @@ import java.util.Optional;
  * 12 filtered  as 9, then optional mark, bool restored, long scanned up to, bool more, bool wakes. From level 5 on
  * 13 held      list of (ballot accepted, bool voted, uint size, bytes value or none). From level 5 on
  * 14 each      list of the answers 2, 3 and 6. From level 5 on
+ * 15 recalled  bool may have accepted the write
+ * 16 repeated  the owner has accepted this write before. An older release takes it for no answer
  * </pre>
  */
 sealed interface RegisterAnswer {
@@ -88,6 +90,8 @@ sealed interface RegisterAnswer {
                         in.bool(),
                         Optional.of(new Stamped.Scanned(in.int64(), in.bool(), in.bool())));
             case 13 -> new Held(in.list(one -> new Held.Value(one.ballot(), one.bool(), one.uint(), one.bytes())));
+            case 15 -> new Recalled(in.bool());
+            case 16 -> new Repeated();
             default -> throw new MalformedMessageException("no register answer has the code " + code);
         };
     }
@@ -108,6 +112,10 @@ sealed interface RegisterAnswer {
      */
     record Promised(Ballot accepted, boolean voted, byte[] value, boolean knowsWrite, long forgottenUpTo, long fence)
             implements RegisterAnswer {
+        Promised knowingWrite() {
+            return new Promised(accepted, voted, value, true, forgottenUpTo, fence);
+        }
+
         private Promised with(byte[] other) {
             return new Promised(accepted, voted, other, knowsWrite, forgottenUpTo, fence);
         }
@@ -121,6 +129,27 @@ sealed interface RegisterAnswer {
                     .bool(knowsWrite)
                     .int64(forgottenUpTo)
                     .int64(fence);
+        }
+    }
+
+    /** See {@link io.keplerfs.cluster.register.value.OlderWrites#mayHaveAccepted}. */
+    record Recalled(boolean mayHaveAccepted) implements RegisterAnswer {
+        @Override
+        public void write(WireWriter out) {
+            out.u8(15).bool(mayHaveAccepted);
+        }
+    }
+
+    /** The accept has skipped its prepare round, and the owner remembers an earlier attempt of the write. */
+    record Repeated() implements Denial {
+        @Override
+        public String why() {
+            return "has accepted this write before";
+        }
+
+        @Override
+        public void write(WireWriter out) {
+            out.u8(16);
         }
     }
 

@@ -29,6 +29,7 @@ import java.util.Optional;
  *             list of text key, [ bool only visible, from level 2 on ]
  * STAMPED     text bucket, long stamp, [ list of mark, [ long skip below, [ list of text prefix, bool waits, from level 5 on ] ],
  *             from level 2 on ]
+ * RECALL      register key, uuid write
  * BULK_QUERY  list of register key, bool with values. From level 5 on
  * BULK_ACCEPT list of (register key, ballot, bytes value). From level 5 on
  * </pre>
@@ -72,6 +73,7 @@ sealed interface RegisterRequest {
                         in.remaining() > 0 ? Optional.of(in.list(Run.Mark::read)) : Optional.empty(),
                         in.remaining() > 0 ? in.int64() : 0,
                         in.remaining() > 0 ? Optional.of(FeedFilter.read(in)) : Optional.empty());
+            case RECALL -> new Recall(stage, in.register(), in.version());
             case BULK_QUERY -> new BulkQuery(stage, in.list(WireReader::register), in.bool());
             case BULK_ACCEPT ->
                 new BulkAccept(
@@ -170,6 +172,14 @@ sealed interface RegisterRequest {
         public WireWriter fields() {
             WireWriter out = begin(MessageKind.QUERY).register(key).bool(withValue);
             return onlySummary ? out.bool(true) : out;
+        }
+    }
+
+    /** Asks whether the owner may have accepted the write. It changes nothing. */
+    record Recall(long stage, RegisterKey key, VersionId write) implements RegisterRequest {
+        @Override
+        public WireWriter fields() {
+            return begin(MessageKind.RECALL).register(key).version(write);
         }
     }
 

@@ -221,6 +221,9 @@ final class RegisterWrite {
             return false;
         }
         RegisterValue current = promise.get().value();
+        if (mayBeRepetition(current)) {
+            return false;
+        }
         if (!(task.change().apply(current) instanceof ChangeFunction.Write write)) {
             return false;
         }
@@ -245,6 +248,14 @@ final class RegisterWrite {
             accept.run();
         }
         return true;
+    }
+
+    /** A proxy repeats a first attempt as it is. If the value cannot rule that out, only a prepare round can. */
+    private boolean mayBeRepetition(RegisterValue current) {
+        boolean namesEveryWrite = hasLevelTwo() && current.forgottenUpTo() == 0 && current.overwrittenAt() == 0;
+        return (namesEveryWrite || task.change().namesItsBase())
+                ? current.names(task.write())
+                : !current.rulesOut(task.write(), acceptors.loop().time().millis());
     }
 
     private boolean sendsDelta(OwnerSets ownerSets) {
@@ -300,6 +311,9 @@ final class RegisterWrite {
             clock.observe(decided.highestRefusedTime());
             if (decided.highestRefusedTime() > 0) {
                 task.metRival();
+            }
+            if (decided.metRepetition() && sends == 1) {
+                findings = findings.asRepeated();
             }
             failOnException(() -> next.accept(decided));
         });

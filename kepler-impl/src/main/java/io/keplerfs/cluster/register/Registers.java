@@ -146,6 +146,20 @@ public final class Registers {
         return chosen.map(CompletableFuture::completedFuture).orElseGet(this::newVersion);
     }
 
+    /**
+     * Finds out whether a write that claims to be a first attempt may have happened already, because a proxy has repeated its request.
+     * The ancestors tell, unless the id is older than they are. Then it asks the owners, and changes nothing.
+     *
+     * @param current a value that was just read. The answer is about the writes up to this one
+     */
+    public CompletableFuture<Boolean> mayHaveHappened(
+            RegisterKey key, VersionId write, RegisterValue current, Duration timeout) {
+        if (current.names(write) || current.rulesOut(write, loop.time().millis())) {
+            return completedFuture(current.names(write));
+        }
+        return onLoop(new WriteRecall(acceptors, key, write, acceptors.deadline(timeout))::start);
+    }
+
     /** Reads the newest value that a majority has, or a newer one. Reads are linearizable. */
     public CompletableFuture<ReadResult> read(RegisterKey key, Duration timeout) {
         return readInRounds(key, false, acceptors.deadline(timeout));

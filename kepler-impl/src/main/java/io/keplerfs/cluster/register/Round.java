@@ -35,6 +35,7 @@ final class Round {
     private final CompletableFuture<List<NodeId>> missing = new CompletableFuture<>();
     private final Map<NodeId, Long> acceptedTimes = new LinkedHashMap<>();
     private long highestRefusedTime;
+    private boolean metRepetition;
 
     /** Null once the round has decided. It holds the value of a write, and the round lives on until its slowest owner answers. */
     private @Nullable Consumer<Round> decided;
@@ -77,6 +78,7 @@ final class Round {
             acceptedTimes.put(owner, refused.accepted().time());
             failures.put(owner, new Failure(refused.why(), ballot -> ballot.compareTo(refused.accepted()) > 0));
         } else {
+            metRepetition |= answer instanceof RegisterAnswer.Repeated;
             // Other refusals are not for good. The owner may accept a copy of the request that is still under way.
             String why = answer instanceof Denial denial ? denial.why() : "sent an answer of another type";
             failures.put(owner, new Failure(why, ballot -> false));
@@ -144,6 +146,11 @@ final class Round {
     /** Completes when every owner has answered or timed out, with the owners that did not agree. */
     CompletableFuture<List<NodeId>> missing() {
         return missing;
+    }
+
+    /** Whether an owner has refused an accept because it remembers an earlier attempt of the write. */
+    boolean metRepetition() {
+        return metRepetition;
     }
 
     /** The highest {@link Ballot#time} because of which an owner refused, 0 if none did. */

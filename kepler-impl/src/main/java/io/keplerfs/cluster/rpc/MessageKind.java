@@ -24,6 +24,10 @@ public enum MessageKind {
     BULK_ACCEPT(112),
     /** Register: my row is damaged, return yours in any stage, or that it is damaged too. */
     SURVEY(47),
+    /** Register: return whether you may have accepted this write. */
+    RECALL(113),
+    /** I have a pending fast delete of this file, or I have finished delivering it. */
+    PENDING_DELETE(114),
     /** View: here is mine, return yours. */
     VIEW_OFFER(11),
     /** Here is how far the runs of the members have come, return what you know. */

@@ -122,6 +122,11 @@ final class HistoryCommit implements ChangeFunction {
     }
 
     @Override
+    public boolean namesItsBase() {
+        return edit.namesItsBase();
+    }
+
+    @Override
     public boolean keepsMostBytes() {
         return edit.keepsOlderVersions();
     }

@@ -55,6 +55,11 @@ public interface HistoryEdit {
         return false;
     }
 
+    /** See {@link io.keplerfs.cluster.register.value.ChangeFunction#namesItsBase}. */
+    default boolean namesItsBase() {
+        return false;
+    }
+
     /** Whether the edit expects older versions, which stay as they are. A wrong answer costs only time. */
     default boolean keepsOlderVersions() {
         return true;

@@ -88,6 +88,11 @@ final class NewVersion implements HistoryEdit {
     }
 
     @Override
+    public boolean namesItsBase() {
+        return condition.ifMatch().filter(etag -> !etag.equals("*")).isPresent();
+    }
+
+    @Override
     public boolean keepsOlderVersions() {
         return buckets.known(key.bucket()).keepsVersions();
     }

@@ -96,6 +96,9 @@ final class Append {
      */
     private boolean mayExtend;
 
+    /** The newest value of the file that is known not to have this append. */
+    private RegisterValue without = RegisterValue.NONE;
+
     private record Staged(Upload upload, KeyedJoin.Source content) {}
 
     /** @param pinned the staged chunks that it has. So a large append that has lost a race repeats no more than a small one */
@@ -129,21 +132,50 @@ final class Append {
                 small = whole.get();
                 return commit(turn);
             }
-            return chunked.uploads()
-                    .begin(register, Parts.plain(target.options()))
-                    .thenCompose(staging -> completedFuture(staging.upload())
-                            .thenCompose(upload -> stage(upload, source))
-                            .thenCompose(stored -> commit(turn))
-                            .whenComplete((file, failure) -> staging.end()));
+            return read().thenCompose(current -> unlessRepeated(current, () -> stageAndCommit(current, source, turn)));
         });
+    }
+
+    private CompletableFuture<FileInfo> stageAndCommit(RegisterValue current, UploadSource source, Turn turn) {
+        return chunked.uploads()
+                .begin(register, Parts.plain(target.options()))
+                .thenCompose(staging -> completedFuture(staging.upload())
+                        .thenCompose(upload -> stage(upload, source, current))
+                        .thenCompose(stored -> commit(turn))
+                        .whenComplete((file, failure) -> staging.end()));
+    }
+
+    /**
+     * Goes on unless another request with the same id has led to this value. A proxy can send one at any time, and claims that it is
+     * the first. If that request commits later, the condition of this one fails, and the next value is checked again.
+     */
+    private CompletableFuture<FileInfo> unlessRepeated(
+            RegisterValue current, Supplier<CompletableFuture<FileInfo>> append) {
+        if (target.options().version().isEmpty()) {
+            return append.get();
+        }
+        VersionId id = target.options().version().orElseThrow();
+        if (current.names(id)) {
+            return find(id, current).thenApply(found -> found.orElseGet(() -> replaced(id, current)));
+        }
+        CompletableFuture<Boolean> inDoubt = current.namesAllSince(without.time() + 1)
+                ? completedFuture(false)
+                : node.registers().mayHaveHappened(register, id, current, call.left());
+        without = current;
+        return inDoubt.thenCompose(asks -> asks ? resolve(id) : completedFuture(Optional.<FileInfo>empty()))
+                .thenCompose(earlier ->
+                        earlier.map(CompletableFuture::completedFuture).orElseGet(append));
     }
 
     /** A repetition must not take its own first attempt for a reason to fail, or for the version to extend. */
     private CompletableFuture<Optional<FileInfo>> earlierAttempt() {
-        if (!target.options().isRetry()) {
-            return completedFuture(Optional.empty());
-        }
-        VersionId id = target.options().version().orElseThrow();
+        return target.options().isRetry()
+                ? resolve(target.options().version().orElseThrow())
+                : completedFuture(Optional.empty());
+    }
+
+    /** Completes with the result of an earlier attempt, or empty if none has happened. Fails if the owners cannot tell. */
+    private CompletableFuture<Optional<FileInfo>> resolve(VersionId id) {
         IndeterminateException unknown = new IndeterminateException(
                 "an earlier attempt may have appended version " + id + " to " + target.name()
                         + ". Read the file to see what it holds",
@@ -151,16 +183,21 @@ final class Append {
         return node.registers()
                 .resolve(register, id, BallotWindow.ANY, call.left())
                 .exceptionallyCompose(Futures.translate(UnavailableException.class, tooFew -> unknown))
-                .thenCompose(resolved -> chunked.versions()
-                        .find(register, resolved.current(), Optional.of(id))
-                        .thenCompose(found -> {
-                            if (found.isPresent() || resolved.fate() == WriteFateResult.Fate.NEVER) {
-                                return completedFuture(found.map(version -> version.info(register)));
-                            }
-                            return resolved.fate() == WriteFateResult.Fate.PERHAPS
-                                    ? failedFuture(unknown)
-                                    : completedFuture(Optional.of(replaced(id, resolved.current())));
-                        }));
+                .thenCompose(resolved -> find(id, resolved.current()).thenCompose(found -> {
+                    if (found.isPresent() || resolved.fate() == WriteFateResult.Fate.NEVER) {
+                        without = resolved.current();
+                        return completedFuture(found);
+                    }
+                    return resolved.fate() == WriteFateResult.Fate.PERHAPS
+                            ? failedFuture(unknown)
+                            : completedFuture(Optional.of(replaced(id, resolved.current())));
+                }));
+    }
+
+    private CompletableFuture<Optional<FileInfo>> find(VersionId id, RegisterValue current) {
+        return chunked.versions()
+                .find(register, current, Optional.of(id))
+                .thenApply(found -> found.map(version -> version.info(register)));
     }
 
     /** Nothing is left of a version that has happened but its id. */
@@ -172,8 +209,8 @@ final class Append {
     }
 
     /** Stores the stream as the last part of the present version would be stored. */
-    private CompletableFuture<?> stage(Upload upload, UploadSource source) {
-        return read().thenCompose(this::checked).thenCompose(base -> {
+    private CompletableFuture<?> stage(Upload upload, UploadSource source, RegisterValue current) {
+        return checked(current).thenCompose(base -> {
             PutOptions options = AppendOptions.describe(upload.options(), base, register.key(), target.options());
             source.checkBeforeEachChunk(readBytes -> put.quotas().checkEarly(target, sizeOf(base) + readBytes));
             return keyOf(base)
@@ -217,6 +254,10 @@ final class Append {
             return failedFuture(call.demand.refusal("the append to " + target.name()
                     + " has not had its turn among other writers within " + timeout.toMillis() + " ms"));
         }
+        return unlessRepeated(current, () -> race(current, asked, races));
+    }
+
+    private CompletableFuture<FileInfo> race(RegisterValue current, PutOptions asked, Optional<Deadline> races) {
         return checked(current)
                 .thenCompose(base -> Futures.start(() -> attempt(base, asked)).exceptionallyCompose(failure -> {
                     if (!mayBeLostRace(CompletionFailures.unwrap(failure))) {

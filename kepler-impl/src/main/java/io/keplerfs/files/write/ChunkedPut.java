@@ -17,6 +17,7 @@ import io.keplerfs.base.async.OutOfMemory;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.BallotWindow;
+import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.commit.CommitOutcome;
 import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.content.FileEncryption;
@@ -129,9 +130,20 @@ public record ChunkedPut(
         }
         return versions.summary(put.register(), Consistency.QUORUM, put.call().left())
                 .thenCompose(current -> Futures.start(() -> {
-                    condition.check(put.register(), current, StoredVersion.listed(current));
-                    return completedFuture(true);
-                }));
+                            condition.check(put.register(), current, StoredVersion.listed(current));
+                            return completedFuture(true);
+                        })
+                        .exceptionallyCompose(refusal -> mayBeRepetition(put, current)
+                                .thenCompose(goesOn -> goesOn ? completedFuture(true) : failedFuture(refusal))));
+    }
+
+    /** If a proxy has repeated the request, the condition may fail because of the write itself. The commit finds that out. */
+    private CompletableFuture<Boolean> mayBeRepetition(PutTarget put, RegisterValue current) {
+        return put.options()
+                .version()
+                .map(id -> registers.mayHaveHappened(
+                        put.register(), id, current, put.call().left()))
+                .orElseGet(() -> completedFuture(false));
     }
 
     private CompletableFuture<Manifest> addNotesAtEnd(Manifest manifest, PutOptions options) {

@@ -40,6 +40,7 @@ class RegisterCodecTest {
             new RegisterRequest.Accept(6, KEY, BALLOT, BYTES, Ballot.ZERO)
                     .onlyOn(BALLOT)
                     .asDelta(BYTES, BALLOT),
+            new RegisterRequest.Recall(6, KEY, ID),
             new RegisterRequest.Query(6, KEY, true),
             new RegisterRequest.Query(6, KEY, true, true),
             new RegisterRequest.StampedAfter(6, "photos", 99, Optional.empty(), 0),
@@ -63,6 +64,8 @@ class RegisterCodecTest {
             new RegisterAnswer.Accepted(),
             new RegisterAnswer.Refused(BALLOT, Ballot.ZERO),
             new RegisterAnswer.LacksBase(),
+            new RegisterAnswer.Repeated(),
+            new RegisterAnswer.Recalled(true),
             new RegisterAnswer.Stale(4),
             new RegisterAnswer.Behind(4),
             new RegisterAnswer.Unfit("why"),

@@ -41,8 +41,12 @@ final class MixedLevels {
     private static final Set<Integer> KINDS_OF_LEVEL_FOUR = Set.of(90, 91);
 
     /** The requests that no level announces. Their sender takes the refusal of an old node as "unknown", and changes nothing then. */
-    private static final Set<Integer> MAY_BE_REFUSED =
-            Set.of(MessageKind.LEVEL_PROMISE.code(), MessageKind.SURVEY.code(), MessageKind.SOLE_HOLDERS.code());
+    private static final Set<Integer> MAY_BE_REFUSED = Set.of(
+            MessageKind.LEVEL_PROMISE.code(),
+            MessageKind.SURVEY.code(),
+            MessageKind.SOLE_HOLDERS.code(),
+            MessageKind.RECALL.code(),
+            MessageKind.PENDING_DELETE.code());
 
     private final World world;
     private final Release older;

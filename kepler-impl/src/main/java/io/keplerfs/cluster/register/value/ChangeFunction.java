@@ -27,6 +27,11 @@ public interface ChangeFunction {
         return false;
     }
 
+    /** Whether the change writes only on one version that its caller has named. A repetition of it then fails that condition. */
+    default boolean namesItsBase() {
+        return false;
+    }
+
     /** Whether the new payload repeats much of the current one. From format level 3 on, owners then get only a {@link Delta}. */
     default boolean keepsMostBytes() {
         return false;

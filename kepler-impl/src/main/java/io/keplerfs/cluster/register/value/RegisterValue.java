@@ -57,6 +57,9 @@ public record RegisterValue(
     /** The head of a message has room for several values of this size. */
     public static final int MAX_PAYLOAD_BYTES = 1 << 20;
 
+    /** The nodes tell each other the time of the cluster once a second. */
+    private static final long CLOCKS_DIFFER_MILLIS = 1_000;
+
     private static final int FORMAT = 1;
     private static final int ABSENT = 1;
     private static final int FENCED = 2;
@@ -85,7 +88,7 @@ public record RegisterValue(
          * retry knows only its id. An id can be made by a clock that is ahead. A time that is days ahead is no time but part of a
          * random id.
          */
-        long latestTime() {
+        public long latestTime() {
             long made = HybridClock.stamp(id.notBeforeMillis().orElse(0));
             return made > time && made - time < MOST_AHEAD ? made : time;
         }
@@ -137,6 +140,24 @@ public record RegisterValue(
     /** Whether this value was built on that write, as far as the ancestors tell. If so, that write has happened. */
     public boolean descendsFrom(VersionId write) {
         return ancestors.stream().anyMatch(ancestor -> ancestor.id().equals(write));
+    }
+
+    /** Whether this value is that write, or was built on it. If so, that write has happened. */
+    public boolean names(VersionId write) {
+        return id.equals(write) || descendsFrom(write);
+    }
+
+    /**
+     * Whether the ancestors prove that a write is not among those that have led to this value. That needs an id with a time.
+     *
+     * @param nowMillis the time of the cluster. An id from a clock that is ahead proves nothing
+     */
+    public boolean rulesOut(VersionId write, long nowMillis) {
+        long madeMillis = write.notBeforeMillis().orElse(0);
+        return isNone()
+                || (!names(write)
+                        && madeMillis <= nowMillis + CLOCKS_DIFFER_MILLIS
+                        && namesAllSince(HybridClock.stamp(madeMillis)));
     }
 
     /** Compares values of two clusters, whose ballots tell no order. The ancestors decide, or else the times in the ids. */

@@ -1,0 +1,118 @@
+package io.keplerfs.cluster.register.value;
+
+import com.google.common.collect.Lists;
+import com.google.common.hash.Hashing;
+import io.keplerfs.cluster.register.value.RegisterValue.PastWrite;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.values.VersionId;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps in memory the writes that have dropped out of the {@link WriteHistory} of an owner's rows. A busy register fills that history
+ * within a second, and a proxy may repeat a request much later. Thread-safe.
+ */
+public final class OlderWrites {
+    /** For all registers together, which takes 2 MB. */
+    private static final int MOST_WRITES = 16_384;
+
+    private static final int MOST_REGISTERS = 1024;
+
+    /** What this owner knows about the completeness of the writes of one register. */
+    private static final class Coverage {
+        final RegisterKey key;
+
+        /** Of the row's history after the last accept. A merge or a repair changes the history, and ends the coverage. */
+        long fingerprint;
+
+        /** A write of this time or before may be in neither the row nor the memory. */
+        long forgottenUpTo;
+
+        Coverage(RegisterKey key) {
+            this.key = key;
+        }
+    }
+
+    private record Dropped(Coverage register, long latestTime) {
+        void forget() {
+            register.forgottenUpTo = Math.max(register.forgottenUpTo, latestTime);
+        }
+    }
+
+    private final Map<VersionId, Dropped> writes = new LinkedHashMap<>();
+    private final Map<RegisterKey, Coverage> registers = new LinkedHashMap<>(16, 0.75f, true);
+
+    /** Notes what a row has dropped when its owner accepted this value. */
+    public synchronized void accepted(RegisterRow before, RegisterRow after, RegisterValue value) {
+        WriteHistory now = WriteHistory.decode(after.memory());
+        if (now.forgottenUpTo() == 0) {
+            return;
+        }
+        WriteHistory earlier = WriteHistory.decode(before.memory());
+        Coverage register = coverageOf(before);
+        if (register == null) {
+            register = new Coverage(before.key());
+            register.forgottenUpTo = earlier.forgottenUpTo();
+            registers.put(before.key(), register);
+        }
+        register.fingerprint = fingerprintOf(after);
+        List<PastWrite> line = value.ancestors();
+        if (!line.isEmpty() && !earlier.remembers(line.get(line.size() - 1).id())) {
+            // This owner has missed more writes than the value names.
+            register.forgottenUpTo = Math.max(register.forgottenUpTo, value.forgottenUpTo());
+        }
+        for (PastWrite write : Lists.reverse(earlier.writes())) {
+            if (now.remembers(write.id())) {
+                break;
+            }
+            Dropped sameId = writes.put(write.id(), new Dropped(register, write.latestTime()));
+            if (sameId != null) {
+                sameId.forget();
+            }
+        }
+        trim();
+    }
+
+    private void trim() {
+        while (writes.size() > MOST_WRITES) {
+            Map.Entry<VersionId, Dropped> oldest = writes.entrySet().iterator().next();
+            oldest.getValue().forget();
+            writes.remove(oldest.getKey());
+        }
+        if (registers.size() > MOST_REGISTERS) {
+            registers.remove(registers.keySet().iterator().next());
+        }
+    }
+
+    /** Whether this owner has accepted the write, itself or as an ancestor, as far as its row and its memory tell. */
+    public boolean remembers(RegisterRow row, VersionId write) {
+        return WriteHistory.decode(row.memory()).remembers(write) || hasDropped(row.key(), write);
+    }
+
+    /** Whether the write is in the memory. */
+    public synchronized boolean hasDropped(RegisterKey key, VersionId write) {
+        Dropped dropped = writes.get(write);
+        return dropped != null && dropped.register.key.equals(key);
+    }
+
+    /** Whether this owner remembers the write, or may have forgotten it. Only an id with a time counts as forgotten. */
+    public synchronized boolean mayHaveAccepted(RegisterRow row, VersionId write) {
+        Coverage register = coverageOf(row);
+        long forgottenUpTo =
+                register == null ? WriteHistory.decode(row.memory()).forgottenUpTo() : register.forgottenUpTo;
+        long made = HybridClock.stamp(write.notBeforeMillis().orElse(0));
+        return remembers(row, write) || (made > 0 && forgottenUpTo >= made);
+    }
+
+    private @Nullable Coverage coverageOf(RegisterRow row) {
+        Coverage register = registers.get(row.key());
+        return register != null && register.fingerprint == fingerprintOf(row) ? register : null;
+    }
+
+    private static long fingerprintOf(RegisterRow row) {
+        return Hashing.farmHashFingerprint64().hashBytes(row.memory()).asLong();
+    }
+}
