@@ -13,4 +13,15 @@ import java.util.Optional;
  *     the file may have been deleted while the node with the losing version was not in the cluster
  * @param detectedAt the time of detection, by the clock of the node that found the conflict
  */
-public record Conflict(FileInfo loser, Optional<VersionId> winner, Instant detectedAt) {}
+public record Conflict(FileInfo loser, Optional<VersionId> winner, Instant detectedAt) {
+    /** The content type of the empty {@link #loser()} that stands for a delete. */
+    public static final String DELETE_CONTENT_TYPE = "application/x-keplerfs-delete";
+
+    /**
+     * Whether the loser is a fast delete. The winner, such as an append, did not know of the delete, so the file may still have the
+     * deleted content.
+     */
+    public boolean isDelete() {
+        return loser.sizeBytes() == 0 && loser.contentType().equals(DELETE_CONTENT_TYPE);
+    }
+}

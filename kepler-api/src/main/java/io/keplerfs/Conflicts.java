@@ -70,6 +70,8 @@ public interface Conflicts {
      * Writes the content of a losing version as a new version of its file, and then drops the conflict. Like any put, this
      * replaces the present file for good. The conflict stays listed if the call fails, and also if only the last step fails.
      *
+     * <p>If the loser {@linkplain Conflict#isDelete() is a delete}, the call deletes the file, and returns the loser.
+     *
      * @param options how to write the new version. It gets the content type of the loser, and its metadata beside that of
      *     the options
      * @return the new version
@@ -79,7 +81,12 @@ public interface Conflicts {
         PutOptions described = options.withContentType(loser.contentType()).withMetadata(loser.metadata());
         FileInfo promoted;
         try (InputStream content = snapshot(loser.key(), loser.version(), GetOptions.defaults()).stream()) {
-            promoted = bucket().put(loser.key(), content, described);
+            if (conflict.isDelete()) {
+                bucket().delete(loser.key(), DeleteOptions.like(options));
+                promoted = loser;
+            } else {
+                promoted = bucket().put(loser.key(), content, described);
+            }
         }
         try {
             drop(loser.key(), loser.version());

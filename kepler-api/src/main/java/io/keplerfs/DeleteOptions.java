@@ -32,6 +32,23 @@ public final class DeleteOptions {
         return DEFAULTS.withIfMatch(etag);
     }
 
+    /** The options of a delete that takes the place of a put, with its durability, timeout, conditions and id. */
+    static DeleteOptions like(PutOptions put) throws InvalidRequestException {
+        if (put.onlyIfAbsent() || put.ifNotTag().isPresent()) {
+            throw new InvalidRequestException("a delete cannot have the conditions ifAbsent and ifNotTag");
+        }
+        DeleteOptions options = defaults().withDurability(put.durability()).withTimeout(put.timeout());
+        options = put.ifMatch().map(options::withIfMatch).orElse(options);
+        options = put.onlyIfPresent() ? options.withIfPresent() : options;
+        options = put.ifTag().map(options::withIfTag).orElse(options);
+        options = put.fencingToken().isPresent()
+                ? options.withFencingToken(put.fencingToken().getAsLong())
+                : options;
+        return put.version()
+                .map(put.isRetry() ? options::retryOf : options::withVersion)
+                .orElse(options);
+    }
+
     /** Replaces {@link #durability()}. */
     public DeleteOptions withDurability(Durability value) {
         Objects.requireNonNull(value, "durability");

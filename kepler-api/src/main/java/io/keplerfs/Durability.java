@@ -15,7 +15,7 @@ public enum Durability {
     ALL,
     /**
      * The write is on the answering node alone, which delivers it to the owners later. It works without any other node.
-     * Until then only reads with {@link Consistency#LOCAL} through that node see it.
+     * Until then only reads through that node see it.
      * A concurrent write can replace it, see {@link Bucket#conflicts()}. It cannot have a condition or a fencing token.
      */
     FAST;

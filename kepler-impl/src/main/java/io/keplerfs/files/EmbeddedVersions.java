@@ -128,13 +128,17 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
                         options,
                         page -> services.historyWriter.rescue(register, page, call.left()));
                 return services.quotas
-                        .noted(
-                                register,
-                                services.historyWriter.commitInTurn(
-                                        register, write, removal, Terms.of(options, call, call.left())))
+                        .noted(register, commit(register, write, removal, Terms.of(options, call, call.left())))
                         .thenApply(done -> removal.removed);
             });
         });
+    }
+
+    /** An edit names a version, which may be a pending fast write, or be replaced by one. */
+    private CompletableFuture<?> commit(RegisterKey key, VersionId write, HistoryEdit edit, Terms terms) {
+        return services.deliverFirst(key, terms.timeout())
+                .thenCompose(left ->
+                        services.historyWriter.commitInTurn(key, write, edit, terms.then(false, terms.route(), left)));
     }
 
     /** Finds the bucket for a change that a retention may forbid. Its end depends on the date. */
@@ -265,7 +269,7 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
                                 notes,
                                 overrideHold,
                                 rewraps);
-                        return services.historyWriter.commitInTurn(key, write, edit, Terms.quorum(call, call.left()));
+                        return commit(key, write, edit, Terms.quorum(call, call.left()));
                     })
                     .thenApply(done -> seen.withNotes(notes));
         });

@@ -54,7 +54,9 @@ import io.keplerfs.files.write.InlineFiles;
 import io.keplerfs.files.write.PartUploadRecords;
 import io.keplerfs.files.write.Parts;
 import io.keplerfs.files.write.RoomCheck;
+import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
+import java.time.Duration;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -123,7 +125,7 @@ public final class FileServices {
         catchUp.start();
         SeenVersions seen = new SeenVersions();
         historyReader = new HistoryReader(chunks);
-        versions = new CurrentVersionReader(views, registers, disk, catchUp, seen, historyReader);
+        versions = new CurrentVersionReader(views, registers, disk, catchUp, seen, historyReader, this::deliverFirst);
         buckets = new BucketCatalog(loop, disk, versions);
         lister = new Lister(loop, disk, registerReader, limits.budget().listings, buckets, versions);
         changes = new ChangeFeed(loop, views, registers, limits.cursorLife(), buckets, lister);
@@ -192,6 +194,11 @@ public final class FileServices {
 
     FileGet get(AsyncCalls async, GetOptions options, CallContext call) {
         return new FileGet(buckets, versions, chunks, partLists, encryption, async, options, call.deadline);
+    }
+
+    /** See {@link FastWrites#deliverFirst}. */
+    CompletableFuture<Duration> deliverFirst(RegisterKey key, Duration timeout) {
+        return fastWrites.deliverFirst(key, timeout);
     }
 
     private CompletableFuture<Set<String>> keysOfPendingWrites() {

@@ -16,8 +16,10 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.values.VersionId;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -221,6 +223,27 @@ class ConflictsTest {
         assertThat(bucket(2).find("file")).isEmpty();
         assertThat(read(bucket(2), "again")).containsExactly(1);
         assertThat(onlyConflict(2).loser().version()).isEqualTo(loser.version());
+    }
+
+    @Test
+    void aFastDeleteThatLosesAgainstAnAppendIsKeptAndCanBePromoted() throws Exception {
+        start();
+        FileInfo old = bucket(0).put("file", new byte[] {0});
+        isolate(0);
+        bucket(0).delete("file", DeleteOptions.defaults().withDurability(Durability.FAST));
+        heldUp(0);
+        FileInfo appended = bucket(1).append("file", new ByteArrayInputStream(new byte[] {1}), PutOptions.defaults());
+        heal(0);
+        delivered();
+        Conflict conflict = onlyConflict(2);
+
+        assertThatThrownBy(() -> bucket(2).conflicts().promote(conflict, PutOptions.ifMatch(old.etag())))
+                .isInstanceOf(PreconditionFailedException.class);
+        assertThat(read(bucket(2), "file")).containsExactly(0, 1);
+        bucket(2).conflicts().promote(conflict, PutOptions.ifMatch(appended.etag()));
+
+        assertThat(bucket(2).find("file")).isEmpty();
+        assertThat(bucket(2).conflicts().list("")).isEmpty();
     }
 
     @Test

@@ -83,8 +83,11 @@ public final class ConflictsCommand extends ClientCommand {
             case ls -> list(conflicts, output);
             case get -> fetch(conflicts, find(conflicts).loser());
             case promote -> {
-                FileInfo now = conflicts.promote(find(conflicts), PutOptions.defaults());
-                output.result(() -> path + "  etag " + now.etag(), () -> JsonShapes.file(now));
+                Conflict conflict = find(conflicts);
+                FileInfo now = conflicts.promote(conflict, PutOptions.defaults());
+                output.result(
+                        () -> conflict.isDelete() ? "deleted " + path : path + "  etag " + now.etag(),
+                        () -> JsonShapes.file(now));
             }
             case rm -> {
                 VersionId loser = find(conflicts).loser().version();
@@ -136,7 +139,7 @@ public final class ConflictsCommand extends ClientCommand {
         return String.format(
                 "%s  %8s  %s  lost to %s  %s",
                 conflict.detectedAt(),
-                Amounts.bytes(loser.sizeBytes()),
+                conflict.isDelete() ? "delete" : Amounts.bytes(loser.sizeBytes()),
                 loser.version(),
                 conflict.winner().orElse(VersionId.NONE),
                 Visible.name(loser.key()));

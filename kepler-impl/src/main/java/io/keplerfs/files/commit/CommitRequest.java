@@ -12,7 +12,7 @@ import io.keplerfs.values.VersionId;
  */
 public record CommitRequest(
         RegisterKey key, VersionId version, Manifest manifest, WriteCondition condition, Terms terms) {
-    CommitRequest with(Terms other) {
+    public CommitRequest with(Terms other) {
         return new CommitRequest(key, version, manifest, condition, other);
     }
 }

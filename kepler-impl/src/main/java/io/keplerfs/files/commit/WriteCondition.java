@@ -91,7 +91,8 @@ public record WriteCondition(
         return token.isPresent() ? options.withFencingToken(token.getAsLong()) : options;
     }
 
-    private boolean isAboutVersion() {
+    /** Whether the write depends on the current version. A fencing token alone does not. */
+    public boolean isAboutVersion() {
         return ifMatch.isPresent() || onlyIfAbsent || onlyIfPresent || ifNotTag.isPresent();
     }
 

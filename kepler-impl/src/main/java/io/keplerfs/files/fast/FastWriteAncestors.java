@@ -18,7 +18,9 @@ record FastWriteAncestors(Loop loop, SeenVersions seen) {
 
     /** @param isRetry whether the write may have been done before */
     List<RegisterValue.PastWrite> of(Store.Snapshot tables, RegisterKey key, RegisterValue written, boolean isRetry) {
-        return known(tables, key, latestKnown(written, isRetry));
+        // A proxy has repeated the request. Its writer knew nothing of the writes that have followed the first one.
+        boolean isRepetition = CurrentVersionReader.localValue(tables, key).descendsFrom(written.id());
+        return isRepetition ? List.of() : known(tables, key, latestKnown(written, isRetry));
     }
 
     /**

@@ -9,7 +9,9 @@ import com.google.common.collect.Sets;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.async.Times;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.Terms;
@@ -37,6 +39,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -44,6 +47,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,6 +60,9 @@ import org.slf4j.LoggerFactory;
  * of two versions has to give way. It is kept as a conflict unless the later one was written in knowledge of it. That is so if
  * the later one names it as an ancestor, or if this node took both writes. A write that is delivered at once counts as an
  * ordinary put, which replaces the current version unseen.
+ *
+ * <p>A read or a change that depends on the current version lets the pending writes go first ({@link #deliverFirst}). Only a write that
+ * replaces any version may discard them ({@link #overwritten}).
  *
  * <p>If the register is empty and the write is older than an eviction of this node, the write is kept as a conflict too,
  * because the file may have been deleted long ago ({@link FastWriteAgeCheck}).
@@ -98,6 +105,10 @@ public final class FastWrites {
     /** Keys with a pending write, and perhaps some without. It saves ordinary puts a look into the store. */
     private final Set<RegisterKey> keysWithPending = ConcurrentHashMap.newKeySet();
 
+    /** The deliveries that are running. Callers that need the same pending write share one. */
+    private final Map<Map.Entry<RegisterKey, VersionId>, CompletableFuture<Void>> running = new ConcurrentHashMap<>();
+
+    private final PendingDeletes deletes;
     private final PendingWriteIndex index;
     private final FastWriteReferences uploads;
 
@@ -113,10 +124,10 @@ public final class FastWrites {
             Optional<Long> since,
             Optional<FormerClusterRules> former,
             boolean firstTry) {
-        static Attempt of(FastWriteAgeCheck ages, Store.Snapshot tables, PendingWriteRow pending, QueueRow task) {
+        static Attempt of(FastWriteAgeCheck ages, Store.Snapshot tables, PendingWriteRow pending, boolean firstTry) {
             RegisterValue value = RegisterValue.decode(pending.value());
             Optional<Long> since = FastWriteAgeCheck.since(tables, value);
-            return new Attempt(pending, value, since, FormerClusterRules.of(ages, tables, value), task.attempts() == 0);
+            return new Attempt(pending, value, since, FormerClusterRules.of(ages, tables, value), firstTry);
         }
 
         Attempt reuploaded(PendingWriteRow row) {
@@ -154,6 +165,8 @@ public final class FastWrites {
                 })
                 .<VersionId, Boolean>build()
                 .asMap());
+        this.deletes = new PendingDeletes(node.loop(), node.rpc(), node.views(), AT_ONCE);
+        deletes.serve();
         node.queue().handle(INTENT, this::deliver);
     }
 
@@ -228,6 +241,9 @@ public final class FastWrites {
             boolean isRetry,
             ChangeFunction.Write write,
             Consumer<Store.Transaction> more) {
+        if (write.tombstone()) {
+            deletes.announce(key, version);
+        }
         return clock.nextReserved().thenCompose(ballot -> {
             CompletableFuture<RegisterValue> stored = node.store().write(tables -> {
                 RegisterValue unrelated =
@@ -272,15 +288,54 @@ public final class FastWrites {
                 });
     }
 
-    /** An ordinary write through this node is now the newest version. It has overwritten the pending writes before it. */
-    public CompletableFuture<Void> overwritten(RegisterKey key, RegisterValue newest) {
-        seen.note(key, newest);
-        if (index.isComplete() && !keysWithPending.contains(key)) {
+    /**
+     * Delivers the pending writes of a register ahead of the queue, and waits for a delete that another node has announced. It waits no
+     * longer than {@link #AT_ONCE}. A write that is still pending then may become a conflict. Never fails.
+     *
+     * @return what is left of the timeout
+     */
+    public CompletableFuture<Duration> deliverFirst(RegisterKey key, Duration timeout) {
+        Optional<CompletableFuture<Void>> announced = deletes.deliveryOf(key);
+        if ((announced.isEmpty() && !mayHavePending(key)) || !canDeliver(key)) {
+            return completedFuture(timeout);
+        }
+        Deadline deadline = Deadline.after(node.loop(), timeout);
+        CompletableFuture<Void> own = node.store()
+                .read(tables -> tables.pendingWrites(key))
+                .thenCompose(rows -> node.loop().forEach(rows, pending -> deliverOrJoin(key, pending.id())));
+        CompletableFuture<Void> all =
+                announced.map(delete -> CompletableFuture.allOf(own, delete)).orElse(own);
+        return node.loop()
+                .awaitAtMost(Times.min(AT_ONCE, timeout.dividedBy(2)), all)
+                .thenApply(over -> deadline.left());
+    }
+
+    private boolean mayHavePending(RegisterKey key) {
+        return !index.isComplete() || keysWithPending.contains(key);
+    }
+
+    private boolean canDeliver(RegisterKey key) {
+        return node.rpc().reachable(node.rpc().self())
+                && node.views().ownersOf(key).isMajority(node.rpc()::reachable);
+    }
+
+    /**
+     * Removes the pending writes that a put or delete through this node has overwritten. That write must not depend on any version.
+     *
+     * @param newest the value that the commit has found or made. After a retry, it can be much later than the write
+     */
+    public CompletableFuture<Void> overwritten(RegisterKey key, VersionId write, RegisterValue newest) {
+        if (!mayHavePending(key)) {
             return completedFuture(null);
         }
+        long time = Stream.concat(Stream.of(newest.asPastWrite()), newest.ancestors().stream())
+                .filter(past -> past.id().equals(write))
+                .mapToLong(RegisterValue.PastWrite::time)
+                .findFirst()
+                .orElse(0);
         CompletableFuture<Void> removed = node.disk().write(tables -> {
             // This node made both ballots, so they tell which write came first.
-            removeOverwritten(tables, key, pending -> pending.ballot().time() < newest.time());
+            removeOverwritten(tables, key, pending -> pending.ballot().time() < time);
             forgetKeyIfIdle(tables, key);
         });
         return removed.exceptionally(failure -> {
@@ -313,9 +368,34 @@ public final class FastWrites {
         WireReader id = new WireReader(task.id());
         RegisterKey key = id.register();
         VersionId version = id.version();
+        // A delivery that is running may not have seen what this task was queued for.
+        CompletableFuture<Void> earlier = running.get(Map.entry(key, version));
+        return (earlier == null ? completedFuture(null) : node.loop().awaitAtMost(TIMEOUT, earlier))
+                .thenCompose(over -> start(key, version, task.attempts() == 0));
+    }
+
+    private CompletableFuture<Void> deliverOrJoin(RegisterKey key, VersionId version) {
+        CompletableFuture<Void> earlier = running.get(Map.entry(key, version));
+        return earlier == null ? start(key, version, true) : earlier;
+    }
+
+    /** Two deliveries of one write can still overlap, which does no harm. */
+    private CompletableFuture<Void> start(RegisterKey key, VersionId version, boolean firstTry) {
+        CompletableFuture<Void> delivery = deliver(key, version, firstTry);
+        running.put(Map.entry(key, version), delivery);
+        return delivery.whenComplete((done, failure) -> {
+            running.remove(Map.entry(key, version), delivery);
+            deletes.attempted(key, version);
+            if (failure != null) {
+                takenJustNow.remove(version);
+            }
+        });
+    }
+
+    private CompletableFuture<Void> deliver(RegisterKey key, VersionId version, boolean firstTry) {
         return node.store()
                 .read(tables -> CurrentVersionReader.pendingWrite(tables, key, version)
-                        .map(pending -> Attempt.of(membershipCheck, tables, pending, task)))
+                        .map(pending -> Attempt.of(membershipCheck, tables, pending, firstTry)))
                 .thenCompose(Futures.ifPresent(
                         attempt -> target.spaceOf(key, Manifest.writtenOf(attempt.value()), !isAtOnce(attempt))
                                 .thenCompose(space -> deliverTo(space, attempt))))
@@ -531,15 +611,17 @@ public final class FastWrites {
         return remove(pending);
     }
 
-    /** Keeps the loser, unless it is a delete or a later write through this node has replaced it during its delivery. */
+    /** Keeps the loser, unless it is a delete that has lost nothing, or a later write through this node has replaced it meanwhile. */
     private CompletableFuture<Void> keepAsConflict(Attempt attempt, RegisterValue winner) {
         PendingWriteRow pending = attempt.pending();
-        if (attempt.value().absent()) {
+        RegisterValue written = attempt.value();
+        if (written.absent() && (attempt.former().isPresent() || !LostDeletes.isConflict(written, winner))) {
             return completedFuture(null);
         }
+        RegisterValue loser = written.absent() ? LostDeletes.asLoser(written) : written;
         return node.store()
                 .read(tables -> CurrentVersionReader.pendingWrite(tables, pending.key(), pending.id()))
-                .thenCompose(Futures.ifPresent(stored -> conflicts.keep(pending.key(), attempt.value(), winner.id())));
+                .thenCompose(Futures.ifPresent(stored -> conflicts.keep(pending.key(), loser, winner.id())));
     }
 
     private CompletableFuture<Void> remove(PendingWriteRow pending) {

@@ -30,7 +30,13 @@ public record CurrentVersionReader(
         LocalDisk disk,
         ManifestCatchUp manifestCatchUp,
         SeenVersions seen,
-        HistoryReader history) {
+        HistoryReader history,
+        PendingDelivery pending) {
+    /** Lets the pending fast writes of a register go before a linearizable read, so that its caller builds on them. */
+    public interface PendingDelivery {
+        /** Completes with what is left of the timeout. Never fails. */
+        CompletableFuture<Duration> deliverFirst(RegisterKey key, Duration timeout);
+    }
 
     private static final Duration GUESS_TIMEOUT = Duration.ofMillis(500);
 
@@ -65,7 +71,8 @@ public record CurrentVersionReader(
     private CompletableFuture<RegisterValue> newest(
             RegisterKey key, Duration timeout, BiFunction<RegisterKey, Duration, CompletableFuture<ReadResult>> read) {
         return views.awaitOwnership(timeout)
-                .thenCompose(ready -> read.apply(key, timeout))
+                .thenCompose(ready -> pending.deliverFirst(key, timeout))
+                .thenCompose(left -> read.apply(key, left))
                 .thenCompose(found -> {
                     if (found.value().absent() && views.former().isHandingOver()) {
                         return CompletableFuture.failedFuture(RegisterReader.arriving());

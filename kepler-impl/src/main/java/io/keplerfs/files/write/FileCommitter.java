@@ -20,6 +20,7 @@ import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.Views;
+import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.commit.BucketRemoval;
 import io.keplerfs.files.commit.CommitOutcome;
 import io.keplerfs.files.commit.CommitRequest;
@@ -94,20 +95,40 @@ public record FileCommitter(
                         : completedFuture(record));
     }
 
-    /** A pending fast write of this node that the commit overwrites must not become a conflict. */
-    private CompletableFuture<CommitOutcome.Committed> commit(CommitRequest request) {
-        return new FileCommit(buckets, history, request)
-                .run(forwarder, removal)
+    /**
+     * Decides what a commit does to the pending fast writes of this node. A write that replaces any version overwrites them, so they do
+     * not become conflicts. Every other write lets them go first, and discards none.
+     *
+     * @param hasSources whether the content comes from stored files, among which may be the file itself
+     */
+    private CompletableFuture<CommitOutcome.Committed> commit(CommitRequest request, boolean hasSources) {
+        RegisterKey key = request.key();
+        if (hasSources || request.condition().isAboutVersion()) {
+            Terms terms = request.terms();
+            return fastWrites
+                    .deliverFirst(key, terms.timeout())
+                    .thenCompose(left -> atOwners(request.with(terms.then(false, terms.route(), left))));
+        }
+        return atOwners(request)
                 .thenCompose(committed -> fastWrites
-                        .overwritten(request.key(), committed.done().value())
+                        .overwritten(key, request.version(), committed.done().value())
                         .thenApply(noted -> committed));
+    }
+
+    private CompletableFuture<CommitOutcome.Committed> atOwners(CommitRequest request) {
+        return new FileCommit(buckets, history, request).run(forwarder, removal).thenApply(committed -> {
+            versions.seen().note(request.key(), committed.done().value());
+            return committed;
+        });
     }
 
     /** Commits a put at the owners, under one of these ballots. */
     CompletableFuture<CommitOutcome.Committed> commit(
             PutTarget put, VersionId version, Manifest manifest, BallotWindow ballots) {
         Terms terms = Terms.of(put.options(), ballots, put.call(), put.call().left());
-        return commit(new CommitRequest(put.register(), version, manifest, WriteCondition.of(put.options()), terms));
+        return commit(
+                new CommitRequest(put.register(), version, manifest, WriteCondition.of(put.options()), terms),
+                put.call().demand.kind() == Demand.Kind.JOIN);
     }
 
     /** @param chunks null for a file that is stored within its manifest */
@@ -195,7 +216,7 @@ public record FileCommitter(
         Terms terms = Terms.of(options, patience, left);
         return quotas.noted(
                         register,
-                        commit(new CommitRequest(register, version, marker, WriteCondition.of(options), terms)))
+                        commit(new CommitRequest(register, version, marker, WriteCondition.of(options), terms), false))
                 .thenApply(delete -> delete.existed().orElse(options.isRetry()));
     }
 

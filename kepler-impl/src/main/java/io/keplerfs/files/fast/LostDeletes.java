@@ -1,0 +1,52 @@
+package io.keplerfs.files.fast;
+
+import io.keplerfs.Conflict;
+import io.keplerfs.Notes;
+import io.keplerfs.cluster.register.value.HybridClock;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.WriteTime;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+
+/** Decides what becomes of a fast delete that has lost against a later version. */
+final class LostDeletes {
+    private LostDeletes() {}
+
+    /**
+     * Whether the winner may be built on a version from before the delete, as an append or a conditional put is. Otherwise the file is
+     * as it would be if the delete had arrived in time.
+     */
+    static boolean isConflict(RegisterValue delete, RegisterValue winner) {
+        WriteTime deleted = Manifest.writtenOf(delete);
+        if (winner.absent()
+                || deleted.isTakenOver()
+                || Manifest.isFast(winner)
+                || winner.overwrittenAt() == winner.time()
+                || winner.ancestors().isEmpty()) {
+            return false;
+        }
+        // After a crash, the ballot of an earlier version can be ahead of the time.
+        long after = delete.ancestors().stream()
+                .mapToLong(known -> known.time() + 1)
+                .reduce(HybridClock.stamp(deleted.clusterMillis() + 1), Math::max);
+        boolean isOverwrittenSince = winner.overwrittenAt() >= after;
+        boolean isCreatedSince = winner.forgottenUpTo() == 0 && !winner.namesAllSince(after);
+        return !isOverwrittenSince && !isCreatedSince;
+    }
+
+    /** The empty version that stands for the delete in a conflict. Every release can list, read and drop it. */
+    static RegisterValue asLoser(RegisterValue delete) {
+        Manifest empty = new Manifest(
+                delete.id(),
+                0,
+                OptionalLong.empty(),
+                Manifest.writtenOf(delete),
+                Conflict.DELETE_CONTENT_TYPE,
+                Map.of(),
+                Notes.NONE,
+                new Manifest.Inline(new byte[0]).withoutCrc());
+        return new RegisterValue(delete.id(), delete.time(), List.of(), 0, false, empty.toBytes());
+    }
+}

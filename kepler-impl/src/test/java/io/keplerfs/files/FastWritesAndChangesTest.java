@@ -1,0 +1,300 @@
+package io.keplerfs.files;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.Conflict;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.Durability;
+import io.keplerfs.FileInfo;
+import io.keplerfs.GetOptions;
+import io.keplerfs.ListOptions;
+import io.keplerfs.Piece;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.AsyncAppends;
+import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.VersionId;
+import java.io.ByteArrayInputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Changes a file while node 1 has a pending fast write of it. That write ends in the file, or as a conflict. */
+class FastWritesAndChangesTest {
+    private static final String KEY = "log";
+    private static final PutOptions FAST = PutOptions.defaults().withDurability(Durability.FAST);
+    private static final DeleteOptions FAST_DELETE = DeleteOptions.defaults().withDurability(Durability.FAST);
+
+    private VirtualCluster cluster = new VirtualCluster(3, FormatLevel.NEWEST);
+
+    /** The changes that depend on the current version, with the content that each leaves after the fast put of "fast ". */
+    enum Change {
+        APPEND("fast line"),
+        PUT_IF_MATCH("fast "),
+        PUT_IF_PRESENT("line"),
+        DELETE_IF_MATCH("fast "),
+        NOTES("fast "),
+        REMOVAL("fast "),
+        COPY_ONTO_ITSELF("fast "),
+        JOIN_WITH_ITSELF("fast fast ");
+
+        final String result;
+
+        Change(String result) {
+            this.result = result;
+        }
+
+        CompletableFuture<?> apply(Bucket files, FileInfo old) {
+            Piece whole = Piece.of(VirtualCluster.BUCKET, KEY);
+            return switch (this) {
+                case APPEND -> append(files, "line");
+                case PUT_IF_MATCH -> files.putAsync(KEY, bytes("old line"), PutOptions.ifMatch(old.etag()));
+                case PUT_IF_PRESENT ->
+                    files.putAsync(KEY, bytes("line"), PutOptions.defaults().withIfPresent());
+                case DELETE_IF_MATCH -> files.deleteAsync(KEY, DeleteOptions.ifMatch(old.etag()));
+                case NOTES ->
+                    files.versions().replaceNotesAsync(old, old.notes().with("seen", "yes"), false);
+                case REMOVAL -> files.versions().deleteAsync(KEY, old.version(), DeleteOptions.defaults());
+                case COPY_ONTO_ITSELF -> files.copyAsync(KEY, KEY, PutOptions.defaults());
+                case JOIN_WITH_ITSELF -> files.joinAsync(KEY, List.of(whole, whole), PutOptions.defaults());
+            };
+        }
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(UTF_8);
+    }
+
+    private static CompletableFuture<FileInfo> append(Bucket files, String text) {
+        return ((AsyncAppends) files)
+                .appendAsync(
+                        KEY, new ByteArrayInputStream(bytes(text)), PutOptions.defaults(), AsyncAppends.Guard.OPEN);
+    }
+
+    private Bucket through(int node) {
+        return cluster.node(node).bucket();
+    }
+
+    private FileInfo putOld() {
+        FileInfo old = cluster.put(1, KEY, bytes("old "));
+        cluster.pass(Duration.ofSeconds(1));
+        return old;
+    }
+
+    /** The queue of node 1 delivers one batch at a time, so the next fast write waits behind a slow one. */
+    private void holdUpQueue() {
+        NodeId first = cluster.node(1).id();
+        cluster.network.courier((from, to, kind) -> from.equals(first) && kind == MessageKind.PREPARE ? 1_500 : 0);
+        cluster.await(cluster.putLater(1, "other", bytes("slow"), FAST));
+        cluster.pass(Duration.ofMillis(20));
+        cluster.network.courier((from, to, kind) -> 0);
+    }
+
+    /** Node 1 takes the write while it is cut off, and stays so until {@link #conflictsInTheEnd}. */
+    private void whileCutOff(Supplier<CompletableFuture<?>> write) {
+        cluster.isolate(1);
+        cluster.await(write.get());
+        cluster.pass(Duration.ofSeconds(3));
+    }
+
+    private List<Conflict> conflictsInTheEnd() {
+        cluster.network.heal();
+        cluster.pass(Duration.ofSeconds(30));
+        assertThat(cluster.<List<?>>look(1, tables -> tables.pendingKeysAfter(null, 1)))
+                .isEmpty();
+        return cluster.await(through(3).conflicts().listPageAsync(ListOptions.prefix("")))
+                .conflicts();
+    }
+
+    private String content() {
+        return new String(cluster.get(3, KEY), UTF_8);
+    }
+
+    private void runUnlessRefused(CompletableFuture<?> change) {
+        cluster.until(change::isDone);
+        if (change.isCompletedExceptionally()) {
+            assertThat(cluster.failureOf(change)).isInstanceOf(PreconditionFailedException.class);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aChangeThroughTheSameNodeMeetsTheFastPut(Change change) {
+        FileInfo old = putOld();
+        holdUpQueue();
+        cluster.await(cluster.putLater(1, KEY, bytes("fast "), FAST));
+
+        runUnlessRefused(change.apply(through(1), old));
+
+        assertThat(conflictsInTheEnd()).isEmpty();
+        assertThat(content()).isEqualTo(change.result);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aChangeThroughAnotherNodeLeavesTheFastPutInTheFileOrAsAConflict(Change change) {
+        FileInfo old = putOld();
+        VersionId fast = VersionId.notBefore(cluster.node(1).process.time().millis(), 1);
+        whileCutOff(() -> cluster.putLater(1, KEY, bytes("fast "), FAST.withVersion(fast)));
+
+        cluster.await(change.apply(through(2), old));
+
+        assertThat(conflictsInTheEnd())
+                .extracting(conflict -> conflict.loser().version())
+                .containsExactly(change == Change.NOTES ? old.version() : fast);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"THREE, 1", "FOUR, 100", "FIVE, 100"})
+    void anAppendExtendsAFastPutOfAnySizeAtEachLevel(FormatLevel level, int words) {
+        cluster = new VirtualCluster(3, level);
+        putOld();
+        holdUpQueue();
+        cluster.await(cluster.putLater(1, KEY, bytes("fast ".repeat(words)), FAST));
+
+        cluster.await(append(through(1), "line"));
+
+        assertThat(conflictsInTheEnd()).isEmpty();
+        assertThat(content()).isEqualTo("fast ".repeat(words) + "line");
+    }
+
+    /** A patch and a move read the file first. They would be refused if they got the version before the fast put. */
+    @Test
+    void aReadThroughTheSameNodeReturnsTheVersionThatAConditionMeets() {
+        putOld();
+        holdUpQueue();
+        FileInfo fast = cluster.await(cluster.putLater(1, KEY, bytes("fast "), FAST));
+
+        assertThat(cluster.await(through(1).headAsync(KEY, GetOptions.defaults()))
+                        .version())
+                .isEqualTo(fast.version());
+    }
+
+    @Test
+    void theNotesOfAPendingFastPutCanBeChanged() {
+        putOld();
+        holdUpQueue();
+        FileInfo fast = cluster.await(cluster.putLater(1, KEY, bytes("fast "), FAST));
+
+        cluster.await(Change.NOTES.apply(through(1), fast));
+
+        assertThat(conflictsInTheEnd()).isEmpty();
+        assertThat(cluster.await(through(3).headAsync(KEY, GetOptions.defaults()))
+                        .notes()
+                        .pairs())
+                .containsKey("seen");
+    }
+
+    /** The fast put arrives at each step of the append. */
+    @Test
+    void aFastPutThatRacesWithAnAppendThroughTheSameNodeIsNotLost() {
+        cluster.nodes.forEach(node -> cluster.network.slow(node.id(), 2));
+        for (int millis = 0; millis < 30; millis += 2) {
+            putOld();
+            CompletableFuture<FileInfo> appended = append(through(1), "line");
+            cluster.pass(Duration.ofMillis(millis));
+            FileInfo fast = cluster.await(cluster.putLater(1, KEY, bytes("fast "), FAST));
+            cluster.await(appended);
+            cluster.pass(Duration.ofSeconds(1));
+
+            List<Conflict> kept = cluster.await(through(3).conflicts().listPageAsync(ListOptions.prefix("")))
+                    .conflicts();
+            if (kept.stream().noneMatch(conflict -> conflict.loser().version().equals(fast.version()))) {
+                assertThat(content()).as("after %d ms", millis).startsWith("fast ");
+            }
+        }
+    }
+
+    @Test
+    void anAppendThroughTheSameNodeBeginsAnewAfterAFastDelete() {
+        putOld();
+        holdUpQueue();
+        cluster.await(through(1).deleteAsync(KEY, FAST_DELETE));
+
+        cluster.await(append(through(1), "line"));
+
+        assertThat(conflictsInTheEnd()).isEmpty();
+        assertThat(content()).isEqualTo("line");
+    }
+
+    @Test
+    void anAppendThroughAnotherOwnerBeginsAnewAfterAFastDelete() {
+        putOld();
+        holdUpQueue();
+        cluster.await(through(1).deleteAsync(KEY, FAST_DELETE));
+        cluster.pass(Duration.ofMillis(5));
+
+        cluster.await(append(through(2), "line"));
+
+        assertThat(conflictsInTheEnd()).isEmpty();
+        assertThat(content()).isEqualTo("line");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"APPEND", "PUT_IF_MATCH"})
+    void aFastDeleteIsAConflictIfAChangeThatCouldNotSeeItHasKeptTheContent(Change change) {
+        FileInfo old = putOld();
+        whileCutOff(() -> through(1).deleteAsync(KEY, FAST_DELETE));
+
+        cluster.await(change.apply(through(2), old));
+
+        assertThat(conflictsInTheEnd()).singleElement().satisfies(conflict -> {
+            assertThat(conflict.isDelete()).isTrue();
+            assertThat(conflict.loser().key()).isEqualTo(KEY);
+        });
+        assertThat(content()).isEqualTo("old line");
+    }
+
+    @Test
+    void aFastDeleteIsNoConflictIfAPutHasReplacedTheContent() {
+        putOld();
+        whileCutOff(() -> through(1).deleteAsync(KEY, FAST_DELETE));
+
+        cluster.put(2, KEY, bytes("new "));
+        cluster.await(append(through(2), "line"));
+
+        assertThat(conflictsInTheEnd()).isEmpty();
+        assertThat(content()).isEqualTo("new line");
+    }
+
+    /** The retry finds that its put has happened long ago, so it has overwritten nothing since. */
+    @Test
+    void theRetryOfAnEarlierPutDoesNotDiscardAFastPut() {
+        FileInfo old = putOld();
+        holdUpQueue();
+        FileInfo fast = cluster.await(cluster.putLater(1, KEY, bytes("fast "), FAST));
+        cluster.pass(Duration.ofMillis(5));
+        cluster.await(append(through(2), "line"));
+
+        cluster.await(
+                cluster.putLater(1, KEY, bytes("old "), PutOptions.defaults().retryOf(old.version())));
+
+        assertThat(conflictsInTheEnd())
+                .extracting(conflict -> conflict.loser().version())
+                .containsExactly(fast.version());
+    }
+
+    @Test
+    void aFastPutThatAProxyRepeatsDoesNotDiscardTheNextOne() {
+        PutOptions first = FAST.withVersion(
+                VersionId.notBefore(cluster.node(1).process.time().millis(), 1));
+        cluster.await(cluster.putLater(1, KEY, bytes("first"), first));
+        cluster.pass(Duration.ofMillis(100));
+        holdUpQueue();
+        cluster.await(cluster.putLater(1, KEY, bytes("second"), FAST));
+
+        cluster.await(cluster.putLater(1, KEY, bytes("first"), first));
+
+        assertThat(conflictsInTheEnd()).isEmpty();
+        assertThat(content()).isEqualTo("second");
+    }
+}
