@@ -3,6 +3,7 @@ package io.keplerfs.admin;
 import io.keplerfs.KeplerException;
 import io.keplerfs.Waiting;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -53,6 +54,22 @@ public interface Mirrors {
 
     /** Async twin of {@link #add}. */
     CompletableFuture<FollowerStatus> addAsync(String bucket, String target, MirrorOptions options);
+
+    /**
+     * Asks the target of a mirror whether its access key can remove versions, with which an intruder on a node could destroy the backup.
+     * The question changes nothing at the target, and takes up to 8 seconds. See docs/operating/backup-targets.md.
+     *
+     * @return the warning for an operator. An empty result is no proof that the key is safe: the target may not tell or be down, this node
+     *     may lack the target, or the mirror may be paused
+     */
+    default Optional<String> keyWarning(String bucket, String target) throws KeplerException {
+        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).keyWarningAsync(bucket, target));
+    }
+
+    /** Async twin of {@link #keyWarning}. */
+    default CompletableFuture<Optional<String>> keyWarningAsync(String bucket, String target) {
+        return CompletableFuture.completedFuture(Optional.empty());
+    }
 
     /**
      * Posts an event to a target for each change of a bucket from now on, at least once. The first is a test event. If that webhook

@@ -9,6 +9,7 @@ import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.json.MirrorJson;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Shows and changes mirrors over HTTP. Thread-safe. */
@@ -63,6 +64,14 @@ record RemoteMirrors(RequestFactory requests, GatewayClient client) implements M
         return client.fetch(
                 () -> requests.read("list the failed keys of " + bucket, ApiUrls.mirror(bucket, target, "/failed")),
                 as(MirrorJson.FAILED_KEYS));
+    }
+
+    @Override
+    public CompletableFuture<Optional<String>> keyWarningAsync(String bucket, String target) {
+        return client.fetch(
+                () -> requests.read(
+                        "check the key of target " + target, ApiUrls.mirror(bucket, target, "/key-warning")),
+                as(MirrorJson.KEY_WARNING));
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.keplerfs.base.async.Patience;
 import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.context.AsyncCalls;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -62,6 +63,11 @@ record EmbeddedMirrors(Function<Patience, Mirrors> mirrors, AsyncCalls calls)
     @Override
     public CompletableFuture<List<FollowerStatus.FailedKey>> failedKeysAsync(String bucket, String target) {
         return calls.read(Demand.EXEMPT, () -> mirrors.apply(calls.patience()).failedKeysAsync(bucket, target));
+    }
+
+    @Override
+    public CompletableFuture<Optional<String>> keyWarningAsync(String bucket, String target) {
+        return calls.read(Demand.EXEMPT, () -> mirrors.apply(calls.patience()).keyWarningAsync(bucket, target));
     }
 
     @Override

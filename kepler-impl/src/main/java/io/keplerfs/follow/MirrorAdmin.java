@@ -68,6 +68,11 @@ public record MirrorAdmin(
 
         /** Completes with nothing if the target would take the mirror. */
         CompletableFuture<Optional<Problem>> run(Target target, BucketInfo source, MirrorOptions options);
+
+        /** See {@link Mirrors#keyWarning}. */
+        default CompletableFuture<Optional<String>> keyWarning(Target target, String bucket) {
+            return completedFuture(Optional.empty());
+        }
     }
 
     /** A cluster that has never had a target lacks the system bucket, and so answers after one read. */
@@ -105,6 +110,18 @@ public record MirrorAdmin(
                             + wanted.target() + "' in TARGETS_FILE (targetsFile) of every node")));
         }
         return trials.run(own, source, wanted.mirrorOptions());
+    }
+
+    @Override
+    public CompletableFuture<Optional<String>> keyWarningAsync(String bucket, String target) {
+        Target own = targets.get(target);
+        return checked(
+                target,
+                () -> status(bucket, target)
+                        .thenCompose(
+                                status -> own == null || status.kind() != Kind.MIRROR || status.state() == State.PAUSED
+                                        ? completedFuture(Optional.empty())
+                                        : trials.keyWarning(own, bucket)));
     }
 
     /** That a target was not tried matters only while no follower has anything to say. */

@@ -54,20 +54,52 @@ public final class TargetTrials implements MirrorAdmin.Trials, AutoCloseable {
         }
     }
 
-    private Optional<Problem> withinTimeout(Target target, BucketInfo source, MirrorOptions options) {
+    @Override
+    public CompletableFuture<Optional<String>> keyWarning(Target target, String bucket) {
+        try {
+            return CompletableFuture.supplyAsync(() -> warningWithinTimeout(target, bucket), threads);
+        } catch (RejectedExecutionException busy) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+    }
+
+    private Optional<String> warningWithinTimeout(Target target, String bucket) {
+        try {
+            return atSite(target, bucket, site -> MirrorTrial.keyWarning(site, bucket, target.name()));
+        } catch (IOException
+                | ExecutionException
+                | TimeoutException
+                | InterruptedException
+                | RejectedExecutionException unknown) {
+            // The status of the mirror reports a target that fails.
+            return Optional.empty();
+        }
+    }
+
+    private interface Trial<T> {
+        T run(Site site) throws IOException;
+    }
+
+    private <T> T atSite(Target target, String bucket, Trial<T> trial)
+            throws IOException, ExecutionException, TimeoutException, InterruptedException {
         try (TargetLink link =
                         new TargetLink(target, environment.clock(), environment.threads(), environment.random());
-                Site site = Sites.open(link, source.name())) {
-            Future<Boolean> trial = threads.submit(() -> {
-                MirrorTrial.run(site, source, target.name(), options);
-                return true;
-            });
+                Site site = Sites.open(link, bucket)) {
+            Future<T> result = threads.submit(() -> trial.run(site));
             try {
-                trial.get(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
-                return Optional.empty();
+                return result.get(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
             } finally {
-                trial.cancel(true);
+                result.cancel(true);
             }
+        }
+    }
+
+    private Optional<Problem> withinTimeout(Target target, BucketInfo source, MirrorOptions options) {
+        try {
+            return atSite(target, source.name(), site -> {
+                MirrorTrial.run(site, source, target.name(), options);
+                return Optional.empty();
+            });
         } catch (TimeoutException silent) {
             return Optional.of(new Problem(
                     State.RETRYING, "target " + target + " has not answered within " + TIMEOUT.toSeconds() + " s"));

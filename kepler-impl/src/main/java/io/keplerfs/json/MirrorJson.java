@@ -15,6 +15,7 @@ import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.base.wire.Codec;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 
 /** The JSON of mirrors and webhooks. */
@@ -62,6 +63,9 @@ public final class MirrorJson {
     public static final Codec<List<FailedKey>> FAILED_KEYS = FAILED_KEY.listIn("failed");
 
     public static final Codec<Boolean> REMOVED = object(json -> json.field("removed", Function.identity(), BOOLEAN));
+
+    public static final Codec<Optional<String>> KEY_WARNING =
+            object(json -> json.optional("warning", Function.identity(), TEXT));
 
     private MirrorJson() {}
 }

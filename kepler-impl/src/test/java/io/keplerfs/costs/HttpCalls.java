@@ -174,6 +174,7 @@ final class HttpCalls {
                 route("POST /v1/cluster/upgrade/finish", ""),
                 route("GET /v1/mirrors", ""),
                 mirror("GET", "/failed"),
+                mirror("GET", "/key-warning"),
                 mirror("PUT", ""),
                 route("PUT /v1/mirrors/{bucket}/{target}/webhook", node -> "/v1/mirrors/box/offsite/webhook", "", 200),
                 mirror("POST", "/pause"),

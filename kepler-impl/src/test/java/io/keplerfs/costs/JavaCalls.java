@@ -459,6 +459,7 @@ final class JavaCalls {
                 call("Mirrors.resume", node -> node.admin.mirrors().resume("history", "offsite")),
                 call("Mirrors.restart", node -> node.admin.mirrors().restart("history", "offsite", Mirrors.Start.ALL)),
                 call("Mirrors.failedKeys", node -> node.admin.mirrors().failedKeys("history", "offsite")),
+                call("Mirrors.keyWarning", node -> node.admin.mirrors().keyWarning("history", "offsite")),
                 call("Mirrors.remove", node -> node.admin.mirrors().remove(node.newMirror(), "offsite")),
                 call("ClusterUpgrade.status", node -> node.admin.upgrade().status()),
                 call("ClusterUpgrade.hold", node -> node.admin.upgrade().hold()),

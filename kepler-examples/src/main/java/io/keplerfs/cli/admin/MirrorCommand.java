@@ -1,5 +1,6 @@
 package io.keplerfs.cli.admin;
 
+import io.keplerfs.KeplerException;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.FollowerStatus.State;
 import io.keplerfs.admin.MirrorOptions;
@@ -122,8 +123,18 @@ public final class MirrorCommand extends FollowerCommand {
             return ExitCode.FAILED;
         } else if (status.state() == State.RETRYING) {
             output.note("The mirror is added, and keeps trying the target. Until that succeeds, there is no backup.");
+        } else {
+            warnOfKey(mirrors, names, output);
         }
         return ExitCode.OK;
+    }
+
+    private static void warnOfKey(Mirrors mirrors, Names names, Output output) {
+        try {
+            mirrors.keyWarning(names.bucket, names.target).ifPresent(warning -> output.note("warning: " + warning));
+        } catch (KeplerException unknown) {
+            // The mirror is added, and a node of an earlier release lacks this call.
+        }
     }
 
     @Override

@@ -3,9 +3,11 @@ package io.keplerfs.cli.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.keplerfs.BucketSettings;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.cli.Terminal;
 import io.keplerfs.values.Target;
 import java.io.IOException;
@@ -34,6 +36,27 @@ class MirrorCommandTest {
                         .exitCode())
                 .isEqualTo(2);
         assertThat(terminal.connectedTo()).isEmpty();
+    }
+
+    @Test
+    @Tag("long")
+    void theKeyOfAKeplerTargetWithVersionsGetsAWarningAndTheMirrorNoProblem() throws IOException {
+        try (KeplerNode site = start("site", List.of());
+                KeplerNode node = start(
+                        "a",
+                        List.of(Target.kepler(
+                                "offsite", site.httpUri().orElseThrow().toString(), "", "")))) {
+            site.cluster().createBucket("photos");
+            site.cluster().changeBucket("photos", settings -> settings.withVersioning(BucketSettings.Versioning.ON));
+            node.cluster().createBucket("photos");
+
+            var added = new Terminal().calling(node).run("mirror", "add", "photos", "offsite");
+
+            assertThat(added.exitCode()).isZero();
+            assertThat(added.err()).contains("the access key of target 'offsite' can remove versions");
+            assertThat(ClusterAdmin.of(node.cluster()).mirrors().list().get(0).problem())
+                    .isEmpty();
+        }
     }
 
     @Test

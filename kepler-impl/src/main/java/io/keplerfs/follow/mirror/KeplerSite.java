@@ -93,6 +93,14 @@ public final class KeplerSite implements Site {
         return cluster.bucketInfo(bucket.name()).settings().versioning() == BucketSettings.Versioning.ON;
     }
 
+    /** A mirror needs the permission to write. It includes the removal of versions. */
+    @Override
+    public Optional<String> adviceIfKeyRemovesVersions() throws KeplerException {
+        return keepsVersions()
+                ? Optional.of("At a KeplerFS target, the permission 'write' always allows that")
+                : Optional.empty();
+    }
+
     @Override
     public void tryWriting() throws KeplerException {
         bucket.beginParts(OWN_PREFIX + "trial", PutOptions.defaults().withStoredBytes())

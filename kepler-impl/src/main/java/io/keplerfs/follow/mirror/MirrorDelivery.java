@@ -13,18 +13,24 @@ import io.keplerfs.follow.mirror.index.IndexLine;
 import io.keplerfs.follow.targets.KeyRefusedException;
 import io.keplerfs.follow.targets.TargetLink;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Keeps a site equal to a bucket. The {@link ClaimGuard} decides whether it may write, {@link KeyCopy} writes, and {@link IndexUpkeep} records it. */
 public final class MirrorDelivery implements Delivery {
     /** Also a quiet mirror notices a target that is down, was adopted by another bucket, or has stopped keeping versions. */
     private static final Duration CHECK_EVERY = Duration.ofMinutes(1);
+
+    private static final Logger log = LoggerFactory.getLogger(MirrorDelivery.class);
 
     private final Bucket source;
     private final Site site;
@@ -42,7 +48,7 @@ public final class MirrorDelivery implements Delivery {
     private long checkAtNanos;
 
     /** What the next delivery takes over after a failure. */
-    private record Memory(KnownNames names, IndexUpkeep index) {}
+    private record Memory(KnownNames names, IndexUpkeep index, AtomicBoolean hasCheckedKey) {}
 
     /** The delivery closes the site. */
     public MirrorDelivery(
@@ -64,13 +70,29 @@ public final class MirrorDelivery implements Delivery {
 
     @Override
     public void begin(Position position) throws IOException {
-        memory = position.kept(Memory.class, () -> new Memory(new KnownNames(), new IndexUpkeep(position, link)));
+        memory = position.kept(
+                Memory.class, () -> new Memory(new KnownNames(), new IndexUpkeep(position, link), new AtomicBoolean()));
         requireHistory();
         guard.begin(position);
+        if (!memory.hasCheckedKey.getAndSet(true)) {
+            warnOfKey();
+        }
         checkAtNanos = link.clock().after(CHECK_EVERY);
         hasIndex = keepsIndex.getAsBoolean();
         if (hasIndex) {
             index().begin(means);
+        }
+    }
+
+    /** The backup works with such a key too, so neither the result nor a failure holds up the mirror. */
+    private void warnOfKey() throws InterruptedIOException {
+        try {
+            MirrorTrial.keyWarning(site, source.name(), link.target().name())
+                    .ifPresent(warning -> log.warn("{}", warning));
+        } catch (InterruptedIOException stopping) {
+            throw stopping;
+        } catch (IOException unknown) {
+            log.debug("target {} does not tell whether its key can remove versions", link.target(), unknown);
         }
     }
 

@@ -27,6 +27,13 @@ public final class MirrorTrial {
         site.tryWriting();
     }
 
+    /** Says that the access key can destroy the backup. Empty if it cannot, or if that is unknown. */
+    public static Optional<String> keyWarning(Site site, String bucket, String target) throws IOException {
+        return site.adviceIfKeyRemovesVersions()
+                .map(advice -> "the access key of target '" + target + "' can remove versions, so an intruder on a node"
+                        + " could destroy the backup of " + bucket + ". " + advice);
+    }
+
     static void requireHistory(Site site, MirrorOptions options) throws IOException {
         if (options.deletes() && options.history() && !site.keepsVersions()) {
             throw new OperatorNeededException(site.whyNoVersions() + ", so a delete would destroy the copy"

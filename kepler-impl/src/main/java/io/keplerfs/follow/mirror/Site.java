@@ -43,6 +43,15 @@ public interface Site extends AutoCloseable {
     default void tryWriting() throws IOException {}
 
     /**
+     * Finds out whether the access key can remove the versions that the site keeps. It changes nothing, and needs no permission.
+     *
+     * @return what an operator can do about it. Empty if the key cannot, or if the site keeps no versions or does not tell
+     */
+    default Optional<String> adviceIfKeyRemovesVersions() throws IOException {
+        return Optional.empty();
+    }
+
+    /**
      * Describes a file. Empty if there is none, or if it is a delete marker.
      *
      * @param version a {@link Listed#version}, or empty for the current one

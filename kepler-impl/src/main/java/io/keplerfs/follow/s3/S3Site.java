@@ -11,6 +11,7 @@ import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.text.Excerpt;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
+import java.net.http.HttpHeaders;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -31,6 +32,11 @@ public final class S3Site implements Site {
 
     /** The most that AWS lists at once. */
     static final int PAGE_KEYS = 1000;
+
+    private static final String NEVER_WRITTEN = OWN_PREFIX + "never-written";
+
+    private static final String DENY_IT = "Deny s3:DeleteObjectVersion to the key. At MinIO, the bucket also needs"
+            + " Object Lock. See docs/operating/backup-targets.md";
 
     private interface Change {
         void run() throws IOException;
@@ -82,6 +88,27 @@ public final class S3Site implements Site {
             throw error.isRefusedCall() && !error.isOfCredentials()
                     ? new InvalidRequestException(site + " refuses uploads: " + error.getMessage(), error)
                     : error.explained(site);
+        }
+    }
+
+    /**
+     * Deletes a version of a name that no mirror writes. A server checks the permission before it looks for the version, and "null" is the
+     * one id that is well-formed at every server.
+     */
+    @Override
+    public Optional<String> adviceIfKeyRemovesVersions() throws IOException {
+        if (!keepsVersions()) {
+            return Optional.empty();
+        }
+        try {
+            HttpHeaders answer =
+                    sender.headers(SiteRequest.of("DELETE", NEVER_WRITTEN).withParameter("versionId", "null"));
+            // A server that has made a delete marker has ignored the id.
+            boolean isIgnored =
+                    answer.firstValue("x-amz-delete-marker").orElse("").equals("true");
+            return isIgnored ? Optional.empty() : Optional.of(DENY_IT);
+        } catch (ErrorAnswer error) {
+            return error.is("NoSuchVersion") || error.is("NoSuchKey") ? Optional.of(DENY_IT) : Optional.empty();
         }
     }
 

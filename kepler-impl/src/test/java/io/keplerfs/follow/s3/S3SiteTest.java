@@ -164,6 +164,29 @@ class S3SiteTest implements FollowClock {
         IntStream.range(0, S3Sender.MAX_ATTEMPTS).forEach(attempt -> expect(answer));
     }
 
+    @Test
+    void aKeyThatCanRemoveVersionsIsFoundWithoutTouchingACopy() throws IOException {
+        Answer versioned = answer(200, "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>");
+        for (Answer allowed : List.of(answer(204, ""), error(404, "NoSuchVersion"), error(404, "NoSuchKey"))) {
+            expect(versioned, allowed);
+            assertThat(site.adviceIfKeyRemovesVersions().orElseThrow()).contains("s3:DeleteObjectVersion");
+        }
+        for (Answer other : List.of(
+                error(403, "AccessDenied"),
+                error(400, "InvalidArgument"),
+                error(501, "NotImplemented"),
+                answer(204, "", "x-amz-delete-marker", "true"))) {
+            expect(versioned, other);
+            assertThat(site.adviceIfKeyRemovesVersions()).isEmpty();
+        }
+        expect(answer(200, "<VersioningConfiguration/>"));
+        assertThat(site.adviceIfKeyRemovesVersions()).isEmpty();
+
+        assertThat(lines())
+                .filteredOn(line -> !line.startsWith("GET "))
+                .containsOnly("DELETE /copy/.kepler/notes/never-written?versionId=null");
+    }
+
     private List<String> lines() {
         return requests.stream().map(Arrived::line).toList();
     }

@@ -68,6 +68,7 @@ class RightsOfRoutesTest {
                     "/v1/cluster/upgrade/hold",
                     "/v1/cluster/upgrade/finish",
                     "/v1/mirrors/{bucket}/{target}",
+                    "/v1/mirrors/{bucket}/{target}/key-warning",
                     "/v1/mirrors/{bucket}/{target}/pause",
                     "/v1/mirrors/{bucket}/{target}/resume",
                     "/v1/mirrors/{bucket}/{target}/restart",

@@ -92,6 +92,11 @@ final class MirrorRoutes {
         exchange.answer(mirrors(exchange).failedKeysAsync(path.bucket(), path.key()), MirrorJson.FAILED_KEYS);
     }
 
+    void keyWarning(Exchange exchange, RequestTarget path) throws RefusedRequestException {
+        path.query().allowOnly();
+        exchange.answer(mirrors(exchange).keyWarningAsync(path.bucket(), path.key()), MirrorJson.KEY_WARNING);
+    }
+
     void remove(Exchange exchange, RequestTarget path) throws RefusedRequestException {
         path.query().allowOnly();
         exchange.answer(mirrors(exchange).removeAsync(path.bucket(), path.key()), MirrorJson.REMOVED);

@@ -142,6 +142,7 @@ public final class Routes {
                 new Route("POST", "/v1/repair/{work}/resume", OPERATE, noBody(repair::resume)),
                 new Route("GET", "/v1/mirrors", ANY_KEY, noBody(mirrors::list)),
                 new Route("GET", "/v1/mirrors/{bucket}/{target}/failed", READ, noBody(mirrors::failedKeys)),
+                new Route("GET", "/v1/mirrors/{bucket}/{target}/key-warning", OPERATE, noBody(mirrors::keyWarning)),
                 new Route("POST", "/v1/mirrors/{bucket}/{target}/pause", OPERATE, noBody(mirrors::pause)),
                 new Route("POST", "/v1/mirrors/{bucket}/{target}/resume", OPERATE, noBody(mirrors::resume)),
                 new Route("POST", "/v1/mirrors/{bucket}/{target}/restart", OPERATE, noBody(mirrors::restart)),
