@@ -263,10 +263,11 @@ class StuckMoveStoriesTest {
                 (from, to, kind) -> from.equals(story.node(2).id()) && kind == MessageKind.SYNC_PULL.code();
         story.add().fillUpTo(NO_ROOM);
         story.within(Duration.ofSeconds(30), () -> known(story, 0).next().isPresent());
-        // A withdrawal is listed under an id that no member has.
+        story.within(Duration.ofSeconds(5), () -> story.node(3).ownership() != null);
+        // A withdrawal is listed under an id that no member has. An owner that had heard of it would get ready before its crash.
         story.world.loop.runUntil(
-                () -> known(story, 0).synced().stream()
-                        .anyMatch(id -> known(story, 0).member(id).isEmpty()),
+                () -> known(story, 3).synced().stream()
+                        .anyMatch(id -> known(story, 3).member(id).isEmpty()),
                 Duration.ofMinutes(1));
         story.node(2).crash();
         story.node(2).diskContent.restore(snapshot);
