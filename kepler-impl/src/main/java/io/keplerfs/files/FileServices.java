@@ -126,7 +126,8 @@ public final class FileServices {
         SeenVersions seen = new SeenVersions();
         historyReader = new HistoryReader(chunks);
         versions = new CurrentVersionReader(views, registers, disk, catchUp, seen, historyReader, this::deliverFirst);
-        buckets = new BucketCatalog(loop, disk, versions);
+        bucketCopies = new BucketRecordCopies(loop, node.store(), views, registers);
+        buckets = new BucketCatalog(loop, disk, versions, bucketCopies::keep);
         lister = new Lister(loop, disk, registerReader, limits.budget().listings, buckets, versions);
         changes = new ChangeFeed(loop, views, registers, limits.cursorLife(), buckets, lister);
 
@@ -137,7 +138,6 @@ public final class FileServices {
         uploads = new RunningUploads(node, clock);
         date = new AgreedDate(loop, node.rpc(), views);
         historyWriter = new HistoryWriter(loop, date, committer, historyReader, uploads, views::level);
-        bucketCopies = new BucketRecordCopies(loop, node.store(), views, registers);
         bucketChanges = new BucketChanges(node, clock, buckets, bucketCopies, committer, otherNodes);
 
         bucketRemoval = new BucketRemoval(node, buckets, bucketChanges, committer);

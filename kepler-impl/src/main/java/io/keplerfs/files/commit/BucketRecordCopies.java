@@ -20,7 +20,9 @@ import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
+import io.keplerfs.values.VersionId;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -62,11 +64,15 @@ public final class BucketRecordCopies {
     private final Views views;
     private final Registers registers;
 
+    /** The writes that are being stored. The catalog and the message about a change both ask for that. */
+    private final Map<VersionId, CompletableFuture<Boolean>> keeping = new HashMap<>();
+
     /** The membership in which the scans have begun. */
     private Optional<Membership> membership = Optional.empty();
 
     private long beganNanos;
     private long dueNanos;
+    private long lookedNanos;
     private Optional<ChangeCursor> cursor = Optional.empty();
 
     /** A node sets its rows aside when it joins a cluster anew, and no cursor outlasts a forced view. */
@@ -87,25 +93,34 @@ public final class BucketRecordCopies {
     }
 
     /**
-     * Stores a change of which this node was told. Completes when its row is durable, or after a short time without that, because the
-     * next scan or the comparison of the owners makes up for a failure. Never fails. Thread-safe.
+     * Stores a value that this node has seen, or a later one. Completes when its row is durable, or after a short time without that,
+     * because the next scan or the comparison of the owners makes up for a failure. Never fails. Thread-safe.
      */
-    CompletableFuture<Void> keep(String bucket, RegisterValue told) {
-        CompletableFuture<Void> ended = new CompletableFuture<>();
-        loop.execute(() -> {
-            Loop.Timer limit = loop.schedule(LONGEST_WAIT, () -> ended.complete(null));
-            RegisterKey key = BucketRecord.registerOf(bucket);
-            CompletableFuture<?> kept = asMember()
-                    .<CompletableFuture<?>>map(now -> copyIf(
-                            key, now, row -> RegisterValue.decode(row.value()).time() < told.time()))
-                    .orElseGet(() -> completedFuture(null));
-            loop.when(kept, (done, failure) -> {
-                if (failure != null) {
-                    log.debug("the record of bucket {} cannot be copied yet: {}", bucket, failure.toString());
-                }
-                limit.cancel();
-                ended.complete(null);
-            });
+    public CompletableFuture<?> keep(String bucket, RegisterValue seen) {
+        return completedFuture(seen)
+                .thenComposeAsync(
+                        value -> keeping.containsKey(value.id()) ? keeping.get(value.id()) : beginToKeep(bucket, value),
+                        loop::execute);
+    }
+
+    private CompletableFuture<Boolean> beginToKeep(String bucket, RegisterValue seen) {
+        Ownership now = asMember().orElse(null);
+        if (now == null) {
+            return completedFuture(false);
+        }
+        CompletableFuture<Boolean> ended = new CompletableFuture<>();
+        keeping.put(seen.id(), ended);
+        Loop.Timer limit = loop.schedule(LONGEST_WAIT, () -> ended.complete(false));
+        Predicate<RegisterRow> isOlder =
+                row -> RegisterValue.decode(row.value()).time() < seen.time();
+        loop.when(copyIf(BucketRecord.registerOf(bucket), now, isOlder), (done, failure) -> {
+            if (failure != null) {
+                log.debug("the record of bucket {} cannot be copied yet: {}", bucket, failure.toString());
+                dueNanos = loop.nanoTime();
+            }
+            keeping.remove(seen.id());
+            limit.cancel();
+            ended.complete(failure == null);
         });
         return ended;
     }
@@ -142,8 +157,11 @@ public final class BucketRecordCopies {
         if (now == null || isOwner(now)) {
             return completedFuture(LOOK_EVERY);
         }
-        // Nobody tells a member that is cut off.
-        if (views.ownersOf(BucketRecord.registerOf("")).owners().stream().noneMatch(registers::canReach)) {
+        // Nobody tells a member that seems to be dead, because it is paused or cut off.
+        boolean wasPaused = nanos - lookedNanos > LOOK_EVERY.multipliedBy(3).toNanos();
+        lookedNanos = nanos;
+        if (wasPaused
+                || views.ownersOf(BucketRecord.registerOf("")).owners().stream().noneMatch(registers::canReach)) {
             dueNanos = nanos;
         }
         return nanos - dueNanos < 0

@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,6 +68,7 @@ public final class BucketCatalog {
     private final Loop loop;
     private final LocalDisk disk;
     private final CurrentVersionReader versions;
+    private final BiConsumer<String, RegisterValue> onChange;
     private final Map<String, Cached> cache = new ConcurrentHashMap<>();
 
     /** The entries of the cache for deleted buckets, the oldest first. */
@@ -101,7 +103,10 @@ public final class BucketCatalog {
             long cachedNanos,
             Optional<UUID> cluster) {}
 
-    public BucketCatalog(Loop loop, LocalDisk disk, CurrentVersionReader versions) {
+    /** @param onChange is told of each value of a bucket's register that is new to the cache. It must not block */
+    public BucketCatalog(
+            Loop loop, LocalDisk disk, CurrentVersionReader versions, BiConsumer<String, RegisterValue> onChange) {
+        this.onChange = onChange;
         this.loop = loop;
         this.disk = disk;
         this.versions = versions;
@@ -481,6 +486,9 @@ public final class BucketCatalog {
                 deletes.remove(bucket);
                 deletes.put(bucket, now);
             }
+        }
+        if (!value.isNone() && (before == null || before.stamp() != value.time())) {
+            onChange.accept(bucket, value);
         }
         if (!isUnchanged) {
             persist(bucket, whole.map(BucketRecord::toBytes).orElse(new byte[0]));

@@ -9,6 +9,7 @@ import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.FileInfo;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.base.async.Futures;
+import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.View;
@@ -117,6 +118,40 @@ class SurvivingSettingsStoriesTest {
         story.loseAllBut(survivor);
 
         assertThat(story.buckets(survivor)).isEqualTo(expected);
+    }
+
+    @Test
+    void aMemberKeepsTheSettingsThatItHasReadBeforeItsNextScan() {
+        Story story = new Story(5);
+        WholeNode survivor = story.nonOwners().get(0);
+        WholeNode changer = story.nonOwners().get(1);
+        story.world.world.network().cut(changer.id(), survivor.id());
+        story.world.world.network().gate = (from, to, kind) -> kind == MessageKind.STAMPED.code();
+        BucketInfo expected = story.world.await(changer.cluster().createBucketAsync("read", STRICT));
+        story.world.await(survivor.cluster().bucketInfoAsync("read"));
+
+        story.loseAllBut(survivor);
+
+        assertThat(story.buckets(survivor)).contains(expected);
+    }
+
+    @Test
+    void aMemberThatWasPausedCatchesUpAtOnce() {
+        Story story = new Story(5);
+        WholeNode survivor = story.nonOwners().get(0);
+        WholeNode changer = story.nonOwners().get(1);
+        survivor.crash();
+        survivor.start();
+        story.world.pass(Duration.ofSeconds(5));
+        story.world.world.network().cut(changer.id(), survivor.id());
+        survivor.life().pause(Duration.ofSeconds(15));
+        story.world.await(changer.cluster().createBucketAsync("missed"));
+        story.world.until(() -> !survivor.life().isPaused());
+        story.world.pass(Duration.ofSeconds(2));
+
+        story.loseAllBut(survivor);
+
+        assertThat(story.buckets(survivor)).extracting(BucketInfo::name).contains("missed");
     }
 
     /** Of two survivors, one has the older settings, and the deleted bucket. */
