@@ -1,5 +1,6 @@
 package io.keplerfs.cluster.repair;
 
+import com.google.common.base.Suppliers;
 import com.google.common.collect.Maps;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.cluster.repair.RedundancyMessages.Answer;
@@ -82,16 +83,19 @@ public final class RedundancyCheck {
     private CompletableFuture<Answer> ownState() {
         Optional<View> settled = node.settledView();
         long epoch = settled.map(View::epoch).orElse(0L);
-        ComparisonDemands.State state = demands.state(settled);
+        Supplier<CompletableFuture<List<UniqueData.Kind>>> held =
+                Suppliers.memoize(new RunningDeliveries(node, unique)::held);
         // The work of a member covers its hints. That of a node which has yet to join does not.
         CompletableFuture<Boolean> hasHints =
                 settled.filter(view -> view.has(node.self())).isPresent()
                         ? CompletableFuture.completedFuture(false)
-                        : unique.held().thenApply(held -> held.contains(UniqueData.Kind.HINTS));
-        return unfinished(epoch)
-                .thenCombine(
-                        hasHints,
-                        (work, hints) -> new Answer(epoch, work, state.doubt(), hints, state.writersOutside()));
+                        : held.get().thenApply(kinds -> kinds.contains(UniqueData.Kind.HINTS));
+        return unfinished(epoch, held).thenCombine(hasHints, (work, hints) -> {
+            // The doubts are read last, because a delivery that was awaited may have missed an owner.
+            Optional<View> now = node.settledView();
+            ComparisonDemands.State state = demands.state(now);
+            return new Answer(now.equals(settled) ? epoch : 0, work, state.doubt(), hints, state.writersOutside());
+        });
     }
 
     /** Has this node answer from now on that no other one may be stopped, because it is about to stop itself. */
@@ -104,12 +108,12 @@ public final class RedundancyCheck {
     }
 
     /** What this node still does before it has all its copies and owes none. Empty if nothing. */
-    private CompletableFuture<String> unfinished(long epoch) {
+    private CompletableFuture<String> unfinished(long epoch, Supplier<CompletableFuture<List<UniqueData.Kind>>> held) {
         if (node.views()
                 .ownership()
                 .filter(now -> isOutside(node.self(), now.current()))
                 .isPresent()) {
-            return ownData();
+            return held.get().thenApply(kinds -> activity(kinds).orElse(""));
         } else if (stopping) {
             return CompletableFuture.completedFuture("is stopping");
         } else if (node.views().reasonToBeBehind().isPresent()) {
@@ -126,9 +130,12 @@ public final class RedundancyCheck {
             return CompletableFuture.completedFuture("compares its files with the other owners");
         }
         return node.store()
-                .read(tables -> tables.copiesQueued(Set.of(node.self()), 1) > 0
-                        ? "fetches chunks that it lacks"
-                        : activity(unique.held(tables)).or(this::awaitedHolder).orElse(""));
+                .read(tables -> tables.copiesQueued(Set.of(node.self()), 1) > 0)
+                .thenCompose(fetches -> fetches
+                        ? CompletableFuture.completedFuture("fetches chunks that it lacks")
+                        : held.get()
+                                .thenApply(kinds ->
+                                        activity(kinds).or(this::awaitedHolder).orElse("")));
     }
 
     /** Says what only this node has. Empty if nothing. */

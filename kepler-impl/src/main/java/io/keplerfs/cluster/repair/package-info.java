@@ -18,6 +18,7 @@
  *
  * may a node go?        UniqueData         what only this node has. Drain and the next two ask it
  *                       RedundancyCheck    tells whether a node may be stopped → ComparisonDemands (makes owners compare) → MissedWrites
+ *                                          → RunningDeliveries (waits for the hints and fast writes of the moment)
  *                       SoleHolders        remembers which members must not be evicted
  *
  * deleted files         TombstoneSweep     removes old tombstones from the registers

@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -138,6 +139,19 @@ public final class ReplicationQueue {
     /** Whether a task waits that brings something to a node that lacks it. Thread-safe. */
     public boolean owes(Store.Snapshot tables) {
         return handlers.keySet().stream().anyMatch(kind -> !optional.contains(kind) && tables.isQueued(kind));
+    }
+
+    /** The tasks that {@link #owes} counts. Empty if the queue has so many of any kind that they are not all read. Thread-safe. */
+    public Optional<List<QueueRow>> owed(Store.Snapshot tables, int most) {
+        if (counts.waiting() >= most) {
+            return Optional.empty();
+        }
+        List<QueueRow> tasks = tables.due(null, Long.MAX_VALUE, most);
+        return tasks.size() == most
+                ? Optional.empty()
+                : Optional.of(tasks.stream()
+                        .filter(task -> handlers.containsKey(task.kind()) && !optional.contains(task.kind()))
+                        .toList());
     }
 
     /** As {@link #handle}, for tasks that may wait long for more urgent ones. The handler limits each of its steps. */

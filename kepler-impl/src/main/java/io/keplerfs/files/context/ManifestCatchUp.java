@@ -202,13 +202,13 @@ public record ManifestCatchUp(
         Registers registers = reader.registers();
         return registers
                 .offer(key, found.ballot(), found.value(), target, TIMEOUT)
-                .thenCompose(offered -> {
-                    CompletableFuture<?> round = offered == OfferResult.REFUSED
-                            ? registers.writeAgain(key, BallotWindow.ANY, TIMEOUT)
-                            : completedFuture(null);
-                    // A new round may have missed the target. So the task is retried, with the new ballot.
-                    return round.thenRun(
-                            () -> Preconditions.checkState(offered == OfferResult.TAKEN, "offer %s", offered));
-                });
+                .thenCompose(offered -> offered == OfferResult.REFUSED
+                        // The new round may miss the target. The second offer tells, and if so, the task is retried.
+                        ? registers
+                                .writeAgain(key, BallotWindow.ANY, TIMEOUT)
+                                .thenCompose(
+                                        round -> registers.offer(key, found.ballot(), found.value(), target, TIMEOUT))
+                        : completedFuture(offered))
+                .thenAccept(offered -> Preconditions.checkState(offered == OfferResult.TAKEN, "offer %s", offered));
     }
 }

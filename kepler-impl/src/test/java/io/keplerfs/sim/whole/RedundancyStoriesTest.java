@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.Durability;
 import io.keplerfs.GetOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.ClusterAdmin;
@@ -24,10 +25,13 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Proves that no all-clear comes while an owner lacks a file, whatever has become of the hints, and that it does come. */
 class RedundancyStoriesTest {
@@ -37,6 +41,8 @@ class RedundancyStoriesTest {
     private static final Set<MessageKind> MANIFESTS = EnumSet.of(MessageKind.ACCEPT, MessageKind.BULK_ACCEPT);
     private static final Set<MessageKind> CHUNKS =
             EnumSet.of(MessageKind.PIN, MessageKind.CHUNK_PUT, MessageKind.CHUNK_CHAIN);
+
+    private static final PutOptions FAST = PutOptions.defaults().withDurability(Durability.FAST);
 
     enum Lost {
         ONLY_MANIFESTS,
@@ -343,6 +349,39 @@ class RedundancyStoriesTest {
         assertThat(await(ClustersApart.files(c).headAsync("file 0", GetOptions.local()))
                         .sizeBytes())
                 .isPositive();
+    }
+
+    private void writeWithoutRest(Node through, IntFunction<CompletableFuture<?>> write, int count) {
+        CompletableFuture<?> unused = write.apply(count)
+                .whenComplete((stored, failure) -> through.life()
+                        .schedule(Duration.ofMillis(1), () -> writeWithoutRest(through, write, count + 1)));
+    }
+
+    /** Fast writes are always pending, and rivals that create the same files always leave hints. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theAllClearComesAlthoughNoQueueIsEverEmpty(boolean fast) {
+        for (Node through : List.of(a, b, c)) {
+            Bucket files = ClustersApart.files(through);
+            for (int writer = 0; writer < 3; writer++) {
+                String prefix = fast ? through.name() + writer : "shared";
+                PutOptions options = fast ? FAST : PutOptions.ifAbsent();
+                writeWithoutRest(through, count -> files.putAsync(prefix + " " + count, new byte[3], options), 0);
+            }
+        }
+        apart.pass(Duration.ofMillis(300));
+
+        List<String> obstacles = Stream.generate(this::obstacle).limit(10).toList();
+
+        assertThat(obstacles).filteredOn(String::isEmpty).hasSizeGreaterThan(5);
+    }
+
+    @Test
+    void aFastWriteCountsUntilEveryOwnerHasIt() {
+        network.courier((from, to, kind) -> to.equals(c.id()) && Lost.ONLY_CHUNKS.covers(kind) ? 2_000 : 0);
+        await(ClustersApart.files(b).putAsync("file", new byte[2 * WholeNode.CHUNK], FAST));
+
+        assertWholeAtTheAllClear(AllClear.STATUS);
     }
 
     @Test
