@@ -292,9 +292,19 @@ final class KeyComparison implements MemberKeys {
     /** Completes on the loop, when the response has been taken in. */
     private CompletableFuture<Response> exchange(NodeId id, boolean inspects) {
         Request request = new Request(inspects, keys.fingerprints(), keys.inUse());
+        Peer peer = peers.get(id);
+        KeyFingerprints before = peer == null ? null : peer.keys;
         return loop.onLoop(node.rpc().ask(id, request.write(), TIMEOUT, Response::read))
                 .thenApply(response -> {
-                    hear(id, response.keys(), response.inUse());
+                    if (!inspects
+                            && peer != null
+                            && response.keys().equals(before)
+                            && !response.keys().equals(peer.keys)) {
+                        // A message with other keys has overtaken this response, which is probably outdated.
+                        peer.isDue = true;
+                    } else {
+                        hear(id, response.keys(), response.inUse());
+                    }
                     return response;
                 });
     }
