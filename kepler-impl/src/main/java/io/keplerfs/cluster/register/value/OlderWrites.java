@@ -9,6 +9,8 @@ import io.keplerfs.values.VersionId;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,9 +66,10 @@ public final class OlderWrites {
             // This owner has missed more writes than the value names.
             register.forgottenUpTo = Math.max(register.forgottenUpTo, value.forgottenUpTo());
         }
+        Set<VersionId> kept = now.writes().stream().map(PastWrite::id).collect(Collectors.toSet());
         for (PastWrite write : Lists.reverse(earlier.writes())) {
-            if (now.remembers(write.id())) {
-                break;
+            if (kept.contains(write.id())) {
+                continue;
             }
             Dropped sameId = writes.put(write.id(), new Dropped(register, write.latestTime()));
             if (sameId != null) {
