@@ -200,11 +200,12 @@ class FastWritesAndChangesTest {
         cluster.nodes.forEach(node -> cluster.network.slow(node.id(), 2));
         for (int millis = 0; millis < 30; millis += 2) {
             putOld();
+            holdUpQueue();
             CompletableFuture<FileInfo> appended = append(through(1), "line");
             cluster.pass(Duration.ofMillis(millis));
             FileInfo fast = cluster.await(cluster.putLater(1, KEY, bytes("fast "), FAST));
             cluster.await(appended);
-            cluster.pass(Duration.ofSeconds(1));
+            cluster.pass(Duration.ofSeconds(5));
 
             List<Conflict> kept = cluster.await(through(3).conflicts().listPageAsync(ListOptions.prefix("")))
                     .conflicts();
