@@ -17,8 +17,10 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.MissingFiles;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
+import io.keplerfs.cluster.ring.Ring;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.view.Ownership;
+import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.ForwardingStore;
 import io.keplerfs.spi.Pin;
@@ -102,7 +104,7 @@ class MissingDataStoriesTest {
         replication = 1;
         start(4);
         putFiles(20);
-        WholeNode lost = world.anyOf(world.nodes(node -> !node.equals(node(0)) && !hasBuckets(node)));
+        WholeNode lost = world.anyOf(world.nodes(node -> !node.equals(node(0)) && !ownsBuckets(node)));
         world.wipe(lost);
         force(0);
         add();
@@ -289,7 +291,7 @@ class MissingDataStoriesTest {
         replication = 1;
         start(3);
         putFiles(12);
-        WholeNode silent = world.anyOf(world.nodes(node -> !node.equals(node(0)) && !hasBuckets(node)));
+        WholeNode silent = world.anyOf(world.nodes(node -> !node.equals(node(0)) && !ownsBuckets(node)));
         silent.crash();
         await(node(0).store().write(tables -> {
             tables.putSetting("missing-files", new byte[0]);
@@ -462,9 +464,9 @@ class MissingDataStoriesTest {
                 .isNotEmpty();
     }
 
-    private static boolean hasBuckets(WholeNode node) {
-        return node.onDisk(tables -> tables.registersAfter(null, Integer.MAX_VALUE)).stream()
-                .anyMatch(row -> row.live() && row.key().bucket().equals("$buckets"));
+    private static boolean ownsBuckets(WholeNode node) {
+        Ring ring = node.ownership().current().ring();
+        return ring.owners(ring.partitionOf(BucketRecord.BUCKETS, 0)).contains(node.id());
     }
 
     private static byte[] content(int seed, int chunks) {
