@@ -39,7 +39,9 @@ public interface Salvage extends AutoCloseable {
     /**
      * As {@link #open}, but finds only the files that the nodes have <em>set aside</em>. A node does that with its files when it returns
      * to a cluster that has continued without it, for example after a {@linkplain ClusterViews#force forced view}. It keeps them for
-     * seven days.
+     * at least seven days, and for as long as the cluster lacks any.
+     *
+     * <p>A restore also replaces an unversioned file that was lost to damage, or that the salvaged one was built on.
      *
      * <p>A file is left out if a source knows that it, or its bucket, was deleted later. If no source knows, the deleted file is
      * restored. So name the sources of all nodes.

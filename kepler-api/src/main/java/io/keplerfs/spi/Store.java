@@ -450,7 +450,8 @@ public interface Store extends AutoCloseable {
 
         /**
          * Registers that were {@linkplain Transaction#setAsideRegister set aside}, above the cursor in the order of {@link RegisterKey}.
-         * The cursor is null from the start. The default is for stores that keep none.
+         * The cursor is null from the start. If a store keeps several rows of one register, the earlier ones have a number in the upper
+         * 16 bits of their shard. The default is for stores that keep none.
          */
         default List<RegisterRow> setAsideAfter(@Nullable RegisterKey cursor, int limit) {
             return List.of();
@@ -643,6 +644,14 @@ public interface Store extends AutoCloseable {
 
         /** Removes the register from every query, if there is one. A store on disk keeps the row elsewhere for operators, until {@link #purgeSetAside}. */
         void setAsideRegister(RegisterKey key);
+
+        /**
+         * Replaces the {@link RegisterRow#memory} of a row that is set aside, if the row still has this accepted ballot. The default is
+         * for stores that keep none.
+         *
+         * @param key as {@link #setAsideAfter} has returned it
+         */
+        default void markSetAside(RegisterKey key, Ballot accepted, byte[] mark) {}
 
         /**
          * Deletes rows that were set aside. Their age counts from the first call after the last of them was set aside. Of many it

@@ -43,6 +43,7 @@ import io.keplerfs.cluster.repair.StandIns;
 import io.keplerfs.cluster.repair.VersionChunks;
 import io.keplerfs.cluster.repair.context.UploadNeedCheck;
 import io.keplerfs.cluster.replication.UploadRetention;
+import io.keplerfs.cluster.view.SetAsideFiles;
 import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.cleanup.DeletedBucketSweep;
 import io.keplerfs.files.cleanup.ManifestVersionChunks;
@@ -168,6 +169,11 @@ public final class EmbeddedCluster
                 services.chunks,
                 services.historyReader,
                 node.workers().hashing());
+    }
+
+    /** Tells whether the cluster lacks what this node has set aside. */
+    public SetAsideFiles.Contents setAsideContents() {
+        return services.setAsideContents;
     }
 
     /** Tells the repair what takes the place of a lost register. */

@@ -53,6 +53,7 @@ import io.keplerfs.files.write.InlineCompression;
 import io.keplerfs.files.write.InlineFiles;
 import io.keplerfs.files.write.PartUploadRecords;
 import io.keplerfs.files.write.Parts;
+import io.keplerfs.files.write.PrefixCheck;
 import io.keplerfs.files.write.RoomCheck;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
@@ -89,6 +90,7 @@ public final class FileServices {
     final FileCommitter files;
     final FilePut put;
     final FileJoiner joiner;
+    final SetAsideContents setAsideContents;
     final FileAppender appender;
     final Lister lister;
     final ChangeFeed changes;
@@ -179,6 +181,7 @@ public final class FileServices {
         put = new FilePut(node, inline, compression, room, chunked, files, quotas, encryption);
         joiner = new FileJoiner(node, versions, buckets, put, partLists);
         appender = new FileAppender(put, joiner);
+        setAsideContents = new SetAsideContents(node, registerReader, historyReader, new PrefixCheck(joiner));
         partUploads = new PartUploadRecords(
                 loop, registers, registerReader, limits.longestUpload(), versions, buckets, committer);
         parts = new Parts(loop, registerReader, partUploads, put, joiner, lister);

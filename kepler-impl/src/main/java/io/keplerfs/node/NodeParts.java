@@ -110,6 +110,7 @@ public final class NodeParts {
     private final Registers registers;
     private final LostRegisters lostRegisters;
     private final TombstoneSweep tombstoneSweep;
+    private final SetAsideFiles setAside;
     private final UniqueData unique;
     private final SoleHolders soleHolders;
     private final ComparisonDemands demands;
@@ -225,6 +226,7 @@ public final class NodeParts {
         tombstoneSweep = buildTombstoneSweep();
         RepairContext replication = buildReplication();
         AntiEntropy antiEntropy = new AntiEntropy(replication, registers);
+        setAside = buildSetAside();
         unique = buildUniqueData();
         soleHolders = new SoleHolders(replication, antiEntropy, unique);
         soleHolders.load();
@@ -323,10 +325,19 @@ public final class NodeParts {
         return new RepairContext(loop, rpc, store, views, handoff, queue, bandwidth, policy.retention(), needCheck);
     }
 
+    private SetAsideFiles buildSetAside() {
+        // The files are built later.
+        return new SetAsideFiles(
+                loop,
+                store,
+                views,
+                registers,
+                (key, aside, isCovered, keep) -> cluster.setAsideContents().isLacking(key, aside, isCovered, keep));
+    }
+
     /** The drain registers the chunks and the registers. */
     private UniqueData buildUniqueData() {
         UniqueData data = new UniqueData(store);
-        SetAsideFiles setAside = new SetAsideFiles(loop, store, views, registers);
         data.register(UniqueData.Kind.SET_ASIDE_ROWS, tables -> setAside.count(tables) > 0);
         data.register(
                 UniqueData.Kind.FORMER_CLUSTER_ROWS,
@@ -420,14 +431,14 @@ public final class NodeParts {
     }
 
     private Repair buildRepair(RepairContext context, AntiEntropy antiEntropy) {
-        Handover handover = new Handover(context, antiEntropy);
+        Handover handover = new Handover(context, antiEntropy, setAside::collect);
         Drain drain = new Drain(context, antiEntropy, handover, viewAdmin, unique);
         RegisterTransfer.Limit limit =
                 new RegisterMoveLimit(views::ownership, context.bandwidth(), context.handoff()::turnToFetch);
         RegisterTransfer transfer = new RegisterTransfer(loop, rpc, store, views, limit);
         FormerRegisters former = new FormerRegisters(
-                loop, store, views, registers, policy.retention().surplusCopy());
-        GarbageCollector collector = new GarbageCollector(context, antiEntropy, handover);
+                loop, store, views, registers, setAside, policy.retention().surplusCopy());
+        GarbageCollector collector = new GarbageCollector(context, antiEntropy, handover, setAside::collect);
         ReplicationQueueControl queueJob = new ReplicationQueueControl(loop, queue);
         ManifestAudit audit = new ManifestAudit(context, cluster.versionChunks());
         Scrub scrub = new Scrub(context);

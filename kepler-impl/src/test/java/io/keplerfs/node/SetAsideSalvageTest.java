@@ -5,24 +5,38 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.PutOptions;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.admin.Salvage;
 import io.keplerfs.backend.disk.DiskStore;
 import io.keplerfs.backend.disk.directory.DiskOptions;
 import io.keplerfs.cluster.register.OwnerLookup;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.Store;
+import io.keplerfs.values.VersionId;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Restores and discards the files of a node that has set all its registers aside, as one does that returns after a forced view. */
 @Tag("long")
@@ -53,16 +67,154 @@ class SetAsideSalvageTest {
             files.put("deleted before", new byte[1]);
             files.delete("deleted before");
         }
+        onDisk(tables -> {
+            tables.registersAfter(null, 1000).stream()
+                    .map(RegisterRow::key)
+                    .filter(key -> !key.bucket().equals(OwnerLookup.VIEW_BUCKET))
+                    .forEach(tables::setAsideRegister);
+            return true;
+        });
+    }
+
+    private <T> T onDisk(Function<Store.Transaction, T> change) throws IOException {
         try (DiskStore store = DiskStore.open(new DiskOptions(
                 directory(), "a", false, Thread::new, 1, UUID::randomUUID, System::currentTimeMillis))) {
-            store.write(tables -> {
-                        tables.registersAfter(null, 1000).stream()
-                                .map(RegisterRow::key)
-                                .filter(key -> !key.bucket().equals(OwnerLookup.VIEW_BUCKET))
-                                .forEach(tables::setAsideRegister);
-                        return true;
-                    })
-                    .join();
+            return store.write(change).join();
+        }
+    }
+
+    private static RegisterRow row(List<RegisterRow> rows, String key) {
+        return rows.stream()
+                .filter(row -> row.key().key().equals(key))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private RegisterRow inUse(String key) throws IOException {
+        return onDisk(tables -> row(tables.registersAfter(null, 1000), key));
+    }
+
+    /** Sets the register of this row aside, and puts the row in its place. */
+    private void goBackTo(RegisterRow other) throws IOException {
+        onDisk(tables -> {
+            tables.setAsideRegister(other.key());
+            tables.putRegister(other);
+            return true;
+        });
+    }
+
+    private List<String> restore(KeplerNode node, String key) throws IOException {
+        Path backup = home.resolve(UUID.randomUUID() + ".db");
+        NodeAdmin.of(node).backup(backup);
+        List<Salvage.Result> results = new ArrayList<>();
+        try (Salvage salvage = Salvage.openSetAside(List.of(backup, directory().resolve("chunks")))) {
+            salvage.restoreInto(node.cluster(), results::add);
+        }
+        return results.stream()
+                .filter(result -> result.file().key().equals(key))
+                .map(result -> result.outcome().name())
+                .toList();
+    }
+
+    @Test
+    void aKeyThatIsSetAsideAgainKeepsBothValues() throws IOException {
+        try (KeplerNode node = start()) {
+            node.cluster().createBucket("files").put("small", "new".getBytes(UTF_8));
+        }
+        goBackTo(inUse("small"));
+        goBackTo(inUse("small"));
+
+        List<String> contents = new ArrayList<>();
+        try (Salvage salvage = Salvage.openSetAside(List.of(directory()))) {
+            List<FileInfo> found = new ArrayList<>();
+            salvage.forEach(found::add);
+            for (FileInfo file : found.subList(1, found.size())) {
+                try (InputStream content = salvage.open(file)) {
+                    contents.add(new String(content.readAllBytes(), UTF_8));
+                }
+            }
+        }
+        assertThat(contents).containsExactly("old", "new");
+    }
+
+    @Test
+    void aMarkStaysWithTheRowThatWasCompared() throws IOException {
+        byte[] mark = {1, 2, 3};
+        onDisk(tables -> {
+            RegisterRow small = row(tables.setAsideAfter(null, 1000), "small");
+            tables.markSetAside(small.key(), small.accepted(), mark);
+            tables.markSetAside(row(tables.setAsideAfter(null, 1000), "large").key(), small.accepted(), mark);
+            return true;
+        });
+
+        List<RegisterRow> rows = onDisk(tables -> tables.setAsideAfter(null, 1000));
+        assertThat(row(rows, "small").memory()).isEqualTo(mark);
+        assertThat(row(rows, "large").memory()).isNotEqualTo(mark);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, false, RESTORED", "20, false, RESTORED", "2, true, OTHER_VERSION_PRESENT"})
+    void aLogReplacesOnlyAnEarlierStateOfItself(int lostLines, boolean hasGoneOn, String outcome) throws IOException {
+        try (KeplerNode node = start()) {
+            node.cluster().createBucket("files").put("log", "a".getBytes(UTF_8));
+        }
+        RegisterRow earlier = inUse("log");
+        try (KeplerNode node = start()) {
+            for (int i = 0; i < lostLines; i++) {
+                node.cluster()
+                        .bucket("files")
+                        .append("log", new ByteArrayInputStream("b".getBytes(UTF_8)), PutOptions.defaults());
+            }
+        }
+        goBackTo(earlier);
+
+        try (KeplerNode node = start()) {
+            Bucket files = node.cluster().bucket("files");
+            if (hasGoneOn) {
+                files.append("log", new ByteArrayInputStream("c".getBytes(UTF_8)), PutOptions.defaults());
+            }
+            assertThat(restore(node, "log")).containsExactly(outcome);
+            assertThat(files.get("log")).asString(UTF_8).isEqualTo(hasGoneOn ? "ac" : "a" + "b".repeat(lostLines));
+        }
+    }
+
+    @Test
+    void aFileThatCountsAsLostComesBack() throws IOException {
+        try (KeplerNode node = start()) {
+            node.cluster().createBucket("files").put("lost", LARGE);
+        }
+        RegisterRow good = inUse("lost");
+        long millis = good.accepted().millis();
+        VersionId id = VersionId.notBefore(millis, 1);
+        byte[] standIn =
+                Manifest.standIn(id, new WriteTime(millis, millis, false)).toBytes();
+        RegisterValue value = new RegisterValue(id, good.accepted().time() + 1, List.of(), 0, false, standIn);
+        goBackTo(new RegisterRow(good.key(), good.promised(), good.accepted(), value.encode(), good.memory()));
+
+        try (KeplerNode node = start()) {
+            assertThat(restore(node, "lost")).containsExactly("RESTORED");
+            assertThat(node.cluster().bucket("files").get("lost")).isEqualTo(LARGE);
+        }
+    }
+
+    @Test
+    void versionsThatTheClusterNeverHadComeBackAlthoughItHasRemovedItsOwn() throws IOException {
+        VersionId first;
+        try (KeplerNode node = start()) {
+            node.cluster().createBucket("kept", BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));
+            first = node.cluster().bucket("kept").put("paper", new byte[1]).version();
+        }
+        RegisterRow earlier = inUse("paper");
+        try (KeplerNode node = start()) {
+            node.cluster().bucket("kept").put("paper", LARGE);
+        }
+        goBackTo(earlier);
+
+        try (KeplerNode node = start()) {
+            Bucket kept = node.cluster().bucket("kept");
+            kept.versions().delete("paper", first, DeleteOptions.defaults());
+            assertThat(restore(node, "paper")).containsExactly("OTHER_VERSION_PRESENT", "RESTORED");
+            assertThat(kept.get("paper")).isEqualTo(LARGE);
         }
     }
 

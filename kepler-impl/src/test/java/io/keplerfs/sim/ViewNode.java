@@ -26,6 +26,7 @@ import io.keplerfs.cluster.view.FormerRegisters;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.RegisterTransfer;
 import io.keplerfs.cluster.view.Release;
+import io.keplerfs.cluster.view.SetAsideFiles;
 import io.keplerfs.cluster.view.ViewAdmin;
 import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.cluster.view.ViewPolicy;
@@ -206,8 +207,10 @@ final class ViewNode implements SimHost {
                 known.current().member(id()).filter(ViewMember::draining).ifPresent(self -> drains.complete(known));
         own.ownership().ifPresent(watch);
         own.onChange(watch);
-        Handover handover = new Handover(node, antiEntropy);
-        FormerRegisters former = new FormerRegisters(life, store, own, made, times.surplusCopy());
+        Handover handover = new Handover(node, antiEntropy, store::collect);
+        SetAsideFiles setAside = new SetAsideFiles(
+                life, store, own, made, (key, aside, isCovered, keep) -> CompletableFuture.completedFuture(false));
+        FormerRegisters former = new FormerRegisters(life, store, own, made, setAside, times.surplusCopy());
         UniqueData unique = new UniqueData(store);
         EnumSet.complementOf(EnumSet.of(UniqueData.Kind.CHUNKS, UniqueData.Kind.REGISTERS))
                 .forEach(kind -> unique.register(kind, tables -> false));

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,10 +48,17 @@ public final class GarbageCollector {
     private final Store store;
     private final AntiEntropy antiEntropy;
     private final Handover handover;
+    private final Function<List<ChunkId>, CompletableFuture<Integer>> toTrash;
     private final RetentionTimes retention;
     private int slice;
 
-    public GarbageCollector(RepairContext node, AntiEntropy antiEntropy, Handover handover) {
+    /** @param toTrash moves chunks to the trash, as {@link Store#collect} does */
+    public GarbageCollector(
+            RepairContext node,
+            AntiEntropy antiEntropy,
+            Handover handover,
+            Function<List<ChunkId>, CompletableFuture<Integer>> toTrash) {
+        this.toTrash = toTrash;
         this.node = node;
         this.loop = node.loop();
         this.store = node.store();
@@ -129,7 +137,7 @@ public final class GarbageCollector {
         long began = loop.nanoTime();
         return unneeded.isEmpty() || !node.isIn(settled.stage())
                 ? CompletableFuture.completedFuture(0)
-                : store.collect(unneeded)
+                : toTrash.apply(unneeded)
                         .thenCompose(count -> loop.elapsed(rest(began)).thenApply(rested -> count));
     }
 

@@ -54,13 +54,17 @@ public final class Handover {
     private final Loop loop;
     private final Store store;
     private final AntiEntropy antiEntropy;
+    private final Function<List<ChunkId>, CompletableFuture<Integer>> collect;
     private long changedNanos;
     private boolean running;
 
     /** When the owners may be asked again, so that their hashing stays below the limit for repair traffic. */
     private long hashedUntilNanos;
 
-    public Handover(RepairContext node, AntiEntropy antiEntropy) {
+    /** @param collect moves chunks to the trash, as {@link Store#collect} does */
+    public Handover(
+            RepairContext node, AntiEntropy antiEntropy, Function<List<ChunkId>, CompletableFuture<Integer>> collect) {
+        this.collect = collect;
         this.node = node;
         this.loop = node.loop();
         this.store = node.store();
@@ -169,7 +173,7 @@ public final class Handover {
         return loop.forEach(
                 Lists.partition(unreferenced, DigestMessages.MAX_VERIFIED),
                 rows -> verified(settled, rows)
-                        .thenCompose(safe -> store.collect(Lists.transform(safe, ChunkRow::id))));
+                        .thenCompose(safe -> collect.apply(Lists.transform(safe, ChunkRow::id))));
     }
 
     /** Those of the chunks of which the owners have just hashed good copies, or need none. Fails if the stage has ended. */

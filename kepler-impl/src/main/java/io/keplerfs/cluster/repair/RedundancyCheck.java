@@ -41,8 +41,8 @@ public final class RedundancyCheck {
     private static final String DAMAGE = "repairs damaged metadata";
     private static final String OUTAGE = "has an outage of its chunk storage";
 
-    private static final Set<String> NEEDS_OPERATOR =
-            Set.of(FULL, OUTAGE, BEHIND, UniqueData.Kind.SET_ASIDE_ROWS.activity());
+    private static final String SET_ASIDE = UniqueData.Kind.SET_ASIDE_ROWS.activity();
+    private static final Set<String> NEEDS_OPERATOR = Set.of(FULL, OUTAGE, BEHIND, SET_ASIDE);
 
     private static final String AWAITS_HOLDER = "waits until the files that one node alone had are copied";
 
@@ -188,14 +188,16 @@ public final class RedundancyCheck {
         return askMembers(view);
     }
 
-    /** Adds what holds up a drain, because a small cluster has no other place that says it. */
+    /** Adds files that are set aside and what holds up a drain, because a small cluster has no other place that says it. */
     private CompletableFuture<Optional<String>> withDrains(View view, String obstacle) {
-        List<NodeId> draining = view.ids().stream().filter(view::isDraining).toList();
-        return node.askEach(draining, this::ask).thenApply(answers -> {
+        return node.askEach(view.ids(), this::ask).thenApply(answers -> {
             StringBuilder text = new StringBuilder(obstacle);
             for (ViewMember member : view.members()) {
                 Answer answer = answers.get(member.id());
-                if (answer != null && !answer.work().isEmpty()) {
+                if (answer != null
+                        && (member.draining()
+                                ? !answer.work().isEmpty()
+                                : answer.work().equals(SET_ASIDE))) {
                     text.append("; ").append(member.label()).append(' ').append(answer.work());
                 } else if (answer == null && member.draining()) {
                     text.append("; ").append(silence(member));

@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * it. Such a register is set aside. See docs/internals/protocol.md#members-that-return.
  */
 public final class FormerRegisters {
-    /** Time for an operator to look at rows that were set aside. */
+    /** Time for an operator to look at rows that were set aside, although the cluster lacks none of their data. */
     public static final Duration KEEP_ASIDE = Duration.ofDays(7);
 
     /** Leaves time for the space to come back within the hour for which a node keeps surplus chunks. */
@@ -51,6 +51,7 @@ public final class FormerRegisters {
     private final Store store;
     private final Views views;
     private final Registers registers;
+    private final SetAsideFiles setAside;
     private final Duration wait;
 
     private long stage;
@@ -66,11 +67,13 @@ public final class FormerRegisters {
     }
 
     /** @param surplusCopy how long a node keeps a chunk that it no longer owns */
-    public FormerRegisters(Loop loop, Store store, Views views, Registers registers, Duration surplusCopy) {
+    public FormerRegisters(
+            Loop loop, Store store, Views views, Registers registers, SetAsideFiles setAside, Duration surplusCopy) {
         this.loop = loop;
         this.store = store;
         this.views = views;
         this.registers = registers;
+        this.setAside = setAside;
         this.wait = Times.max(SHORTEST_WAIT, Times.min(LONGEST_WAIT, surplusCopy));
     }
 
@@ -114,6 +117,10 @@ public final class FormerRegisters {
 
     /** Earlier releases set every former register aside. Only after a loss can one of these be missing at its owners. */
     private void purgeAside(View view, CompletableFuture<Duration> done) {
+        if (!setAside.mayPurge()) {
+            done.complete(wait);
+            return;
+        }
         boolean isFirstHistory = view.lineage() == 0 && views.former().latest().isEmpty();
         CompletableFuture<Integer> page = store.write(tables ->
                 tables.purgeSetAside(KEEP_ASIDE, isFirstHistory && !StoredOwnership.hasLostMembership(tables)));
@@ -235,7 +242,7 @@ public final class FormerRegisters {
                             if (verdict == Verdict.REMOVE) {
                                 tables.removeRegister(key);
                             } else {
-                                SetAsideFiles.addUnknownToOwners(tables, key);
+                                setAside.addUnknownToOwners(tables, key);
                             }
                         });
                         return going.size();

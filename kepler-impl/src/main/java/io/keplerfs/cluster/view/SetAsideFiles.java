@@ -6,35 +6,46 @@ import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Pages;
 import io.keplerfs.base.async.Times;
+import io.keplerfs.base.wire.AsideKeys;
 import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
+import io.keplerfs.values.ChunkId;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the files that this node has set aside and that the cluster lacks. Thread-safe.
+ * Finds the files that this node has set aside and that the cluster lacks, and keeps their rows and chunks. Thread-safe.
  *
- * <p>A node that rejoins sets all its registers aside, and usually the cluster has every one of them. So a file counts only while the
- * cluster has neither that write nor a later write or delete. That also notices when {@code kepler rebuild} has restored the file. The
- * comparison deletes nothing, because an operator may want a version that a later write has replaced.
+ * <p>A row is <i>covered</i> if the cluster is known to have had its data since it was last forced or merged. Whatever has happened to
+ * the file since then was asked for, so a covered row counts only if its file was lost to damage. The rows of an ordinary return are
+ * covered from the start. Any other row counts until a comparison finds its data in the cluster, and that finding is stored. See
+ * docs/internals/protocol.md#members-that-return.
  */
 public final class SetAsideFiles {
     /** Tells an operator what to do about such files. It follows a sentence that names the node. */
     public static final String ADVICE = "If this lasts, restore them with 'kepler rebuild --set-aside', "
-            + "or give them up with 'kepler rebuild --discard-set-aside'. They are kept for "
-            + FormerRegisters.KEEP_ASIDE.toDays() + " days";
+            + "or give them up with 'kepler rebuild --discard-set-aside'. They are kept until then";
 
-    /** The setting that exists once {@link #addUnknownToOwners} has run. */
+    /** The setting that has one byte from {@link #addUnknownToOwners} until all rows are covered. */
     private static final String UNKNOWN_TO_OWNERS = "aside unknown to owners";
+
+    /** The setting with the {@linkplain #historyOf history} in which all registers of this node are covered, set aside or not. */
+    private static final String COVERED_IN = "aside covered in";
 
     /** Registers that are read and compared together. Each has up to 1 MiB. */
     private static final int PAGE = 32;
@@ -42,10 +53,12 @@ public final class SetAsideFiles {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration SHORTEST_PAUSE = Duration.ofSeconds(5);
 
-    /** Within a stage, only {@link FormerRegisters} sets more files aside, and it runs this rarely. */
+    /** A node that hands over the files of its former cluster may set more of them aside. */
     private static final Duration PAUSE_IF_NONE_IS_MISSING = Duration.ofMinutes(30);
 
-    /** A pause is so many times as long as the comparison before it, which leaves the disks to the clients. */
+    private static final Duration PAUSE_IF_ALL_ARE_COVERED = Duration.ofDays(1);
+
+    /** A pause is so many times as long as the work before it, which leaves the disks to the clients. */
     private static final int PAUSE_FACTOR = 10;
 
     private static final Logger log = LoggerFactory.getLogger(SetAsideFiles.class);
@@ -54,117 +67,276 @@ public final class SetAsideFiles {
     private final Store store;
     private final Views views;
     private final Registers registers;
+    private final Contents contents;
 
-    private volatile Optional<Comparison> last = Optional.empty();
+    /** Counts the rows that were set aside within a stage. Each one outdates the comparisons that began before. */
+    private final AtomicLong additions = new AtomicLong();
+
+    private volatile Optional<Result> last = Optional.empty();
+
+    /** The chunks of the files that the cluster lacks. */
+    private volatile Set<ChunkId> kept = ConcurrentHashMap.newKeySet();
 
     // Confined to the loop.
-    private boolean isComparing;
+    private CompletableFuture<Void> running = completedFuture(null);
     private long retryNanos;
 
-    private record Comparison(long stage, long missing, long repeatNanos) {}
+    /** Compares what is in a register. The layer that knows files implements it. */
+    public interface Contents {
+        /**
+         * Completes with whether the cluster lacks data of this value, and fails if that is not known yet.
+         *
+         * @param isCovered whether only damage can have taken the data from the cluster
+         * @param keep is told each chunk of the lacking data, before that chunk is brought to this node
+         */
+        CompletableFuture<Boolean> isLacking(
+                RegisterKey key, RegisterValue aside, boolean isCovered, Consumer<ChunkId> keep);
+    }
 
-    public SetAsideFiles(Loop loop, Store store, Views views, Registers registers) {
+    private record Result(long stage, long additions, long missing, long repeatNanos) {}
+
+    public SetAsideFiles(Loop loop, Store store, Views views, Registers registers, Contents contents) {
         this.loop = loop;
         this.store = store;
         this.views = views;
         this.registers = registers;
+        this.contents = contents;
         this.retryNanos = loop.nanoTime();
     }
 
     /** Sets a register aside that none of its owners has, so that it counts in any cluster. */
-    static void addUnknownToOwners(Store.Transaction tables, RegisterKey key) {
+    void addUnknownToOwners(Store.Transaction tables, RegisterKey key) {
+        additions.incrementAndGet();
         tables.setAsideRegister(key);
         tables.putSetting(UNKNOWN_TO_OWNERS, new byte[] {1});
     }
 
     /**
      * Returns the number of files that the cluster lacks, as the last comparison has found it, and reads at most one register. It starts
-     * a comparison in the background if one is due. Until the first one of this stage has ended, the number is 1.
+     * a comparison in the background if one is due. Until the first one of this stage has ended, the number is 1 unless all rows are
+     * covered.
      */
     public long count(Store.Snapshot tables) {
-        if (!mayBeLastCopies(tables) || tables.setAsideAfter(null, 1).isEmpty()) {
+        if (isEmpty(tables)) {
             return 0;
         }
         loop.execute(this::compareIfDue);
-        return ofThisStage().map(Comparison::missing).orElse(1L);
+        return valid().map(Result::missing)
+                .orElseGet(
+                        () -> allAreCovered(tables) ? last.map(Result::missing).orElse(0L) : 1L);
     }
 
-    /** In a cluster that was never forced or merged, the owners have every acknowledged write that a returning node has set aside. */
-    private boolean mayBeLastCopies(Store.Snapshot tables) {
-        return views.ownership().filter(now -> now.lineage() == 0).isEmpty()
-                || views.former().latest().isPresent()
-                || tables.setting(UNKNOWN_TO_OWNERS).isPresent();
+    /** As {@link Store#collect}, but spares the chunks of lacking files. While those are unknown, it collects nothing. */
+    public CompletableFuture<Integer> collect(List<ChunkId> chunks) {
+        return loop.onLoop(store.read(tables -> valid().isEmpty() && count(tables) > 0))
+                .thenCompose(isUnknown -> isUnknown
+                        ? completedFuture(0)
+                        : store.collect(chunks.stream()
+                                .filter(chunk -> !kept.contains(chunk))
+                                .toList()));
     }
 
-    private long stage() {
-        return views.ownership().map(Ownership::stage).orElse(0L);
+    /** Whether a recent comparison has found that the cluster lacks nothing. Starts one if it is due. Call it on the loop. */
+    boolean mayPurge() {
+        compareIfDue();
+        return valid().filter(known -> known.missing() == 0 && !isOver(known.repeatNanos()))
+                .isPresent();
     }
 
-    private Optional<Comparison> ofThisStage() {
-        return last.filter(comparison -> comparison.stage() == stage());
+    private static boolean isEmpty(Store.Snapshot tables) {
+        return tables.setAsideAfter(null, 1).isEmpty();
+    }
+
+    /** In a cluster that was never forced or merged, the owners have had every acknowledged write that a node has set aside. */
+    private boolean allAreCovered(Store.Snapshot tables) {
+        Ownership now = views.ownership().orElse(null);
+        if (now == null
+                || tables.setting(UNKNOWN_TO_OWNERS)
+                        .filter(flag -> flag.length > 0)
+                        .isPresent()) {
+            return false;
+        }
+        return (now.lineage() == 0 && views.former().latest().isEmpty())
+                || Arrays.equals(historyOf(now), tables.setting(COVERED_IN).orElse(null));
+    }
+
+    /** Names the cluster and its last forced view. */
+    private static byte[] historyOf(Ownership ownership) {
+        return new WireWriter()
+                .uuid(ownership.current().clusterId())
+                .int64(ownership.lineage())
+                .toBytes();
+    }
+
+    private Optional<Result> valid() {
+        long stage = views.ownership().map(Ownership::stage).orElse(0L);
+        return last.filter(result -> result.stage() == stage && result.additions() == additions.get());
+    }
+
+    private boolean isOver(long nanos) {
+        return loop.nanoTime() - nanos >= 0;
     }
 
     private void compareIfDue() {
-        long now = loop.nanoTime();
-        boolean isDue = now - retryNanos >= 0
-                && ofThisStage().filter(known -> now - known.repeatNanos() < 0).isEmpty();
-        if (isDue && !isComparing && stage() > 0) {
-            compare(stage());
+        boolean isDue = isOver(retryNanos)
+                && valid().map(known -> isOver(known.repeatNanos())).orElse(true);
+        if (isDue && running.isDone()) {
+            views.ownership().ifPresent(now -> running = new Comparison(now).run());
         }
     }
 
-    private void compare(long stage) {
-        isComparing = true;
-        long beganNanos = loop.nanoTime();
-        AtomicLong missing = new AtomicLong();
-        CompletableFuture<Void> compared = Pages.forEach(
-                loop,
-                PAGE,
-                RegisterRow::key,
-                cursor -> store.read(tables -> tables.setAsideAfter(cursor, PAGE)),
-                rows -> countMissing(rows, missing));
-        loop.when(compared, (done, failure) -> {
-            isComparing = false;
-            if (failure == null) {
-                record(stage, missing.get(), Duration.ofNanos(loop.nanoTime() - beganNanos));
-            } else {
-                log.debug("the files that are set aside cannot be compared yet: {}", failure.toString());
-                retryNanos = loop.nanoTime() + SHORTEST_PAUSE.toNanos();
+    /** One walk over the rows. Each step waits for the one before. */
+    private final class Comparison {
+        private final Ownership ownership;
+        private final byte[] history;
+        private final long beganNanos = loop.nanoTime();
+        private final long additionsBefore = additions.get();
+        private final Set<ChunkId> chunks = ConcurrentHashMap.newKeySet();
+        private boolean wereAllCovered;
+        private long missing;
+
+        Comparison(Ownership ownership) {
+            this.ownership = ownership;
+            this.history = historyOf(ownership);
+        }
+
+        /** Never fails. */
+        CompletableFuture<Void> run() {
+            // A write comes after each addition that was counted. A query could miss one.
+            CompletableFuture<Boolean> covered = additionsBefore == 0
+                    ? store.read(SetAsideFiles.this::allAreCovered)
+                    : store.write(SetAsideFiles.this::allAreCovered);
+            return loop.onLoop(loop.onLoop(covered).thenCompose(this::walk)).handle((areAllCovered, failure) -> {
+                Duration rest = Times.max(
+                        SHORTEST_PAUSE,
+                        Duration.ofNanos(loop.nanoTime() - beganNanos).multipliedBy(wereAllCovered ? 1 : PAUSE_FACTOR));
+                if (failure == null) {
+                    Duration idle = areAllCovered ? PAUSE_IF_ALL_ARE_COVERED : PAUSE_IF_NONE_IS_MISSING;
+                    record(missing > 0 ? rest : Times.max(rest, idle));
+                } else {
+                    log.debug("the files that are set aside cannot be compared yet: {}", failure.toString());
+                    retryNanos = loop.nanoTime() + SHORTEST_PAUSE.toNanos();
+                }
+                return null;
+            });
+        }
+
+        /** Completes with whether all rows are covered afterwards. */
+        private CompletableFuture<Boolean> walk(boolean areAllCovered) {
+            wereAllCovered = areAllCovered;
+            if (areAllCovered && ownership.next().isPresent()) {
+                return CompletableFuture.failedFuture(new IllegalStateException("the move of ownership comes first"));
             }
-        });
-    }
-
-    private void record(long stage, long missing, Duration took) {
-        if (missing > 0 && last.filter(before -> before.missing() > 0).isEmpty()) {
-            log.warn("this node has set aside {} files that the cluster lacks. {}", missing, ADVICE);
+            return Pages.forEach(
+                            loop,
+                            PAGE,
+                            RegisterRow::key,
+                            cursor -> store.read(tables -> tables.setAsideAfter(cursor, PAGE)),
+                            this::comparePage)
+                    .thenCompose(done -> wereAllCovered || missing > 0
+                            ? completedFuture(wereAllCovered)
+                            : store.write(this::coverAll));
         }
-        Duration pause =
-                Times.max(took.multipliedBy(PAUSE_FACTOR), missing > 0 ? SHORTEST_PAUSE : PAUSE_IF_NONE_IS_MISSING);
-        last = Optional.of(new Comparison(stage, missing, loop.nanoTime() + pause.toNanos()));
-    }
 
-    private CompletableFuture<?> countMissing(List<RegisterRow> rows, AtomicLong missing) {
-        return Futures.all(rows, row -> isMissing(row).thenAccept(lacks -> missing.addAndGet(lacks ? 1 : 0)));
-    }
-
-    /** Reserved names begin with $. They hold no files, and a rebuild restores a bucket with its files. */
-    private CompletableFuture<Boolean> isMissing(RegisterRow row) {
-        if (row.key().bucket().startsWith("$")) {
-            return completedFuture(false);
+        /** A node that is no member yet may still set registers of another history aside. */
+        private boolean coverAll(Store.Transaction tables) {
+            boolean isFinal = ownership.current().has(store.nodeId())
+                    && views.isIn(ownership.stage(), tables)
+                    && additions.get() == additionsBefore
+                    && !views.former().isHandingOver()
+                    && !FormerClusterRows.exist(tables);
+            if (isFinal) {
+                tables.putSetting(COVERED_IN, history);
+                tables.setting(UNKNOWN_TO_OWNERS).ifPresent(flag -> tables.putSetting(UNKNOWN_TO_OWNERS, new byte[0]));
+            }
+            return isFinal;
         }
-        RegisterValue aside;
-        try {
-            aside = RegisterValue.decode(row.value());
-        } catch (MalformedMessageException damaged) {
-            // A rebuild names the file to the operator.
-            return completedFuture(true);
-        }
-        return aside.absent()
-                ? completedFuture(false)
-                : registers.readSummary(row.key(), TIMEOUT).thenApply(found -> !includes(found.value(), aside));
-    }
 
-    private static boolean includes(RegisterValue present, RegisterValue aside) {
-        return present.id().equals(aside.id()) || present.time() >= aside.time();
+        private void record(Duration pause) {
+            if (missing > 0 && last.filter(before -> before.missing() > 0).isEmpty()) {
+                log.warn("this node has set aside {} files that the cluster lacks. {}", missing, ADVICE);
+            }
+            kept = chunks;
+            last = Optional.of(
+                    new Result(ownership.stage(), additionsBefore, missing, loop.nanoTime() + pause.toNanos()));
+        }
+
+        /** Compares contents one file at a time, because that may need the memory of two chunks. */
+        private CompletableFuture<?> comparePage(List<RegisterRow> page) {
+            long pageBeganNanos = loop.nanoTime();
+            // Reserved names begin with $. They hold no files, and a rebuild restores a bucket with its files.
+            List<RegisterRow> rows = page.stream()
+                    .filter(row -> !row.key().bucket().startsWith("$") && RegisterValue.isLive(row.value()))
+                    .toList();
+            Map<RegisterKey, Boolean> isThere = new ConcurrentHashMap<>();
+            return loop.onLoop(Futures.all(rows, row -> isUnchanged(row).thenAccept(is -> isThere.put(row.key(), is))))
+                    .thenCompose(done -> loop.forEach(
+                            rows.stream()
+                                    .filter(row -> !isThere.getOrDefault(row.key(), false))
+                                    .toList(),
+                            row -> loop.onLoop(isLacking(row)).thenAccept(lacks -> {
+                                missing += lacks ? 1 : 0;
+                                isThere.put(row.key(), !lacks);
+                            })))
+                    .thenCompose(done -> cover(rows.stream()
+                            .filter(row -> isThere.getOrDefault(row.key(), false) && !isCovered(row))
+                            .toList()))
+                    // Nothing waits for a walk over covered rows.
+                    .thenCompose(done -> loop.elapsed(Duration.ofNanos(loop.nanoTime() - pageBeganNanos)
+                            .multipliedBy(wereAllCovered ? PAUSE_FACTOR : 0)));
+        }
+
+        private boolean isCovered(RegisterRow row) {
+            return wereAllCovered || Arrays.equals(row.memory(), history);
+        }
+
+        /** Single rows are marked only if the cluster lacks some file. Otherwise one setting covers them all. */
+        private CompletableFuture<?> cover(List<RegisterRow> rows) {
+            boolean someLack =
+                    missing > 0 || last.filter(before -> before.missing() > 0).isPresent();
+            return rows.isEmpty() || !someLack
+                    ? completedFuture(null)
+                    : store.write(tables -> {
+                        rows.forEach(row -> tables.markSetAside(row.key(), row.accepted(), history));
+                        return true;
+                    });
+        }
+
+        /** Whether the register still has this very write. For a covered row, this node's own replica is proof enough. */
+        private CompletableFuture<Boolean> isUnchanged(RegisterRow row) {
+            RegisterKey key = AsideKeys.registerOf(row.key());
+            CompletableFuture<Boolean> here = isCovered(row)
+                    ? store.readSummary(
+                                    key, tables -> isWrite(tables.register(key).value(), row))
+                            .exceptionally(damaged -> false)
+                    : completedFuture(false);
+            return here.thenCompose(is -> is
+                    ? completedFuture(true)
+                    : registers
+                            .readSummary(key, TIMEOUT)
+                            .thenApply(found -> isWrite(found.value().encode(), row)));
+        }
+
+        private static boolean isWrite(byte[] present, RegisterRow row) {
+            try {
+                return RegisterValue.writeOf(present).equals(RegisterValue.writeOf(row.value()));
+            } catch (MalformedMessageException damaged) {
+                return false;
+            }
+        }
+
+        private CompletableFuture<Boolean> isLacking(RegisterRow row) {
+            RegisterValue aside;
+            try {
+                aside = RegisterValue.decode(row.value());
+            } catch (MalformedMessageException damaged) {
+                // A rebuild names the file to the operator.
+                return completedFuture(!isCovered(row));
+            }
+            return contents.isLacking(AsideKeys.registerOf(row.key()), aside, isCovered(row), chunk -> {
+                chunks.add(chunk);
+                kept.add(chunk);
+            });
+        }
     }
 }

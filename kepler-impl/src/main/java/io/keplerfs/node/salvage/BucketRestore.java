@@ -45,6 +45,7 @@ import java.util.function.UnaryOperator;
  *
  * @param hasSettings false if the record of the bucket is lost, so that the settings are a guess
  * @param appliesSettings whether a bucket that exists gets these settings too
+ * @param replacement says when a version is written although another one is the newest
  * @param losses told of settings that cannot be restored
  */
 record BucketRestore(
@@ -53,6 +54,7 @@ record BucketRestore(
         BucketSettings settings,
         boolean hasSettings,
         boolean appliesSettings,
+        Replacement replacement,
         InstantSource clock,
         Consumer<Result> listener,
         Consumer<String> losses) {
@@ -135,9 +137,27 @@ record BucketRestore(
         try {
             Optional<FileVersion> newest = bucket().versions().find(file.key(), Optional.empty());
             Optional<VersionId> newestId = newest.map(found -> found.file().version());
-            if (newestId.equals(before)) {
+            boolean follows = newestId.equals(before);
+            boolean isLost = false;
+            try {
+                if (!follows && has(file)) {
+                    return new Result(file, Outcome.ALREADY_PRESENT, "");
+                }
+            } catch (CorruptFileException lost) {
+                // With versioning, the stand-in may be behind a good version.
+                if (plan.present().versioning() != Versioning.OFF || !mayReplace(newest, true, version)) {
+                    throw lost;
+                }
+                isLost = true;
+            }
+            if (follows || isLost || mayReplace(newest, false, version)) {
                 Notes kept = plan.grantsOf(notes, Optional.empty());
-                boolean versioned = write(plan, version, newest, plan.withRetention(kept, clock.instant()));
+                boolean versioned = write(plan, version, newest, isLost, plan.withRetention(kept, clock.instant()));
+                // Owners that remember the id of a version take the write for a repetition, and store nothing.
+                if (!isLost && (!follows || (newest.isEmpty() && file.versioned())) && !has(file)) {
+                    return new Result(
+                            file, Outcome.OTHER_VERSION_PRESENT, "the cluster has removed version " + file.version());
+                }
                 List<String> remarks = new ArrayList<>();
                 if (versioned && !file.versioned()) {
                     remarks.add("version " + file.version() + " was not versioned, and now it is");
@@ -149,15 +169,11 @@ record BucketRestore(
                 KeyProof.obstacle(bucket(), file).ifPresent(remarks::add);
                 return new Result(file, Outcome.RESTORED, String.join("; ", remarks));
             }
-            return bucket().versions()
-                            .find(file.key(), Optional.of(file.version()))
-                            .isPresent()
-                    ? new Result(file, Outcome.ALREADY_PRESENT, "")
-                    : new Result(
-                            file,
-                            Outcome.OTHER_VERSION_PRESENT,
-                            "the cluster has "
-                                    + newestId.map(id -> "version " + id).orElse("lost its other versions"));
+            return new Result(
+                    file,
+                    Outcome.OTHER_VERSION_PRESENT,
+                    "the cluster has " + newestId.map(id -> "version " + id).orElse("lost its other versions")
+                            + (file.versioned() ? ", and lacks version " + file.version() : ""));
         } catch (CorruptFileException | InvalidRequestException damaged) {
             return new Result(
                     file,
@@ -168,8 +184,25 @@ record BucketRestore(
         }
     }
 
-    /** Returns whether the version is versioned now. */
-    private boolean write(RestorePlan plan, SalvagedVersion version, Optional<FileVersion> newest, Notes notes)
+    /** Fails if the version may have been lost to damage. */
+    private boolean has(FileInfo file) throws KeplerException {
+        return bucket().versions().find(file.key(), Optional.of(file.version())).isPresent();
+    }
+
+    private boolean mayReplace(Optional<FileVersion> newest, boolean isLost, SalvagedVersion version)
+            throws IOException {
+        return newest.isPresent()
+                && !newest.get().marker()
+                && replacement.isAllowed(bucket(), newest.get().file(), isLost, version);
+    }
+
+    /**
+     * Returns whether the version is versioned now.
+     *
+     * @param isLost whether it replaces a stand-in. It then gets a new id, because no owner can tell what became of the old one
+     */
+    private boolean write(
+            RestorePlan plan, SalvagedVersion version, Optional<FileVersion> newest, boolean isLost, Notes notes)
             throws IOException {
         FileInfo file = version.info();
         Optional<String> etag = newest.filter(found -> !found.marker())
@@ -184,7 +217,9 @@ record BucketRestore(
         }
         PutOptions condition = etag.map(PutOptions::ifMatch).orElse(PutOptions.ifAbsent());
         // Owners cannot tell whether they have forgotten a write with an old id, once they have forgotten any.
-        condition = newest.isEmpty() ? condition.retryOf(file.version()) : condition.withVersion(file.version());
+        if (!isLost) {
+            condition = newest.isEmpty() ? condition.retryOf(file.version()) : condition.withVersion(file.version());
+        }
         condition = token.isPresent() ? condition.withFencingToken(token.getAsLong()) : condition;
         UnaryOperator<PutOptions> meaning = plan.keepsPlainFilesPlain()
                 ? PutOptions::withStoredBytes

@@ -1,5 +1,6 @@
 package io.keplerfs.node.salvage;
 
+import com.google.common.collect.FluentIterable;
 import com.google.common.collect.Iterables;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.CorruptFileException;
@@ -20,6 +21,7 @@ import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -324,13 +326,29 @@ final class DirectorySalvage implements Salvage {
 
     @Override
     public void forEach(Consumer<FileInfo> consumer) {
-        for (Map.Entry<RegisterKey, RegisterCopies> file : files.entrySet()) {
+        for (Map.Entry<RegisterKey, RegisterCopies> file : withAlternatives(files)) {
             for (SalvagedVersion version : versions(file)) {
                 if (!version.isMarker()) {
                     consumer.accept(version.info());
                 }
             }
         }
+    }
+
+    private static Iterable<Map.Entry<RegisterKey, RegisterCopies>> withAlternatives(
+            Map<RegisterKey, RegisterCopies> some) {
+        return FluentIterable.from(some.entrySet())
+                .transformAndConcat(file -> Iterables.transform(
+                        file.getValue().withAlternatives(), each -> Map.entry(file.getKey(), each)));
+    }
+
+    private boolean wasBuiltOn(FileInfo file, VersionId write) {
+        RegisterCopies copies = files.get(new RegisterKey(file.bucket(), 0, file.key()));
+        return copies != null
+                && copies.withAlternatives().stream()
+                        .flatMap(each -> each.version().stream())
+                        .anyMatch(found -> found.info().version().equals(file.version())
+                                && found.value().descendsFrom(write));
     }
 
     /** Returns the versions of a file, the oldest first. Notes and skips what has become unreadable since the start. */
@@ -346,8 +364,9 @@ final class DirectorySalvage implements Salvage {
         if (copies == null) {
             throw new NotFoundException("no source has a file " + name(key));
         }
-        return copies.version()
-                .flatMap(value -> value.find(file.version(), this::chunk))
+        return copies.withAlternatives().stream()
+                .flatMap(each -> each.version().flatMap(value -> value.find(file.version(), this::chunk)).stream())
+                .findFirst()
                 .orElseThrow(() -> new IOException(
                         name(key) + " can no longer be read in version " + file.version() + ": " + copies.damage()));
     }
@@ -364,7 +383,7 @@ final class DirectorySalvage implements Salvage {
 
     @Override
     public void verify(Consumer<Result> listener) {
-        for (Map.Entry<RegisterKey, RegisterCopies> file : files.entrySet()) {
+        for (Map.Entry<RegisterKey, RegisterCopies> file : withAlternatives(files)) {
             versions(file).forEach(version -> listener.accept(verify(version)));
         }
     }
@@ -409,10 +428,11 @@ final class DirectorySalvage implements Salvage {
                             fitToFiles(name, bucket.getValue()),
                             !withoutRecord.contains(name),
                             appliesSettings,
+                            readsSetAside ? Replacement.ifLossless(this::wasBuiltOn) : Replacement.NEVER,
                             InstantSource.system(),
                             listener,
                             unreadable::add)
-                    .run(Iterables.transform(filesOf(name).entrySet(), this::versions));
+                    .run(Iterables.transform(withAlternatives(filesOf(name)), this::versions));
         }
     }
 
@@ -422,7 +442,7 @@ final class DirectorySalvage implements Salvage {
             return settings;
         }
         String lost = "the settings of the bucket " + bucket;
-        if (filesOf(bucket).entrySet().stream().anyMatch(this::hasHold)) {
+        if (Iterables.any(withAlternatives(filesOf(bucket)), this::hasHold)) {
             unreadable.add(lost + ". It gets versioning and holds, because it has versions with a hold");
             return settings.withVersioning(BucketSettings.Versioning.ON).withHolds();
         } else if (settings.versioning() == BucketSettings.Versioning.OFF) {

@@ -13,6 +13,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class RegisterCopies {
     private final RegisterKey key;
     private final List<Copy> copies = new ArrayList<>(2);
+    private final List<RegisterCopies> alternatives = new ArrayList<>(0);
     private String damage = "";
     private boolean older;
 
@@ -65,6 +67,16 @@ final class RegisterCopies {
             copies.addAll(others.copies);
         }
         return this;
+    }
+
+    /** Adds another value that a node has set aside for this register. Neither need contain the other. */
+    void addAlternative(RegisterCopies other) {
+        alternatives.add(other);
+    }
+
+    /** These copies, and then the alternatives. */
+    List<RegisterCopies> withAlternatives() {
+        return Stream.concat(Stream.of(this), alternatives.stream()).toList();
     }
 
     /** Newest readable version of a file. Empty if there is none, and {@link #damage} then has the reason. */

@@ -1,18 +1,23 @@
 package io.keplerfs.node.salvage;
 
+import com.google.common.collect.Lists;
 import io.keplerfs.backend.disk.OfflineDirectory;
+import io.keplerfs.base.wire.AsideKeys;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.lookup.SalvagedVersionReader;
 import io.keplerfs.spi.RegisterKey;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the registers that the sources of a rebuild have set aside, and chooses between them and the registers in use.
@@ -21,7 +26,7 @@ import java.util.function.Consumer;
  * that was set aside is used, unless the one in use proves that the file or its bucket was deleted later.
  */
 final class SetAsideCopies {
-    private final Map<RegisterKey, RegisterCopies> aside = new HashMap<>();
+    private final Map<RegisterKey, RegisterCopies> aside = new TreeMap<>();
 
     /**
      * Returns the number of registers that the source has set aside.
@@ -31,7 +36,7 @@ final class SetAsideCopies {
     int add(OfflineDirectory source, Consumer<String> losses) {
         AtomicInteger count = new AtomicInteger();
         source.visitSetAside((key, place) -> {
-                    aside.computeIfAbsent(key, RegisterCopies::new)
+                    aside.computeIfAbsent(key, row -> new RegisterCopies(AsideKeys.registerOf(row)))
                             .add(source, List.of(place), same -> source.setAsideValue(key));
                     count.incrementAndGet();
                 })
@@ -43,15 +48,43 @@ final class SetAsideCopies {
     Map<RegisterKey, RegisterCopies> chooseAgainst(Map<RegisterKey, RegisterCopies> inUse) {
         Map<RegisterKey, RegisterCopies> chosen = new HashMap<>();
         Set<RegisterKey> buckets = new HashSet<>();
-        aside.forEach((key, copies) -> {
-            RegisterCopies present = inUse.get(key);
-            chosen.put(key, present != null && hasDeleted(present, copies) ? present : copies);
+        oldestFirst().forEach((key, rows) -> {
+            chosen.put(key, choose(rows, inUse.get(key)));
             if (SalvagedVersionReader.isFile(key)) {
                 buckets.add(SalvagedVersionReader.bucket(BucketNames.bucketOf(key.bucket())));
             }
         });
         buckets.stream().filter(inUse::containsKey).forEach(key -> chosen.putIfAbsent(key, inUse.get(key)));
         return chosen;
+    }
+
+    private Map<RegisterKey, List<RegisterCopies>> oldestFirst() {
+        Map<RegisterKey, List<RegisterCopies>> rows = new HashMap<>();
+        aside.forEach((row, copies) -> {
+            List<RegisterCopies> known = rows.computeIfAbsent(copies.key(), first -> new ArrayList<>(1));
+            // The newest row has the lowest key, and stays last.
+            known.add(aside.containsKey(copies.key()) ? Math.max(0, known.size() - 1) : known.size(), copies);
+        });
+        return rows;
+    }
+
+    /**
+     * Of several values of a file, the first one is restored where the key is free. That is the newest, unless the node serves the
+     * file. Then the cluster has it too, and a drill should show what the cluster is most likely to lack.
+     */
+    private static RegisterCopies choose(List<RegisterCopies> oldestFirst, @Nullable RegisterCopies present) {
+        RegisterCopies newest = oldestFirst.get(oldestFirst.size() - 1);
+        List<RegisterCopies> wanted = oldestFirst.stream()
+                .filter(row -> SalvagedVersionReader.isFile(row.key()) && oldestFirst.size() > 1)
+                .filter(row -> row.isLive().orElse(true) && (present == null || !hasDeleted(present, row)))
+                .toList();
+        if (wanted.isEmpty()) {
+            return present != null && hasDeleted(present, newest) ? present : newest;
+        }
+        List<RegisterCopies> inOrder =
+                present != null && present.isLive().orElse(false) ? wanted : Lists.reverse(wanted);
+        inOrder.subList(1, inOrder.size()).forEach(inOrder.get(0)::addAlternative);
+        return inOrder.get(0);
     }
 
     /** A bucket that was deleted and created again has a higher fence. One that was created in place of a lost record has none. */
@@ -61,7 +94,11 @@ final class SetAsideCopies {
         if (now.isEmpty() || then.isEmpty() || now.get().time() <= then.get().time()) {
             return false;
         }
-        return now.get().absent()
+        // Versions are removed one by one, so a tombstone says nothing about those that its cluster never had.
+        boolean mayBeUnseen = SalvagedVersionReader.isFile(aside.key())
+                && !now.get().descendsFrom(then.get().id())
+                && aside.version().filter(SalvagedVersionReader::keepsVersions).isPresent();
+        return (now.get().absent() && !mayBeUnseen)
                 || (SalvagedVersionReader.isBucket(aside.key())
                         && now.get().fence() > then.get().fence());
     }

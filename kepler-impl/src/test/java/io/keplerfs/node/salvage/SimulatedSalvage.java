@@ -21,7 +21,16 @@ public final class SimulatedSalvage {
             Consumer<Salvage.Result> listener,
             Consumer<String> losses)
             throws IOException {
-        new BucketRestore(into, bucket.name(), bucket.settings(), true, appliesSettings, clock, listener, losses)
+        new BucketRestore(
+                        into,
+                        bucket.name(),
+                        bucket.settings(),
+                        true,
+                        appliesSettings,
+                        Replacement.NEVER,
+                        clock,
+                        listener,
+                        losses)
                 .run(files);
     }
 }

@@ -1,15 +1,28 @@
 package io.keplerfs.sim.whole;
 
+import static io.keplerfs.sim.whole.ClustersApart.files;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.reflect.Reflection;
+import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.PutOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterViews;
+import io.keplerfs.base.async.AsyncAppends;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.WriteTime;
+import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.ForwardingStore;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
+import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.VersionId;
+import java.io.ByteArrayInputStream;
 import java.lang.reflect.InvocationTargetException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.NavigableMap;
@@ -18,15 +31,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Two nodes return after a forced view, and set their files aside. The status tells whether the cluster lacks any. In virtual time. */
+/** Nodes return, mostly after a forced view, and set their files aside. The status tells whether the cluster lacks any. In virtual time. */
 @Tag("long")
 @Tag("promise")
 class SetAsideStoriesTest {
-    private final ClustersApart world = new ClustersApart(1, List.of(3));
+    private static final String REPORT = "has set aside files";
+
+    /** Longer than a reference lasts that no file renews. */
+    private static final Duration UNTIL_COLLECTED = Duration.ofMinutes(20);
+
+    private final ClustersApart world = new ClustersApart(1, List.of(3), Duration.ofMinutes(2));
     private final WholeNode survivor = world.nodes.get(2);
     private final List<WholeNode> lost = List.copyOf(world.nodes.subList(0, 2));
     private final NavigableMap<RegisterKey, RegisterRow> asideOnFirst = new TreeMap<>();
+    private boolean isWeekOver;
 
     @Test
     void filesThatTheClusterHasHoldNothingUp() {
@@ -40,7 +61,7 @@ class SetAsideStoriesTest {
     }
 
     @Test
-    void aFileThatOnlyTheLostNodesHadIsReportedUntilItIsWrittenAgain() {
+    void aFileThatOnlyTheLostNodesHadIsReportedUntilItsContentIsBack() {
         survivor.crash();
         world.put(lost.get(0), "missed", "content");
 
@@ -52,16 +73,253 @@ class SetAsideStoriesTest {
         assertThat(obstacleAfterAWhile()).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3 * WholeNode.CHUNK})
+    void linesOfALogAreReportedAlthoughItHasGoneOnWithoutThem(int firstBytes) {
+        append(survivor, "a".repeat(firstBytes));
+        leaveSurvivorBehind();
+        append(lost.get(0), "missed");
+        force();
+        append(survivor, "a later and longer line");
+        comeBack();
+
+        assertThat(obstacleAfterAWhile()).contains(REPORT);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3 * WholeNode.CHUNK})
+    void aBusyLogThatHasAllLinesIsNotReported(int firstBytes) {
+        append(survivor, "a".repeat(firstBytes));
+        appendManyLines();
+        world.pass(Duration.ofSeconds(5));
+        force();
+        appendManyLines();
+        comeBack();
+
+        assertThat(obstacleAfterAWhile()).isEmpty();
+    }
+
+    @Test
+    void aConditionalWriteOnAnOlderStateProvesNothing() {
+        String etag =
+                world.await(files(survivor).putAsync("counter", new byte[] {1})).etag();
+        leaveSurvivorBehind();
+        world.await(files(lost.get(0)).putAsync("counter", new byte[] {2}, PutOptions.ifMatch(etag)));
+        force();
+        world.await(files(survivor).putAsync("counter", new byte[] {3}, PutOptions.ifMatch(etag)));
+        comeBack();
+
+        assertThat(obstacleAfterAWhile()).contains(REPORT);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anOlderVersionIsReportedOnlyIfTheClusterLacksIt(boolean isMissed) {
+        world.await(survivor.cluster().changeBucketAsync(World.BUCKET, now -> now.withVersioning(Versioning.ON)));
+        putManyVersions();
+        leaveSurvivorBehind();
+        if (isMissed) {
+            world.put(lost.get(0), "paper", "missed");
+        }
+        force();
+        putManyVersions();
+        comeBack();
+
+        assertThat(obstacleAfterAWhile().contains(REPORT)).isEqualTo(isMissed);
+    }
+
+    @Test
+    void aLackingFileKeepsItsRowAndItsChunksWhileOtherGarbageGoes() {
+        leaveSurvivorBehind();
+        world.put(lost.get(0), "missed", "m".repeat(WholeNode.CHUNK));
+        forceAndReturn();
+        isWeekOver = true;
+        world.put(survivor, "garbage", "g".repeat(WholeNode.CHUNK));
+        world.await(files(survivor).deleteAsync("garbage"));
+
+        world.pass(UNTIL_COLLECTED);
+
+        assertThat(asideOnFirst.keySet()).anyMatch(key -> key.key().equals("missed"));
+        assertThat(hasChunkOf("m")).isTrue();
+        assertThat(hasChunkOf("g")).isFalse();
+
+        world.put(survivor, "missed", "other");
+        assertThat(obstacleAfterAWhile()).contains(REPORT);
+        world.await(files(survivor).deleteAsync("missed"));
+        world.until(() -> asideOnFirst.isEmpty() && !hasChunkOf("m"));
+    }
+
+    @Test
+    void aChunkThatOnlyAnotherNodeHasIsBroughtToTheNodeWithTheRow() {
+        leaveSurvivorBehind();
+        world.put(lost.get(0), "missed", "m".repeat(WholeNode.CHUNK));
+        force();
+        lost.get(0).diskContent.alter(tables -> tables.removeReferences(chunkOf("m"), 10));
+        lost.get(0).storeWrapper = disk -> {
+            disk.collect(List.of(chunkOf("m"))).thenCompose(moved -> disk.purge(Long.MAX_VALUE));
+            return new KeepingStore(disk);
+        };
+        lost.get(1).start();
+        world.pass(Duration.ofSeconds(5));
+        lost.get(0).start();
+
+        world.pass(UNTIL_COLLECTED);
+
+        assertThat(hasChunkOf("m")).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aFileThatWasFoundInTheClusterMayChangeInAnyWay(boolean lacksAnother) {
+        append(survivor, "line");
+        leaveSurvivorBehind();
+        if (lacksAnother) {
+            world.put(lost.get(0), "missed", "content");
+        }
+        forceAndReturn();
+        assertThat(obstacleAfterAWhile().contains(REPORT)).isEqualTo(lacksAnother);
+
+        rotateLog();
+        world.put(survivor, "missed", "content");
+        lost.get(0).crash();
+        lost.get(0).start();
+        world.awaitOne(world.nodes);
+
+        assertThat(obstacleAfterAWhile()).isEmpty();
+    }
+
+    @Test
+    void aClusterOfTwoNodesShowsTheReport() {
+        leaveSurvivorBehind();
+        world.put(lost.get(0), "missed", "content");
+        force();
+        lost.get(0).start();
+        world.awaitOne(List.of(survivor, lost.get(0)));
+
+        assertThat(obstacleAfterAWhile()).contains("2 of 3 nodes own data", "n1 " + REPORT);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anOrdinaryReturnReportsOnlyAFileThatCountsAsLost(boolean isLost) {
+        append(survivor, "line");
+        world.put(survivor, "file", "content");
+        WholeNode replacement = awayUntilEvicted();
+        rotateLog();
+        if (isLost) {
+            List<WholeNode> owners = List.of(lost.get(1), survivor, replacement);
+            RegisterKey key = survivor.onDisk(tables -> tables.registersAfter(null, 1000)).stream()
+                    .map(RegisterRow::key)
+                    .filter(found -> found.key().equals("file"))
+                    .findFirst()
+                    .orElseThrow();
+            owners.forEach(
+                    owner -> owner.diskContent.alter(tables -> tables.putRegister(standIn(tables.register(key)))));
+        }
+        isWeekOver = true;
+        lost.get(0).start();
+        world.awaitOne(world.nodes);
+        world.pass(Duration.ofMinutes(1));
+
+        assertThat(obstacleAfterAWhile().contains(REPORT)).isEqualTo(isLost);
+        assertThat(asideOnFirst.isEmpty()).isEqualTo(!isLost);
+    }
+
+    @Test
+    void anOrdinaryReturnLongAfterAForcedViewRaisesNoAlarm() {
+        forceAndReturn();
+        append(survivor, "line");
+        world.pass(Duration.ofMinutes(1));
+        awayUntilEvicted();
+        rotateLog();
+        lost.get(0).start();
+        world.awaitOne(world.nodes);
+
+        assertThat(asideOnFirst.keySet()).anyMatch(key -> key.key().equals("log"));
+        assertThat(obstacleAfterAWhile()).isEmpty();
+    }
+
+    /** Returns the node that has replaced the first one. */
+    private WholeNode awayUntilEvicted() {
+        world.pass(Duration.ofSeconds(5));
+        lost.get(0).crash();
+        lost.get(0).storeWrapper = KeepingStore::new;
+        WholeNode replacement = world.newNode(false);
+        replacement.start();
+        world.awaitOne(List.of(lost.get(1), survivor, replacement));
+        return replacement;
+    }
+
+    private static RegisterRow standIn(RegisterRow row) {
+        long millis = row.accepted().millis();
+        VersionId id = VersionId.notBefore(millis, 1);
+        byte[] payload =
+                Manifest.standIn(id, new WriteTime(millis, millis, false)).toBytes();
+        RegisterValue value = new RegisterValue(id, row.accepted().time() + 1, List.of(), 0, false, payload);
+        return new RegisterRow(row.key(), row.promised(), row.accepted(), value.encode(), new byte[0]);
+    }
+
+    private void append(WholeNode node, String line) {
+        world.await(((AsyncAppends) files(node))
+                .appendAsync(
+                        "log",
+                        new ByteArrayInputStream(line.getBytes(UTF_8)),
+                        PutOptions.defaults(),
+                        AsyncAppends.Guard.OPEN));
+    }
+
+    /** More than a register names as its ancestors. */
+    private void appendManyLines() {
+        for (int i = 0; i < 40; i++) {
+            append(survivor, "line " + i);
+        }
+    }
+
+    private void putManyVersions() {
+        for (int i = 0; i < 40; i++) {
+            world.put(survivor, "paper", "version " + i);
+        }
+    }
+
+    private void rotateLog() {
+        world.await(files(survivor).deleteAsync("log"));
+        appendManyLines();
+    }
+
+    private static ChunkId chunkOf(String letter) {
+        return ChunkId.of(ByteBuffer.wrap(letter.repeat(WholeNode.CHUNK).getBytes(UTF_8)));
+    }
+
+    private boolean hasChunkOf(String letter) {
+        return lost.get(0)
+                .onDisk(tables -> tables.chunk(chunkOf(letter)))
+                .filter(row -> row.state() == ChunkRow.State.LIVE)
+                .isPresent();
+    }
+
+    private void leaveSurvivorBehind() {
+        world.pass(Duration.ofSeconds(5));
+        survivor.crash();
+    }
+
     private ClusterViews views() {
         return ClusterAdmin.of(survivor.cluster()).views();
     }
 
     private void forceAndReturn() {
+        force();
+        comeBack();
+    }
+
+    private void force() {
         lost.forEach(WholeNode::crash);
         survivor.start();
         world.pass(Duration.ofMinutes(1));
         world.await(views().forceAsync(List.of(survivor.id())));
         lost.get(0).storeWrapper = KeepingStore::new;
+    }
+
+    private void comeBack() {
         // Together, the two would be a majority of the old view for a moment, and could deliver a hint.
         lost.get(0).start();
         world.pass(Duration.ofSeconds(30));
@@ -105,6 +363,15 @@ class SetAsideStoriesTest {
                 }
                 if (method.getName().equals("setAsideRegister") && arguments[0] instanceof RegisterKey key) {
                     asideOnFirst.put(key, tables.register(key));
+                }
+                if (method.getName().equals("markSetAside") && arguments[0] instanceof RegisterKey key) {
+                    asideOnFirst.computeIfPresent(
+                            key,
+                            (same, row) -> new RegisterRow(
+                                    key, row.promised(), row.accepted(), row.value(), (byte[]) arguments[2]));
+                }
+                if (method.getName().equals("purgeSetAside") && isWeekOver) {
+                    asideOnFirst.clear();
                 }
                 try {
                     return method.invoke(tables, arguments);

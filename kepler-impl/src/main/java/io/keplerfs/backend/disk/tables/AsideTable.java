@@ -1,6 +1,8 @@
 package io.keplerfs.backend.disk.tables;
 
 import com.google.common.primitives.Longs;
+import io.keplerfs.base.wire.AsideKeys;
+import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import java.time.Duration;
@@ -32,11 +34,34 @@ record AsideTable(SqlConnection sql) {
     private static final String PURGE = "DELETE FROM files_aside WHERE (bucket, shard, key) IN"
             + " (SELECT bucket, shard, key FROM files_aside ORDER BY bucket, shard, key LIMIT ?)";
 
+    private static final String MOVE =
+            "UPDATE files_aside SET shard = ?4" + RegisterTable.THIS_KEY + " AND length(value) > 0 AND value != ?5";
+
+    private static final String MARK = "UPDATE files_aside SET memory = ?6" + RegisterTable.THIS_KEY
+            + " AND accepted_time = ?4 AND accepted_node = ?5";
+
+    /** An earlier row with another value stays under {@linkplain AsideKeys another key}, because the cluster may lack its data. */
     void put(RegisterRow row) {
+        if (has(row.key())) {
+            int number = 1;
+            while (has(AsideKeys.earlier(row.key(), number))) {
+                number++;
+            }
+            sql.update(MOVE, row.key(), AsideKeys.earlier(row.key(), number).shard(), row.value());
+        }
         sql.update(PUT, row.key(), row.promised(), row.accepted(), row.value(), row.memory());
         if (!since().equals(Optional.of(NOT_YET))) {
             setSince(NOT_YET);
         }
+    }
+
+    private boolean has(RegisterKey key) {
+        return sql.exists("SELECT 1 FROM files_aside" + RegisterTable.THIS_KEY, key);
+    }
+
+    /** See {@link io.keplerfs.spi.Store.Transaction#markSetAside}. */
+    void mark(RegisterKey key, Ballot accepted, byte[] mark) {
+        sql.update(MARK, key, accepted, mark);
     }
 
     List<RegisterRow> after(@Nullable RegisterKey cursor, int limit) {

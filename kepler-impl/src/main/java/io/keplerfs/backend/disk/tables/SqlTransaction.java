@@ -2,6 +2,7 @@ package io.keplerfs.backend.disk.tables;
 
 import io.keplerfs.backend.disk.log.LogEntry;
 import io.keplerfs.spi.AcceptedBallot;
+import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Digest;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.DigestKind;
@@ -191,6 +192,11 @@ public sealed class SqlTransaction implements ChunkTable, ReferenceTable, QueueT
     @Override
     public void setAsideRegister(RegisterKey key) {
         changing(key).registers().setAside(key);
+    }
+
+    @Override
+    public void markSetAside(RegisterKey key, Ballot accepted, byte[] mark) {
+        new AsideTable(tables().sql()).mark(key, accepted, mark);
     }
 
     @Override

@@ -277,6 +277,11 @@ public record RegisterValue(
         return encoded.length > 1 && (encoded[1] & ABSENT) == 0;
     }
 
+    /** The write that made an encoded value. Reads nothing of the payload. */
+    public static PastWrite writeOf(byte[] encoded) {
+        return (encoded.length == 0 ? NONE : readHead(new WireReader(encoded))).asPastWrite();
+    }
+
     /** Reads what {@link #encode} wrote. Throws {@link MalformedMessageException} for anything else. */
     public static RegisterValue decode(byte[] bytes) {
         return decode(bytes, bytes.length);

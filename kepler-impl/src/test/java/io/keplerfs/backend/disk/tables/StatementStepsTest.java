@@ -175,6 +175,10 @@ class StatementStepsTest {
                                 .hasSize(PAGE)),
                 flat("set a register aside", t -> t.setAsideRegister(key)),
                 flat("a page of rows set aside", t -> t.setAsideAfter(file("aside/", late), PAGE)),
+                flat(
+                        "set a register aside again",
+                        t -> new AsideTable(t.sql()).put(row(file("aside/", late), new byte[] {1, 0, 1}))),
+                flat("mark a row set aside", t -> t.markSetAside(file("aside/", late), Ballot.ZERO, new byte[1])),
                 flat("purge rows set aside", t -> {
                     t.purgeSetAside(Duration.ZERO, false);
                     assertThat(t.purgeSetAside(Duration.ZERO, false)).isPositive();

@@ -57,7 +57,7 @@ public final class ComparingNode {
 
     public void collect(long bytesPerSecond) {
         context.bandwidth().throttle(bytesPerSecond);
-        Handover handover = new Handover(context, antiEntropy);
-        new GarbageCollector(context, antiEntropy, handover).start();
+        Handover handover = new Handover(context, antiEntropy, context.store()::collect);
+        new GarbageCollector(context, antiEntropy, handover, context.store()::collect).start();
     }
 }
