@@ -173,7 +173,7 @@ record HealthService(
                 .orElse(reason(view, answering, full)
                         + (ownership.lacksMajority(answering)
                                 ? wayToMajority(ownership, answering)
-                                : wayOutOfMove(ownership)));
+                                : wayOutOfMove(ownership, answering, full)));
         String reason = outage().map(own -> own + "; " + members).orElse(members);
         Optional<String> missing = provisioning.obstacle();
         if (serves && missing.isPresent()) {
@@ -200,13 +200,18 @@ record HealthService(
         return new NodeHealth(own.live(), own.ready(), own.writableShare(), obstacle.isEmpty(), reason);
     }
 
-    private String wayOutOfMove(Ownership ownership) {
-        return ownership.waitsForRestored(guard::hasForgotten)
-                ? ". The move of ownership needs the nodes that were put back, and they heal only after it. If you have newer copies of their data "
-                        + "directories, restart them with those first. Then run: kepler force-view --survivors "
-                        + ownership.newest().members().stream()
-                                .map(ViewMember::label)
-                                .collect(Collectors.joining(",")) + " --i-accept-data-loss"
+    private String wayOutOfMove(Ownership ownership, Set<NodeId> answering, Set<NodeId> full) {
+        if (ownership.waitsForRestored(guard::hasForgotten)) {
+            return ". The move of ownership needs the nodes that were put back, and they heal only after it. If you have newer copies of their data "
+                    + "directories, restart them with those first. Then run: kepler force-view --survivors "
+                    + ownership.newest().members().stream()
+                            .map(ViewMember::label)
+                            .collect(Collectors.joining(",")) + " --i-accept-data-loss";
+        }
+        String silent = ClusterContact.labels(
+                ownership.newest(), member -> !member.draining() && isSilent(member.id(), answering));
+        return !silent.isEmpty() && ownership.waitsForSilent(answering, full)
+                ? ". The move of ownership cannot end without " + silent + ClusterContact.IF_LOST
                 : "";
     }
 

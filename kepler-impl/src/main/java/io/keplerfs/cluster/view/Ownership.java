@@ -1,5 +1,6 @@
 package io.keplerfs.cluster.view;
 
+import com.google.common.collect.Sets;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.RegisterHolders;
@@ -97,6 +98,16 @@ public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
         Set<NodeId> ready = new HashSet<>(synced);
         nodes.stream().filter(node -> !hasWithdrawn(node)).forEach(ready::add);
         return new Ownership(current, next, ready).isSynced();
+    }
+
+    /**
+     * Whether the move can neither be settled nor be cancelled without an owner that does not answer, because others have withdrawn or
+     * have no room. Nobody can withdraw for a silent owner, so only its return or a forced view ends the move.
+     */
+    public boolean waitsForSilent(Set<NodeId> answering, Set<NodeId> full) {
+        return canBeCancelled()
+                && !answering.containsAll(newest().owners())
+                && !canSettleWith(Sets.difference(answering, full));
     }
 
     /**

@@ -1,6 +1,5 @@
 package io.keplerfs.cluster.view;
 
-import com.google.common.collect.Sets;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Futures;
@@ -358,11 +357,8 @@ public record ViewAdmin(
                                 + " is not dead and not named. Name it, or stop it if its data may be lost");
             }
         }
-        boolean isLeftToTheDead = known.canBeCancelled()
-                && !named.containsAll(known.newest().owners())
-                && !known.canSettleWith(Sets.difference(named, full));
         if (!known.lacksMajority(remembering(named))
-                && !isLeftToTheDead
+                && !known.waitsForSilent(named, full)
                 && !known.waitsForRestored(rpc::hasForgotten)) {
             throw new PreconditionFailedException(views.suspension()
                     .map(why -> "Run the command on the survivor, not on this replacement: " + why)

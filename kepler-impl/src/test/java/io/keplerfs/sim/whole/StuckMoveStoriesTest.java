@@ -264,7 +264,8 @@ class StuckMoveStoriesTest {
         story.add().fillUpTo(NO_ROOM);
         story.within(Duration.ofSeconds(30), () -> known(story, 0).next().isPresent());
         story.within(Duration.ofSeconds(5), () -> story.node(3).ownership() != null);
-        // A withdrawal is listed under an id that no member has. An owner that had heard of it would get ready before its crash.
+        // A withdrawal is listed under an id that no member has. An owner that had heard of it would get ready before
+        // its crash.
         story.world.loop.runUntil(
                 () -> known(story, 3).synced().stream()
                         .anyMatch(id -> known(story, 3).member(id).isEmpty()),
@@ -284,6 +285,34 @@ class StuckMoveStoriesTest {
 
         story.awaitSettled(4, 4);
         story.assertReadable(2);
+    }
+
+    @Test
+    void aMoveBetweenALostAndAWithdrawnOwnerEndsByTheForceThatHealthAdvises() {
+        MoveStory story = withFiles(3);
+        // The node must not get ready before it is lost.
+        story.world.world.network().gate =
+                (from, to, kind) -> from.equals(story.node(2).id()) && kind == MessageKind.SYNC_PULL.code();
+        story.add().fillUpTo(NO_ROOM);
+        // A withdrawal is listed under an id that no member has.
+        story.within(
+                Duration.ofMinutes(2),
+                () -> known(story, 0).synced().stream()
+                        .anyMatch(id -> known(story, 0).member(id).isEmpty()));
+        assertThat(story.health(0).reason()).doesNotContain("force-view");
+        story.world.world.wipe(story.node(2));
+        story.store(3).foreignBytes = 0;
+        story.world.pass(Duration.ofMinutes(2));
+
+        assertThat(known(story, 0).next()).isPresent();
+        assertThat(story.health(0).reason()).contains("cannot end without n3", "kepler force-view");
+        story.world.await(story.views(0)
+                .forceAsync(IntStream.of(0, 1, 3)
+                        .mapToObj(node -> story.node(node).id())
+                        .toList()));
+
+        story.awaitSettled(3, 3);
+        story.assertReadable(3);
     }
 
     @Test
