@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -17,29 +18,30 @@ import org.junit.jupiter.api.Test;
 class MessageTextTest {
     private static final Pattern SEARCH = Pattern.compile(
             "(getMessage|\\b(message|detail|reason|problem|why))[()\\s]*\\.(contains|startsWith|endsWith|matches|indexOf|replaceFirst)\\("
-                    + "|matcher\\([^;]*getMessage");
+                    + "|matcher\\([^;]*getMessage"
+                    + "|\\b(difference|obstacle|advice|sentence)[()\\s]*\\.(contains|startsWith|endsWith|matches)\\(");
 
-    private static final Map<String, String> ALLOWED = Map.of(
-            "GatewayClient.java",
-            "older servers send no type for an unknown parameter",
-            "GatewayTrust.java",
-            "the JDK has no type for a server without TLS",
-            "WatchedDisk.java",
-            "the JDK has no type for a full or broken disk",
-            "LibraryFamily.java",
-            "the JDK names a missing class only in the message",
-            "XmlParser.java",
-            "the JDK has no type for its limits",
-            "ErrorReport.java",
-            "shortens the text of a server for display",
-            "MirrorCopy.java",
-            "a released record cannot grow, so a constant of its own marks the detail of a copy without a MAC",
-            "RebuildCommand.java",
-            "does not print the name of a file twice",
-            "NodeSettings.java",
-            "spells the names of settings as variables",
-            "PropertyNames.java",
-            "spells the names of settings as properties");
+    private static final String SENTENCE = "\"[a-zA-Z][^\"\\n]*[a-z]{2} [a-z]{2}[^\"\\n]*\"";
+    private static final Pattern NAMED_SENTENCE = Pattern.compile("String ([A-Z_]+) =\\s*" + SENTENCE);
+    private static final String COMPARISON = "\\.(contains|startsWith|endsWith|matches|indexOf|equals)\\(\\s*";
+
+    private static final Map<String, String> ALLOWED = Map.ofEntries(
+            Map.entry("GatewayClient.java", "older servers send no type for an unknown parameter"),
+            Map.entry("GatewayTrust.java", "the JDK has no type for a server without TLS"),
+            Map.entry("WatchedDisk.java", "the JDK has no type for a full or broken disk"),
+            Map.entry("LibraryFamily.java", "the JDK names a missing class only in the message"),
+            Map.entry("XmlParser.java", "the JDK has no type for its limits"),
+            Map.entry("ErrorReport.java", "shortens the text of a server for display"),
+            Map.entry(
+                    "MirrorCopy.java",
+                    "a released record cannot grow, so a constant of its own marks the detail of a copy without a MAC"),
+            Map.entry("RebuildCommand.java", "does not print the name of a file twice"),
+            Map.entry(
+                    "RestorePlan.java",
+                    "a released record cannot grow, so the end of its sentence tells whether a flag would apply a setting"),
+            Map.entry("RedundancyCheck.java", "released nodes tell their work as a sentence"),
+            Map.entry("NodeSettings.java", "spells the names of settings as variables"),
+            Map.entry("PropertyNames.java", "spells the names of settings as properties"));
 
     @Test
     void noCodeSearchesTheTextOfAMessage() throws IOException {
@@ -47,12 +49,30 @@ class MessageTextTest {
         for (String module : List.of("kepler-api", "kepler-impl", "kepler-examples")) {
             try (Stream<Path> files = Files.walk(Path.of("..", module, "src/main/java"))) {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
-                    if (SEARCH.matcher(Files.readString(file)).find()) {
+                    if (searchesText(Files.readString(file))) {
                         searching.add(file.getFileName().toString());
                     }
                 }
             }
         }
         assertThat(searching).containsExactlyInAnyOrderElementsOf(ALLOWED.keySet());
+    }
+
+    @Test
+    void aComparisonWithASentenceCountsWhateverItsVariableIsCalled() {
+        assertThat(searchesText("if (told.equals(\"has no room\"))")).isTrue();
+        assertThat(searchesText("String FULL = \"has no room\"; if (answer.work().equals(FULL))"))
+                .isTrue();
+        assertThat(searchesText("String FULL = \"full\"; if (state.equals(FULL))"))
+                .isFalse();
+    }
+
+    private static boolean searchesText(String source) {
+        String sentences = Stream.concat(
+                        Stream.of(SENTENCE),
+                        NAMED_SENTENCE.matcher(source).results().map(constant -> constant.group(1) + "\\b"))
+                .collect(Collectors.joining("|", "(", ")"));
+        return SEARCH.matcher(source).find()
+                || Pattern.compile(COMPARISON + sentences).matcher(source).find();
     }
 }
