@@ -41,6 +41,7 @@ final class FaultInjector {
     private @Nullable Consumer<WholeNode> atNextAck;
     private final Queue<Consumer<WholeNode>> atNextMove = new ArrayDeque<>();
     private long calmFromNanos;
+    private long stoppedNanos;
     private int twins;
 
     FaultInjector(Simulation run) {
@@ -127,8 +128,14 @@ final class FaultInjector {
     /** Ends all faults but small disks. Pauses run out by themselves. */
     void stop() {
         atNextAck = null;
+        stoppedNanos = run.now();
         List.copyOf(ends).forEach(Runnable::run);
         ends.clear();
+    }
+
+    /** When the last fault has ended, or will have run out. Call it after {@link #stop}. */
+    long endNanos() {
+        return Math.max(stoppedNanos, calmFromNanos);
     }
 
     boolean isCalmSince(long nanos) {
@@ -227,6 +234,7 @@ final class FaultInjector {
     }
 
     void enlargeDisks() {
+        stoppedNanos = hasSmallDisks() ? run.now() : stoppedNanos;
         List.copyOf(sizesOfSmallDisks.keySet()).forEach(this::enlargeDisk);
     }
 

@@ -186,6 +186,18 @@ final class Invariants {
                 .isPresent();
     }
 
+    static boolean isJoining(WholeNode node) {
+        return !node.destroyed && FaultInjector.memberSince(node) == 0;
+    }
+
+    /** Whether the newest view of the node has the other one. */
+    static boolean isListedBy(WholeNode node, WholeNode other) {
+        return !node.destroyed
+                && node.lastOwnership()
+                        .filter(known -> known.newest().has(other.id()))
+                        .isPresent();
+    }
+
     private boolean isAtRest() {
         run.losses.excuseDamageBeyondRepair();
         Set<NodeId> living = run.owners().stream().map(WholeNode::id).collect(Collectors.toSet());
@@ -207,22 +219,27 @@ final class Invariants {
                     () -> world.running(node ->
                                     node.ownsData && node.ownership().next().isPresent())
                             .isEmpty(),
-                    Simulation.ENDS_WITHIN,
+                    timeLeftForOrders(),
                     "an order neither ends nor is cancelled");
         }
         run.faults.enlargeDisks();
-        long end = run.now() + Simulation.ENDS_WITHIN.toNanos();
-        long stage;
-        do {
-            world.require(
-                    () -> isAtRest() && run.now() < end, Duration.ofNanos(end - run.now()), "an order does not end");
-            stage = stage();
+        for (boolean hasEnded = false; !hasEnded; ) {
+            world.require(this::isAtRest, timeLeftForOrders(), "an order does not end");
+            long stage = stage();
             // The garbage collector has had a turn by then, and a command that has timed out can no longer take effect.
             world.pass(Times.max(Duration.ofSeconds(run.plan.orders.isEmpty() ? 1 : 15), run.operator.doubtEndsIn()));
-        } while (stage != stage() || !isAtRest());
+            hasEnded = stage == stage() && isAtRest();
+            if (!hasEnded && timeLeftForOrders().isZero()) {
+                world.require(() -> false, Duration.ZERO, "an order does not end");
+            }
+        }
         run.operator.rest();
         world.nodes(node -> !node.ownsData).forEach(world::wipe);
         always();
+    }
+
+    private Duration timeLeftForOrders() {
+        return Times.max(Duration.ZERO, Simulation.ENDS_WITHIN.minusNanos(run.now() - run.faults.endNanos()));
     }
 
     private long stage() {
@@ -273,12 +290,11 @@ final class Invariants {
                 .orElseGet(() -> status.join().obstacle());
     }
 
-    /** The files that were destroyed have been deleted, so the cluster must become redundant, and may then clean up. */
-    void everyRepairEnds(Set<Feature> workloads) {
-        boolean hasOtherBuckets = !Set.of(Feature.EXPIRY, Feature.SETTINGS).containsAll(workloads);
-        if (hasOtherBuckets && run.losses.any()) {
-            return;
-        }
+    /**
+     * The cluster must become redundant, and may then clean up. {@link FileWorkload} has deleted its destroyed files, and the operator
+     * deletes those of the other buckets.
+     */
+    void everyRepairEnds() {
         long end = run.now() + AGREED_WITHIN.toNanos();
         for (long seconds = 1; run.owners().size() >= World.REPLICATION; seconds = Math.min(60, 2 * seconds)) {
             String obstacle = obstacle(world.someNode());
@@ -287,6 +303,9 @@ final class Invariants {
             } else if (run.now() > end) {
                 world.violation("the cluster does not become redundant: " + obstacle + "; "
                         + ClusterDescription.of(world.nodes));
+            } else if (run.losses.any()) {
+                world.failureOf(run.operator.deleteMissingFiles(bucket -> !bucket.equals(World.BUCKET)))
+                        .ifPresent(failure -> world.note("missing files stay", failure));
             }
             world.pass(Duration.ofSeconds(seconds));
         }

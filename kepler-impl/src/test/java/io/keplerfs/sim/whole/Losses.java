@@ -17,8 +17,10 @@ import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -45,7 +47,23 @@ final class Losses {
     /** The membership in which the disk of a node was last lost or put back. */
     private final Map<WholeNode, Long> harmedMemberships = new HashMap<>();
 
-    private long lastLossNanos = -1;
+    private final List<LostDisk> lostDisks = new ArrayList<>();
+    /** For each drained node, the view that has ended its drain. Its owners are those whose replicas the drain has read. */
+    private final Map<NodeId, View> endsOfDrains = new HashMap<>();
+
+    /**
+     * A disk that was destroyed or put back.
+     *
+     * @param joinedEpoch the membership of its node, which ends when the cluster has noticed the loss
+     * @param items the chunks and registers that it had
+     */
+    private record LostDisk(NodeId node, long joinedEpoch, long nanos, Set<Object> items) {
+        boolean isOwnerIn(View view) {
+            return view.member(node)
+                    .filter(member -> !member.draining() && member.joinedEpoch() == joinedEpoch)
+                    .isPresent();
+        }
+    }
 
     Losses(Simulation run) {
         this.run = run;
@@ -76,7 +94,15 @@ final class Losses {
 
     /** Whether any disk was lost or any replica damaged at this time or later. */
     boolean anyHarmSince(long nanos) {
-        return lastLossNanos >= nanos || damagedNanos.values().stream().anyMatch(damaged -> damaged >= nanos);
+        return anyDiskLostSince(nanos) || damagedNanos.values().stream().anyMatch(damaged -> damaged >= nanos);
+    }
+
+    private boolean anyDiskLostSince(long nanos) {
+        return lostDisks.stream().anyMatch(disk -> disk.nanos() >= nanos);
+    }
+
+    private boolean isDamagedSince(Object item, long nanos) {
+        return damagedNanos.getOrDefault(item, -1L) >= nanos;
     }
 
     /** Call it before this replica is damaged. */
@@ -97,6 +123,7 @@ final class Losses {
      * draining members of a cluster that has ended. Call it often.
      */
     void excuseDamageBeyondRepair() {
+        observeDrains();
         for (WholeNode node : run.owners()) {
             node.lastOwnership().ifPresent(known -> lastViews.put(node, known.current()));
             run.storeOf(node)
@@ -107,6 +134,18 @@ final class Losses {
                                     || isOnlyOnRestoredNodes(node, row)
                                     || (isOnEvictedNode(node, row) && !isElsewhere(List.of(node), node, row)))
                             .forEach(row -> excuse(unreadable, nameOf(row.key()))));
+        }
+    }
+
+    private void observeDrains() {
+        for (WholeNode node : run.owners()) {
+            run.newestAround(node).map(Ownership::newest).ifPresent(view -> {
+                if (view.departed().contains(node.id())) {
+                    endsOfDrains.putIfAbsent(node.id(), view);
+                } else {
+                    endsOfDrains.remove(node.id());
+                }
+            });
         }
     }
 
@@ -148,32 +187,87 @@ final class Losses {
             harmedMemberships.put(node, joinedEpochOf(node));
             excuseUndelivered(node);
         }
-        lastLossNanos = run.now();
+        nodes.forEach(this::noteLoss);
     }
 
-    /** Call it before a drained node is wiped. Its drain has read the other replicas at some time after it was ordered. */
-    void believeDrain(WholeNode node, long orderedNanos) {
-        boolean anyLoss = lastLossNanos >= orderedNanos;
-        excuseReplicas(List.of(node), node, item -> anyLoss || damagedNanos.getOrDefault(item, -1L) >= orderedNanos);
+    private void noteLoss(WholeNode node) {
+        Set<Object> items = new HashSet<>(node.diskContent.files.keySet());
+        rowsOf(node).forEach(row -> items.add(row.key()));
+        lostDisks.add(new LostDisk(node.id(), joinedEpochOf(node), run.now(), items));
     }
 
     /**
-     * Call it before a member of a redundant cluster is wiped. That report reads no replica, and knows no later fast write.
-     *
-     * @param pendingBefore the fast writes that the node had before the report was asked for
+     * Call it before a drained node is wiped. The guarantees say: "A drain reads each replica once. It cannot know of a replica that is
+     * damaged after the drain has begun, or of an owner that loses its disk in that time and is still a member when the drain ends."
      */
-    void believeRedundancy(WholeNode node, Set<VersionId> pendingBefore) {
-        excuseReplicas(List.of(node), node, damagedNanos::containsKey);
-        pendingOf(node).stream()
-                .filter(write -> !pendingBefore.contains(write.id()))
-                .forEach(write -> excuse(forgotten, nameOf(write.key())));
-        lastLossNanos = run.now();
+    void believeDrain(WholeNode node, long orderedNanos) {
+        observeDrains();
+        View end = endsOfDrains.get(node.id());
+        List<LostDisk> unnoticed = lostDisks.stream()
+                .filter(disk -> disk.nanos() >= orderedNanos && end != null && disk.isOwnerIn(end))
+                .toList();
+        excuseReplicas(
+                List.of(node),
+                node,
+                item -> isDamagedSince(item, orderedNanos)
+                        || unnoticed.stream().anyMatch(disk -> disk.items().contains(item)));
     }
 
-    /** Call it before a node is wiped that was evicted. The cluster knows nothing of the writes that it has not delivered. */
-    void believeEviction(WholeNode node) {
-        excuseUndelivered(node);
-        believeRedundancy(node, Set.of());
+    /** Call it before this node is asked whether the cluster is redundant. */
+    RedundancyReport awaitReportOf(WholeNode node) {
+        return new RedundancyReport(node);
+    }
+
+    /**
+     * What a report of redundancy can know. The guarantees say: "The report of redundancy reads no replica, so it counts a damaged one
+     * until a read or the scrub finds the damage. It does not cover a fast write, a fault or a change of members that comes after you have
+     * asked for it."
+     */
+    final class RedundancyReport {
+        private final WholeNode reporter;
+        private final long askedNanos = run.now();
+        private final Optional<Long> stageBefore;
+        private final Set<VersionId> pendingBefore = run.owners().stream()
+                .flatMap(owner -> pendingOf(owner).stream())
+                .map(PendingWriteRow::id)
+                .collect(Collectors.toSet());
+
+        private RedundancyReport(WholeNode reporter) {
+            this.reporter = reporter;
+            stageBefore = stage();
+        }
+
+        private Optional<Long> stage() {
+            return run.newestAround(reporter).map(Ownership::stage);
+        }
+
+        /** Call it before this node is wiped. The cluster knows nothing of the writes that an evicted node has not delivered. */
+        void believe(WholeNode node, boolean isEvicted) {
+            if (anyDiskLostSince(askedNanos) || !stage().equals(stageBefore)) {
+                lose(List.of(node));
+                return;
+            }
+            if (isEvicted) {
+                excuseUndelivered(node);
+            }
+            excuseReplicas(List.of(node), node, item -> isDamagedSince(item, askedNanos) || isStillDamaged(node, item));
+            pendingOf(node).stream()
+                    .filter(write -> !pendingBefore.contains(write.id()))
+                    .forEach(write -> excuse(forgotten, nameOf(write.key())));
+            noteLoss(node);
+        }
+    }
+
+    /** Whether another node has a damaged replica that it has neither replaced nor removed. */
+    private boolean isStillDamaged(WholeNode node, Object item) {
+        return damagedNanos.containsKey(item)
+                && run.owners().stream()
+                        .filter(other -> other != node)
+                        .anyMatch(other -> item instanceof ChunkId chunk
+                                ? other.diskContent.files.containsKey(chunk) && !other.diskContent.hasGood(chunk)
+                                : run.storeOf(other)
+                                        .filter(store -> store.isDamaged((RegisterKey) item))
+                                        .isPresent());
     }
 
     /** Nodes that are put back together, or a sole owner, can form a majority before they meet a member that knows, and then undo their writes. */

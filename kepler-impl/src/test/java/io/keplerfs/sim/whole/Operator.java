@@ -1,6 +1,12 @@
 package io.keplerfs.sim.whole;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.common.collect.Maps;
 import com.google.common.reflect.Reflection;
+import io.keplerfs.Bucket;
+import io.keplerfs.ClusterStatus;
+import io.keplerfs.DeleteOptions;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
@@ -8,17 +14,17 @@ import io.keplerfs.NodeHealth;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterViews;
+import io.keplerfs.admin.MissingFiles;
+import io.keplerfs.admin.UpgradeStatus;
 import io.keplerfs.admin.ViewStatus;
-import io.keplerfs.base.wire.FormatLevel;
-import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.Release;
-import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.RepairJob;
 import io.keplerfs.values.VersionId;
 import java.lang.reflect.InvocationHandler;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -30,9 +36,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -40,10 +46,12 @@ import org.jspecify.annotations.Nullable;
  * Gives the {@link Order}s of a plan, whatever else is going on, and believes the product. It reads only what the public API reports. It
  * wipes a node in the step in which a report lets it go, and runs the commands that messages advise.
  *
- * <p>Like a real operator it also knows which disks are gone for good, and which orders it has given itself.
+ * <p>Like a real operator it also knows which processes run, which disks are gone for good, and which orders it has given itself. It tells
+ * {@link Losses} and {@link Invariants} what it does, and those may look into the nodes. {@link OperatorTest} keeps it from doing that itself.
  */
 final class Operator {
     private static final int MOST_OWNERS = 7;
+    private static final int MISSING_PAGE = 500;
     private static final Duration POLL = Duration.ofMillis(500);
     /** The failure detector declares a silent node dead within this time. */
     static final Duration DEAD_AFTER = Duration.ofSeconds(9);
@@ -58,6 +66,12 @@ final class Operator {
     /** The nodes that were told to leave and not told to stay since, with the time of the first such order. */
     private final Map<WholeNode, Long> leaving = new LinkedHashMap<>();
 
+    /** The last status of each node that has answered the watch. */
+    private final Map<WholeNode, ClusterStatus> statuses = new HashMap<>();
+    /** The situations in which a node has listed no lost member, and those in which it had the newest format level. */
+    private final Set<Situation> withoutLostMembers = new HashSet<>();
+
+    private final Set<Situation> atNewestLevel = new HashSet<>();
     private final Set<WholeNode> replacedTwice = new HashSet<>();
     private long lastStopNanos = -1;
     private long lastCommandNanos = Long.MIN_VALUE / 2;
@@ -68,6 +82,9 @@ final class Operator {
     private static final class NotYet extends RuntimeException {
         private static final long serialVersionUID = 1;
     }
+
+    /** While this stays the same, the operator need not ask a node again about its view. */
+    private record Situation(WholeNode node, Optional<UUID> cluster, long epoch, long lostDisks) {}
 
     private interface Handover {
         boolean hasEnded(ViewStatus status) throws KeplerException;
@@ -128,30 +145,53 @@ final class Operator {
             world.when(world.call(node, KeplerCluster::statusAsync), (status, failure) -> {
                 if (watches && node.isUp() && node.lives() == lives) {
                     read(node, failure == null ? status.health() : null, failure);
+                    if (failure == null) {
+                        statuses.put(node, status);
+                        lookAfter(node, status);
+                    }
                 }
             });
-            if (world.nodes.stream().anyMatch(lost -> lost.destroyed && isListedBy(node, lost))) {
-                withStatus(node, status -> replaceLost(node, status));
-            }
-            if (run.isOver() && node.level() != FormatLevel.NEWEST) {
-                world.call(node, cluster -> cluster.admin().upgrade().finishAsync());
-            }
         }
         if (watches) {
             world.loop.after(world.upTo(1_000), this::watch);
         }
     }
 
-    private static boolean isListedBy(WholeNode node, WholeNode other) {
-        return node.lastOwnership()
-                .filter(known -> known.newest().has(other.id()))
-                .isPresent();
+    /** Replaces lost members, and finishes the update when the plan is over. */
+    private void lookAfter(WholeNode node, ClusterStatus status) {
+        Situation now = new Situation(
+                node,
+                status.clusterId(),
+                status.epoch(),
+                world.nodes.stream()
+                        .filter(lost -> lost.ownsData && lost.destroyed)
+                        .count());
+        if (now.lostDisks() > 0 && !withoutLostMembers.contains(now)) {
+            withStatus(node, view -> {
+                if (membersOf(view).stream().noneMatch(member -> member.destroyed)) {
+                    withoutLostMembers.add(now);
+                }
+                replaceLost(node, view);
+            });
+        }
+        if (run.isOver() && run.plan.has(Feature.OLD_RELEASE) && !atNewestLevel.contains(now)) {
+            world.when(world.call(node, cluster -> cluster.admin().upgrade().finishAsync()), (upgrade, failure) -> {
+                if (failure == null && upgrade.level() == Release.THIS.newestLevel()) {
+                    atNewestLevel.add(now);
+                }
+            });
+        }
     }
 
     private void read(WholeNode node, @Nullable NodeHealth health, @Nullable Throwable failure) {
         String reason = health != null ? health.reason() : String.valueOf(failure);
-        if (health != null && health.ready() && FaultInjector.memberSince(node) > 0 && !reason.contains("put back")) {
-            run.faults.newerDirectories.remove(node);
+        DiskContent newer = run.faults.newerDirectories.get(node);
+        if (newer != null && health != null && health.ready() && !reason.contains("put back")) {
+            withStatus(node, status -> {
+                if (membersOf(status).contains(node) && !joiningIn(status).contains(node)) {
+                    run.faults.newerDirectories.remove(node, newer);
+                }
+            });
         }
         run.faults.newerDirectories.keySet().removeIf(gone -> gone.destroyed);
         if (!reason.contains("drained and removed from the cluster. Stop it")) {
@@ -173,7 +213,8 @@ final class Operator {
                 force(node);
             }
         } else if (message.contains("kepler force-view")) {
-            if (world.nodes.stream().anyMatch(lost -> lost.ownsData && (lost.destroyed || isStuckWith(node, lost)))) {
+            if (message.contains("new nodes have joined another cluster")
+                    || world.nodes.stream().anyMatch(lost -> lost.ownsData && lost.destroyed)) {
                 force(node);
             }
         } else if (evict.find()) {
@@ -192,14 +233,32 @@ final class Operator {
         }
     }
 
-    /** Whether a move waits for a new node that has become a member of another cluster. */
-    private static boolean isStuckWith(WholeNode node, WholeNode other) {
-        return isListedBy(node, other)
-                && FaultInjector.memberSince(other) > 0
-                && !Simulation.clusterOf(other).equals(Simulation.clusterOf(node))
-                && node.lastOwnership()
-                        .filter(known -> !known.current().has(other.id()))
-                        .isPresent();
+    /** Passes on the new nodes of this view that report to be in another cluster. A move would wait for them for ever. */
+    private void withStrayNodes(WholeNode node, ViewStatus view, Consumer<List<WholeNode>> then) {
+        if (joiningIn(view).isEmpty()) {
+            then.accept(List.of());
+            return;
+        }
+        CompletableFuture<Optional<UUID>> ours = askForCluster(node);
+        Map<WholeNode, CompletableFuture<Optional<UUID>>> theirs = Maps.toMap(joiningIn(view), this::askForCluster);
+        world.when(
+                ours.thenCompose(
+                        known -> CompletableFuture.allOf(theirs.values().toArray(CompletableFuture<?>[]::new))),
+                (all, never) -> then.accept(theirs.keySet().stream()
+                        .filter(other -> ours.join().isPresent()
+                                && theirs.get(other).join().isPresent()
+                                && !theirs.get(other).join().equals(ours.join()))
+                        .toList()));
+    }
+
+    /** Empty if the node does not answer, or has no view. */
+    private CompletableFuture<Optional<UUID>> askForCluster(WholeNode node) {
+        return world.call(node, KeplerCluster::statusAsync)
+                .handle((status, failure) -> clusterIn(failure == null ? status : null));
+    }
+
+    private static Optional<UUID> clusterIn(@Nullable ClusterStatus status) {
+        return status == null || status.epoch() == 0 ? Optional.empty() : status.clusterId();
     }
 
     private boolean restartWithNewerDirectories() {
@@ -233,29 +292,39 @@ final class Operator {
                 }
             } else if (lost.destroyed && run.isOver() && isListedTwice && status.settled()) {
                 command(node, Order.EVICT, lost.name(), views -> views.evictAsync(lost.id()), () -> {});
-            } else if (lost.destroyed && run.isOver() && isReplacedAtHigherLevel(node, lost)) {
-                if (replacedTwice.add(lost)) {
-                    startWithSeedsOf(node);
-                }
-                command(node, Order.EVICT, lost.name(), views -> views.evictAsync(lost.id()), () -> {});
+            } else if (lost.destroyed && run.isOver() && !isListedTwice && run.plan.has(Feature.OLD_RELEASE)) {
+                world.running(other -> other.ownsData && other.labelOf == lost.labelOf)
+                        .forEach(replacement -> replaceAgainIfAstray(node, status, lost, replacement));
             }
         }
     }
 
-    /** The replacement has joined another cluster, which the cluster of this node cannot join while it lists the lost member. */
-    private boolean isReplacedAtHigherLevel(WholeNode node, WholeNode lost) {
-        return run.owners().stream()
-                .anyMatch(other -> other.labelOf == lost.labelOf
-                        && FaultInjector.memberSince(other) > 0
-                        && !Simulation.clusterOf(other).equals(Simulation.clusterOf(node))
-                        && other.isServing()
-                        && !node.level().has(other.level()));
+    /**
+     * Follows "When replacements have started first" of the manual, if the replacement has joined a cluster of a higher level. The cluster of
+     * this node cannot rise to that level while it lists the lost member.
+     */
+    private void replaceAgainIfAstray(WholeNode node, ViewStatus status, WholeNode lost, WholeNode replacement) {
+        Function<KeplerCluster, CompletableFuture<UpgradeStatus>> upgrade =
+                cluster -> cluster.admin().upgrade().statusAsync();
+        CompletableFuture<Boolean> isAstray = world.call(node, upgrade)
+                .thenCombine(
+                        world.call(replacement, upgrade),
+                        (here, there) -> there.level() > here.level()
+                                && there.members().stream()
+                                        .anyMatch(member -> member.id().equals(replacement.id())));
+        world.when(isAstray, (astray, failure) -> {
+            if (failure == null && astray && watches) {
+                if (replacedTwice.add(lost)) {
+                    startWithSeedsOf(node, status);
+                }
+                command(node, Order.EVICT, lost.name(), views -> views.evictAsync(lost.id()), () -> {});
+            }
+        });
     }
 
-    /** Starts a node that meets the cluster of this node before any other one. */
-    private void startWithSeedsOf(WholeNode node) {
-        List<WholeNode> strangers =
-                world.nodes(other -> !Simulation.clusterOf(other).equals(Simulation.clusterOf(node)));
+    /** Starts a node that meets the members of this view before any other node. */
+    private void startWithSeedsOf(WholeNode node, ViewStatus status) {
+        List<WholeNode> strangers = world.nodes(other -> !membersOf(status).contains(other));
         run.startBeside(
                 node,
                 fresh -> strangers.forEach(other -> {
@@ -274,10 +343,7 @@ final class Operator {
                 .toList();
         if (!fresh.isEmpty()) {
             world.note(order.name(), World.names(fresh));
-            run.overlaps.begin(
-                    order,
-                    () -> fresh.stream()
-                            .anyMatch(joining -> !joining.destroyed && FaultInjector.memberSince(joining) == 0));
+            run.overlaps.begin(order, () -> fresh.stream().anyMatch(Invariants::isJoining));
         }
         return fresh;
     }
@@ -415,12 +481,15 @@ final class Operator {
 
     private void whenRedundant(Order order, Duration time) {
         WholeNode node = world.someNode();
+        world.when(
+                order == Order.SCRAP ? askForCluster(node) : completedFuture(Optional.<UUID>empty()),
+                (cluster, never) -> ifRedundant(order, time, node, cluster));
+    }
+
+    /** @param cluster the cluster whose evicted nodes may be wiped too */
+    private void ifRedundant(Order order, Duration time, WholeNode node, Optional<UUID> cluster) {
         long asked = run.now();
-        Optional<Long> stage = run.newestAround(node).map(Ownership::stage);
-        Set<VersionId> pending = run.owners().stream()
-                .flatMap(owner -> Losses.pendingOf(owner).stream())
-                .map(PendingWriteRow::id)
-                .collect(Collectors.toSet());
+        Losses.RedundancyReport report = run.losses.awaitReportOf(node);
         world.when(ask(node, ClusterViews::statusAsync), (status, failure) -> {
             if (run.isOver()) {
                 return;
@@ -431,7 +500,8 @@ final class Operator {
             List<WholeNode> members = membersOf(status);
             List<WholeNode> evicted = world.nodes(other -> !other.isUp()
                     && !members.contains(other)
-                    && Simulation.clusterOf(other).equals(Simulation.clusterOf(node)));
+                    && cluster.isPresent()
+                    && clusterIn(statuses.get(other)).equals(cluster));
             WholeNode chosen = world.anyOf(order == Order.SCRAP && !evicted.isEmpty() ? evicted : members);
             world.note(order.name(), chosen.name() + ", since " + node.name() + " says that the cluster is redundant");
             if (order == Order.STOP) {
@@ -440,38 +510,32 @@ final class Operator {
                 run.faults.crash(chosen, time);
                 return;
             }
-            if (run.losses.anyHarmSince(asked)
-                    || !run.newestAround(node).map(Ownership::stage).equals(stage)) {
-                // The report was true when it was made, and something has happened on its way to the operator.
-                run.losses.lose(List.of(chosen));
-            } else if (evicted.contains(chosen)) {
-                run.losses.believeEviction(chosen);
-            } else {
-                run.losses.believeRedundancy(chosen, pending);
-            }
-            run.overlaps.begin(order, () -> isListedBy(node, chosen) && !node.destroyed);
+            report.believe(chosen, evicted.contains(chosen));
+            run.overlaps.begin(order, () -> Invariants.isListedBy(node, chosen));
             wipe(chosen);
         });
     }
 
     /** Names every member whose disk exists, and never has two such commands running. */
     private void force(WholeNode node) {
-        withStatus(node, status -> {
-            List<WholeNode> survivors = membersOf(status).stream()
-                    .filter(member -> !member.destroyed && !isStuckWith(node, member))
-                    .toList();
-            if (!isForcing && survivors.contains(node)) {
-                isForcing = true;
-                List<NodeId> ids = survivors.stream().map(WholeNode::id).toList();
-                CompletableFuture<?> forced = command(
-                        node,
-                        Order.FORCE,
-                        World.names(survivors),
-                        views -> views.forceAsync(ids),
-                        () -> survivors.forEach(leaving::remove));
-                world.when(forced, (done, failure) -> isForcing = false);
-            }
-        });
+        withStatus(
+                node,
+                status -> withStrayNodes(node, status, stray -> {
+                    List<WholeNode> survivors = membersOf(status).stream()
+                            .filter(member -> !member.destroyed && !stray.contains(member))
+                            .toList();
+                    if (watches && !isForcing && survivors.contains(node)) {
+                        isForcing = true;
+                        List<NodeId> ids = survivors.stream().map(WholeNode::id).toList();
+                        CompletableFuture<?> forced = command(
+                                node,
+                                Order.FORCE,
+                                World.names(survivors),
+                                views -> views.forceAsync(ids),
+                                () -> survivors.forEach(leaving::remove));
+                        world.when(forced, (done, failure) -> isForcing = false);
+                    }
+                }));
     }
 
     private void merge() {
@@ -513,7 +577,7 @@ final class Operator {
         boolean isTooLate = run.isOver() && !release.equals(Release.THIS);
         if (!node.release.equals(release) && node.ownsData && !node.destroyed && !isTooLate) {
             node.crash();
-            boolean opens = release.knows(node.diskContent.formatLevel);
+            boolean opens = node.opensWith(release);
             world.note(opens ? "release" : "release refused", release + " on " + node.name());
             node.release = opens ? release : node.release;
             node.start();
@@ -548,6 +612,32 @@ final class Operator {
                         world.loop.after(POLL, () -> resume(node));
                     }
                 });
+    }
+
+    /** Follows "Missing data" of the manual: deletes the files of these buckets that the cluster lists, and their listed versions. */
+    CompletableFuture<?> deleteMissingFiles(Predicate<String> buckets) {
+        return world.call(world.someNode(), cluster -> deleteMissingFiles(cluster, buckets, ""));
+    }
+
+    private CompletableFuture<?> deleteMissingFiles(KeplerCluster cluster, Predicate<String> buckets, String after) {
+        return cluster.admin().repair().missingFilesAsync(after, MISSING_PAGE).thenCompose(missing -> {
+            Stream<CompletableFuture<?>> deletes = missing.files().stream()
+                    .filter(file -> buckets.test(file.bucket()))
+                    .map(file -> delete(cluster.bucket(file.bucket()), file));
+            Stream<CompletableFuture<?>> rest =
+                    missing.next().stream().map(next -> deleteMissingFiles(cluster, buckets, next));
+            return CompletableFuture.allOf(Stream.concat(deletes, rest).toArray(CompletableFuture<?>[]::new));
+        });
+    }
+
+    private CompletableFuture<?> delete(Bucket bucket, MissingFiles.File file) {
+        world.note("missing file", file.bucket() + "/" + file.key() + ": " + file.problem());
+        DeleteOptions options = DeleteOptions.defaults().withHoldOverridden();
+        CompletableFuture<?> deleted = bucket.deleteAsync(file.key(), options);
+        for (VersionId version : file.versions()) {
+            deleted = deleted.thenCompose(before -> bucket.versions().deleteAsync(file.key(), version, options));
+        }
+        return deleted;
     }
 
     /** Gives a command about the view. It must be agreed, refused or unavailable, and the advice in a refusal is followed. */
@@ -598,6 +688,14 @@ final class Operator {
         return world.nodes.stream()
                 .filter(node ->
                         status.members().stream().anyMatch(member -> member.id().equals(node.id())))
+                .toList();
+    }
+
+    private List<WholeNode> joiningIn(ViewStatus status) {
+        return membersOf(status).stream()
+                .filter(node -> status.members().stream()
+                        .anyMatch(
+                                member -> member.id().equals(node.id()) && member.state() == ViewStatus.State.JOINING))
                 .toList();
     }
 

@@ -108,7 +108,7 @@ final class Simulation {
         if (!owners().isEmpty()) {
             files.check();
             others.values().forEach(Workload::check);
-            invariants.everyRepairEnds(others.keySet());
+            invariants.everyRepairEnds();
             others.values().forEach(Workload::end);
         }
         world.pass(Duration.ZERO);

@@ -161,6 +161,11 @@ public class WholeNode {
         return life.isPaused();
     }
 
+    /** Whether a process of this release would start on the disk, or would refuse its format level. */
+    boolean opensWith(Release other) {
+        return other.knows(diskContent.formatLevel);
+    }
+
     boolean hasFailedDisk() {
         return disk != null && disk.failed().isPresent();
     }
