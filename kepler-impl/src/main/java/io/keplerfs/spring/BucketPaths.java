@@ -80,7 +80,7 @@ final class BucketPaths implements DisposableBean {
             PathEditor editor = new PathEditor(new ResourceEditor(context, context.getEnvironment())) {
                 @Override
                 public void setAsText(String text) {
-                    Optional<String> location = new Locations(context.getEnvironment()).ofPath(text);
+                    Optional<String> location = BucketAndKey.locationInSetting(text);
                     if (location.isPresent()) {
                         setValue(context.getBeanFactory()
                                 .getBean(BucketPaths.class)

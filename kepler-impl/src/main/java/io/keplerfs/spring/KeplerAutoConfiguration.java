@@ -105,9 +105,7 @@ public final class KeplerAutoConfiguration {
     @Bean
     static BeanFactoryPostProcessor keplerProtocolResolver(ConfigurableApplicationContext context) {
         BucketCheck buckets = BucketCheck.of(context);
-        Locations locations = new Locations(context.getEnvironment());
-        return beans -> context.addProtocolResolver((value, loader) -> locations
-                .ofResource(value)
+        return beans -> context.addProtocolResolver((value, loader) -> Locations.ofResource(value)
                 .map(location -> {
                     KeplerResource resource = KeplerResource.at(location, beans.getBean(KeplerCluster.class));
                     buckets.warnIfMissing(BucketAndKey.parse(location).bucket());

@@ -1,31 +1,53 @@
 package io.keplerfs.spring;
 
+import static java.lang.StackWalker.Option.RETAIN_CLASS_REFERENCE;
+import static java.lang.StackWalker.Option.SHOW_HIDDEN_FRAMES;
+
 import io.keplerfs.text.BucketAndKey;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
-import org.springframework.core.env.ConfigurableEnvironment;
-import org.springframework.core.env.EnumerablePropertySource;
+import org.springframework.core.io.ResourceLoader;
 
 /**
- * Reads the {@code kepler:} locations that Spring passes on. Thread-safe.
+ * Reads the {@code kepler:} locations that reach a resource loader. Thread-safe.
  *
- * <p>The value of a property loses its comment and its outer blanks, and a name that the program has built is literal. Spring passes both
- * in the same way. So if the two readings of a text differ, this class looks for the text among the values of the properties.
+ * <p>A setting loses its comment and its outer blanks, and a name that a program passes is literal. Both arrive through {@code
+ * getResource}, and Spring has no hook before that call for static resources or for the locations that Spring Boot resolves itself. So the
+ * class that has called the loader decides.
  */
-record Locations(ConfigurableEnvironment environment) {
+final class Locations {
     /** Spring adds a slash to the location of static resources, even after its closing quote. */
     private static final Pattern ADDED_SLASH = Pattern.compile("(?<=[\"'\\u201c\\u201d\\u2019\\r]|/\\s)/\\z");
 
-    /** Empty if the text is no {@code kepler:} location. */
-    Optional<String> ofResource(String text) {
+    /** The parts of Spring that configure beans. Its proxies, expressions and views are absent, because they pass on a program's names. */
+    private static final List<String> READERS_OF_SETTINGS = List.of(
+            "org.springframework.beans.",
+            "org.springframework.boot.",
+            "org.springframework.context.",
+            "org.springframework.core.",
+            "org.springframework.security.",
+            "org.springframework.web.reactive.config.",
+            "org.springframework.web.reactive.resource.",
+            "org.springframework.web.servlet.config.",
+            "org.springframework.web.servlet.resource.");
+
+    /** The frame of a method reference is hidden, and belongs to the class that has made the reference. */
+    private static final StackWalker STACK =
+            StackWalker.getInstance(Set.of(RETAIN_CLASS_REFERENCE, SHOW_HIDDEN_FRAMES));
+
+    private Locations() {}
+
+    /** For a protocol resolver, on the thread of its loader. Empty if the text is no {@code kepler:} location. */
+    static Optional<String> ofResource(String text) {
         Optional<String> literal = BucketAndKey.literalLocation(text);
-        Optional<String> setting = resourceInSetting(text);
-        return literal.isEmpty() || literal.equals(setting) || isValueOfProperty(text) ? setting : literal;
+        Optional<String> setting = inSetting(text);
+        return literal.isEmpty() || literal.equals(setting) || isCalledForSetting() ? setting : literal;
     }
 
-    private static Optional<String> resourceInSetting(String text) {
+    private static Optional<String> inSetting(String text) {
         Matcher slashed = ADDED_SLASH.matcher(text);
         return slashed.find()
                 ? BucketAndKey.locationInSetting(text.substring(0, slashed.start()))
@@ -33,44 +55,16 @@ record Locations(ConfigurableEnvironment environment) {
                 : BucketAndKey.locationInSetting(text);
     }
 
-    private boolean isValueOfProperty(String text) {
-        return values().flatMap(value -> Stream.concat(Stream.of(value), Stream.of(value.split(","))))
-                .flatMap(value -> Stream.of(value, value.trim()))
-                .anyMatch(value -> text.equals(value) || (!value.endsWith("/") && text.equals(value + "/")));
+    /** One loader may delegate to another, so the caller is the first class outside all of them. */
+    private static boolean isCalledForSetting() {
+        return STACK.walk(frames -> frames.map(StackWalker.StackFrame::getDeclaringClass)
+                .dropWhile(type -> !ResourceLoader.class.isAssignableFrom(type))
+                .dropWhile(ResourceLoader.class::isAssignableFrom)
+                .limit(1)
+                .anyMatch(caller -> readsSettings(caller.getName())));
     }
 
-    /**
-     * Spring converts a text to a path only to configure a bean, never for a request. So a comment or a blank is also dropped after the
-     * last slash of a folder, and if a property has brought it, as in {@code kepler:files/${folder}}.
-     */
-    Optional<String> ofPath(String text) {
-        Optional<String> literal = BucketAndKey.literalLocation(text);
-        Optional<String> setting = BucketAndKey.locationInSetting(text);
-        if (literal.isEmpty() || literal.equals(setting)) {
-            return setting;
-        }
-        String kept = setting.orElseThrow();
-        int dropped = literal.get().length() - kept.length();
-        boolean isSetting =
-                kept.endsWith("/") || values().anyMatch(value -> value.length() > dropped && text.endsWith(value));
-        return isSetting ? setting : literal;
-    }
-
-    private Stream<String> values() {
-        return environment.getPropertySources().stream()
-                .flatMap(source -> source instanceof EnumerablePropertySource<?> listed
-                        ? Stream.of(listed.getPropertyNames()).map(listed::getProperty)
-                        : Stream.empty())
-                .filter(CharSequence.class::isInstance)
-                .map(value -> resolved(String.valueOf(value)));
-    }
-
-    private String resolved(String value) {
-        try {
-            return environment.resolvePlaceholders(value);
-        } catch (IllegalArgumentException circular) {
-            // Spring reports that to the bean which uses this property.
-            return value;
-        }
+    static boolean readsSettings(String className) {
+        return READERS_OF_SETTINGS.stream().anyMatch(className::startsWith);
     }
 }

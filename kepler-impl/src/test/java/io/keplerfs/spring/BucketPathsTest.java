@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +21,7 @@ import org.springframework.beans.TypeConverter;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.io.Resource;
 import org.springframework.core.io.UrlResource;
 
 class BucketPathsTest {
@@ -86,11 +85,11 @@ class BucketPathsTest {
                 assertThat(converter.convertIfNecessary(form.formatted("kepler:files/a b/"), Path.class))
                         .as(form)
                         .isEqualTo(root);
-                String value = form.formatted("KEPLER:files/a b");
-                context.getEnvironment()
-                        .getPropertySources()
-                        .addFirst(new MapPropertySource("form", Map.of("place", value)));
-                assertThat(context.getResource(value).getDescription()).as(form).isEqualTo("kepler:files/a b");
+                assertThat(converter
+                                .convertIfNecessary(form.formatted("KEPLER:files/a b"), Resource.class)
+                                .getDescription())
+                        .as(form)
+                        .isEqualTo("kepler:files/a b");
             }
             assertThat(context.getResource("\"kepler:files/public\"/").getDescription())
                     .isEqualTo("kepler:files/public/");

@@ -11,14 +11,25 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
+import org.springframework.beans.TypeConverter;
 import org.springframework.beans.factory.annotation.Value;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.xml.XmlBeanDefinitionReader;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.support.PropertySourcesPlaceholderConfigurer;
+import org.springframework.core.convert.support.GenericConversionService;
 import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.io.ByteArrayResource;
 import org.springframework.core.io.Resource;
+import org.springframework.core.io.ResourceLoader;
 import org.springframework.core.io.WritableResource;
 
-/** A name that a program builds is its key. Only the value of a property loses its comment and its outer blanks. */
+/** A name that a program builds is its key. Only a setting, which Spring reads to configure a bean, loses its comment and its outer blanks. */
 class LiteralNamesTest {
     private static final List<String> NAMES = List.of(
             "Invoice # 12.pdf",
@@ -69,19 +80,110 @@ class LiteralNamesTest {
         });
     }
 
-    record Annotated(
-            @Value("kepler:docs/Order # 7/scan.png") Resource resource,
-            @Value("kepler:docs/Order # 7") Path path,
-            @Value("${root}Order # 7") Path belowRoot) {}
+    /** An application has code that runs while Spring configures a bean, and may have converters for requests. */
+    static class Uploads {
+        final Resource atStart;
+
+        Uploads(ResourceLoader loader) {
+            atStart = loader.getResource("kepler:docs/a # 1");
+        }
+    }
 
     @Test
-    void aNameInAnAnnotationIsLiteral() {
+    void aNameIsLiteralEvenIfAPropertyHasTheSameTextOrSpringCallsTheProgram() {
+        String name = "kepler:docs/a # 1";
+        with(Map.of("place", name)).withUserConfiguration(Uploads.class).run(context -> {
+            GenericConversionService requests = new GenericConversionService();
+            requests.addConverter(String.class, Resource.class, context.getSourceApplicationContext()::getResource);
+            assertThat(List.of(
+                            context.getBean(Uploads.class).atStart,
+                            context.getResource(name),
+                            context.getResources(name)[0],
+                            context.getResource("kepler:docs/").createRelative("a # 1"),
+                            requests.convert(name, Resource.class)))
+                    .extracting(Resource::getDescription)
+                    .containsOnly(name);
+        });
+    }
+
+    record Annotated(
+            @Value("'kepler:docs/Order # 7/scan.png'") Resource resource,
+            @Value("'kepler:docs/Order # 7'") Path path,
+            @Value("'${root}Order # 7'") Path belowRoot) {}
+
+    @Test
+    void quotesProtectAHashSignInAnAnnotation() {
         with(Map.of("root", "kepler:docs/"))
                 .withUserConfiguration(Annotated.class)
                 .run(context -> {
                     Annotated bean = context.getBean(Annotated.class);
                     assertThat(bean.resource().getDescription()).isEqualTo("kepler:docs/Order # 7/scan.png");
                     assertThat(bean.path()).hasToString("/Order # 7").isEqualTo(bean.belowRoot());
+                });
+    }
+
+    record FromOwnFile(
+            @Value("${own.blank}") Path blank,
+            @Value("${own.comment}") Path path,
+            @Value("${own.comment}") Resource resource,
+            @Value("${own.comment}") Resource[] resources,
+            @Value("kepler:docs/${own.name}") Resource composed) {}
+
+    @Test
+    void aSettingNeedNotBeInTheEnvironment() {
+        Properties own = new Properties();
+        own.putAll(Map.of("own.blank", "kepler:docs/a ", "own.comment", "kepler:docs/a # b", "own.name", "a # c"));
+        PropertySourcesPlaceholderConfigurer configurer = new PropertySourcesPlaceholderConfigurer();
+        configurer.setProperties(own);
+        with(Map.of())
+                .withBean(PropertySourcesPlaceholderConfigurer.class, () -> configurer)
+                .withUserConfiguration(FromOwnFile.class)
+                .run(context -> {
+                    FromOwnFile bean = context.getBean(FromOwnFile.class);
+                    assertThat(bean.blank()).hasToString("/a").isEqualTo(bean.path());
+                    assertThat(List.of(bean.resource(), bean.resources()[0], bean.composed()))
+                            .extracting(Resource::getDescription)
+                            .containsOnly("kepler:docs/a");
+                });
+    }
+
+    @Test
+    void aValueInXmlMayHaveALineOfItsOwn() {
+        String xml = """
+                <beans xmlns="http://www.springframework.org/schema/beans">
+                  <bean class="java.util.concurrent.atomic.AtomicReference"><constructor-arg>
+                    <value type="java.nio.file.Path">
+                      kepler:docs/uploads
+                    </value>
+                  </constructor-arg></bean>
+                </beans>""";
+        with(Map.of())
+                .withInitializer(context -> {
+                    var reader = new XmlBeanDefinitionReader((BeanDefinitionRegistry) context.getBeanFactory());
+                    reader.setValidating(false);
+                    reader.loadBeanDefinitions(new ByteArrayResource(xml.getBytes(UTF_8)));
+                })
+                .run(context ->
+                        assertThat(context.getBean(AtomicReference.class).get()).hasToString("/uploads"));
+    }
+
+    @ConfigurationProperties("app")
+    record Bound(List<Path> paths, List<Resource> resources) {}
+
+    @EnableConfigurationProperties(Bound.class)
+    static class Binding {}
+
+    @Test
+    void theBinderReadsSettings() {
+        String list = "kepler:docs/a , kepler:docs/b # two";
+        with(Map.of("app.paths", list, "app.resources", list))
+                .withUserConfiguration(Binding.class)
+                .run(context -> {
+                    Bound bean = context.getBean(Bound.class);
+                    assertThat(bean.paths()).map(Path::toString).containsExactly("/a", "/b");
+                    assertThat(bean.resources())
+                            .map(Resource::getDescription)
+                            .containsExactly("kepler:docs/a", "kepler:docs/b");
                 });
     }
 
@@ -109,19 +211,23 @@ class LiteralNamesTest {
                         }));
     }
 
-    /** Spring splits that property at its commas, and adds a slash to each location. */
+    /** The classes of Spring MVC and WebFlux are not on the class path. They add a slash to each location. */
     @Test
     void theLocationsOfStaticResourcesAreSettings() {
-        with(Map.of(
-                        "spring.web.resources.static-locations", "classpath:/a/, kepler:docs/public/ # ours",
-                        "second", "kepler:docs/other\r",
-                        "unresolved", "kepler:${missing}/"))
-                .run(context -> {
-                    assertThat(context.getResource("kepler:docs/public/ # ours/")
-                                    .getDescription())
-                            .isEqualTo("kepler:docs/public/");
-                    assertThat(context.getResource("kepler:docs/other\r/").getDescription())
-                            .isEqualTo("kepler:docs/other/");
-                });
+        assertThat(List.of(
+                        "org.springframework.web.servlet.resource.ResourceHttpRequestHandler",
+                        "org.springframework.web.reactive.resource.ResourceWebHandler",
+                        "org.springframework.web.reactive.config.ResourceHandlerRegistration",
+                        "org.springframework.boot.autoconfigure.web.servlet.WebMvcAutoConfiguration"))
+                .allMatch(Locations::readsSettings);
+        with(Map.of()).run(context -> {
+            TypeConverter converter = context.getBeanFactory().getTypeConverter();
+            for (String location : List.of("kepler:docs/public/ # ours/", "kepler:docs/public\r/")) {
+                assertThat(converter
+                                .convertIfNecessary(location, Resource.class)
+                                .getDescription())
+                        .isEqualTo("kepler:docs/public/");
+            }
+        });
     }
 }
