@@ -42,12 +42,30 @@ public record FilePath(String bucket, String key) {
         return new FilePath(name.bucket(), name.key());
     }
 
-    /** Reads a folder of {@code kepler sync}. It drops quotes, a line end, and blanks after the last slash or after a bucket. */
+    /** Reads a folder of {@code kepler sync}, without the quotes and blanks around it. A slash at its end keeps a blank before it. */
     static FilePath parseFolder(String text) {
-        FilePath cleaned = parse(Words.clean(text));
-        boolean isUnquoted = STORED.matcher(text).matches()
-                || BucketAndKey.literalLocation(text).isPresent();
-        return isUnquoted && !cleaned.isFolder() ? parse(withoutLineEnd(text)) : cleaned;
+        return parse(Words.clean(text));
+    }
+
+    /**
+     * Refuses a folder of {@code kepler sync} whose last blank may be part of its name, because a folder with that blank has files. The sync
+     * would use the folder without the blank, and might empty it.
+     */
+    static void refuseAmbiguousFolder(String text, KeplerCluster cluster) {
+        if (!STORED.matcher(text).matches()
+                && BucketAndKey.literalLocation(text).isEmpty()) {
+            return;
+        }
+        FilePath trimmed = parseFolder(text);
+        if (trimmed.isFolder()) {
+            return;
+        }
+        FilePath exact = parse(withoutLineEnd(text));
+        if (!exact.equals(trimmed) && exact.hasFilesIn(cluster)) {
+            throw new IllegalArgumentException(
+                    "'" + exact + "' ends with a blank, and a folder of that name exists. Add a"
+                            + " slash to name that folder, or remove the blank to name '" + trimmed + "'");
+        }
     }
 
     private static String withoutLineEnd(String text) {

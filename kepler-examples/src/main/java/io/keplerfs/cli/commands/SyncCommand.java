@@ -11,6 +11,7 @@ import io.keplerfs.folder.Folder;
 import io.keplerfs.folder.FolderOptions;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -98,6 +99,11 @@ public final class SyncCommand extends ClientCommand {
 
     @Override
     public ExitCode run(KeplerCluster cluster, Output output) throws IOException {
+        for (String text : List.of(from, to)) {
+            if (FilePath.hasScheme(text)) {
+                FilePath.refuseAmbiguousFolder(text, cluster);
+            }
+        }
         if (!FilePath.hasScheme(to)) {
             Folder source = FilePath.parseFolder(from).folderIn(cluster);
             Path target = FolderFlags.directory(to);

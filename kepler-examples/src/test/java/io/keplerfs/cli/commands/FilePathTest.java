@@ -47,12 +47,12 @@ class FilePathTest {
         assertThat(FilePath.parseFolder(form.formatted("Order # 7")).key()).isEqualTo("Order # 7");
     }
 
-    /** Otherwise a sync with --delete would empty the folder whose name lacks the blank. */
     @ParameterizedTest
     @ValueSource(strings = {"kepler://site/", "kepler:site/", "s3://site/"})
-    void aFolderKeepsABlankAtItsEndAndLosesALineEnd(String bucket) {
-        assertThat(FilePath.parseFolder(bucket + "a ").key()).isEqualTo("a ");
-        assertThat(FilePath.parseFolder(bucket + "a\u00a0").key()).isEqualTo("a\u00a0");
+    void aFolderKeepsABlankOnlyBeforeASlash(String bucket) {
+        assertThat(FilePath.parseFolder(bucket + "a ").key()).isEqualTo("a");
+        assertThat(FilePath.parseFolder(bucket + "a /").key()).isEqualTo("a /");
+        assertThat(FilePath.parseFolder(bucket + "a\u00a0").key()).isEqualTo("a");
         assertThat(FilePath.parseFolder(bucket + "a\r").key()).isEqualTo("a");
         assertThat(FilePath.parseFolder(bucket.replace("site/", "site "))).isEqualTo(new FilePath("site", ""));
     }
