@@ -125,6 +125,11 @@ final class GatewayClient implements AutoCloseable {
         return new GatewayClient(this, Runnable::run);
     }
 
+    /** A hedged call renews a lease, so it must not queue behind async calls, not even if a wrapper of the bucket makes it one of them. */
+    GatewayClient directIf(boolean isHedged) {
+        return isHedged ? direct() : this;
+    }
+
     /** Completes futures where callbacks may block. For every object that the application gets, even from a direct call. */
     GatewayClient ordinary() {
         return new GatewayClient(this, callbacks);

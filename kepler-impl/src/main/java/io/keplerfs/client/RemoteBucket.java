@@ -107,7 +107,9 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
         Deadline deadline = client.deadline(options.timeout());
         Callable<FileInfo> put = () -> send(key, new BytesBody(content, options.progress()), options, deadline);
         if (options.progress() == ProgressListener.NONE) {
-            return UploadBody.isShort(content.length) ? client.async(deadline, options, put) : client.async(put);
+            return UploadBody.isShort(content.length)
+                    ? client.directIf(options.isHedged()).async(deadline, options, put)
+                    : client.async(put);
         }
         return client.asyncUpload(() -> put(key, content, options));
     }

@@ -104,12 +104,15 @@ record RemoteFile(
 
     CompletableFuture<FileInfo> headAsync() {
         Deadline deadline = client.deadline(options.timeout());
-        return client.async(deadline, () -> head(deadline).info());
+        return client.directIf(options.isHedged())
+                .async(deadline, () -> head(deadline).info());
     }
 
     CompletableFuture<FileSnapshot> snapshotAsync() {
         Deadline deadline = client.deadline(options.timeout());
-        return client.async(deadline, () -> snapshot(deadline));
+        // The default head of a bucket asks for a snapshot, and only a HEAD request is hedged.
+        return client.directIf(options.isHedged())
+                .async(deadline, () -> options.isHedged() ? head(deadline) : snapshot(deadline));
     }
 
     private FileSnapshot snapshot(Deadline deadline) throws IOException {

@@ -20,6 +20,9 @@ import io.keplerfs.lock.LeaseOptions;
 import io.keplerfs.nio.KeplerFileSystems;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -35,12 +38,15 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -170,6 +176,63 @@ class SilentGatewaysTest {
 
         assertThat(relays.get(0).dropsRequests).isTrue();
         assertThat(lease.isHeld()).isTrue();
+    }
+
+    @Test
+    void aWrappedBucketKeepsItsLeaseWhileAsyncCallsHoldEveryWorker() throws Exception {
+        List<Relay> relays = relays(2);
+        Bucket wrapped = withDefaultMethods(through(relays).bucket("locks"));
+        Lease lease = Lease.acquire(wrapped, "job", SHORT);
+        List<KeplerException> lost = new CopyOnWriteArrayList<>();
+        occupyWorkers(wrapped, relays);
+        var unused = lease.keepRenewing(renewals, lost::add);
+
+        Set<String> versions = new HashSet<>();
+        await().until(() ->
+                !lost.isEmpty() || (versions.add(here.find("job").orElseThrow().etag()) && versions.size() == 4));
+
+        assertThat(lost).isEmpty();
+        assertThat(lease.release()).isTrue();
+    }
+
+    /** An acquisition reads the lock file first, as a holder does after a renewal with an unknown outcome. */
+    @Test
+    void aWrappedBucketReadsALockFileWhileAsyncCallsHoldEveryWorker() throws Exception {
+        List<Relay> relays = relays(2);
+        Bucket wrapped = withDefaultMethods(through(relays).bucket("locks"));
+        List<CompletableFuture<FileInfo>> puts = occupyWorkers(wrapped, relays);
+
+        assertThat(Lease.acquire(wrapped, "job", SHORT).isHeld()).isTrue();
+        assertThat(puts).noneMatch(CompletableFuture::isDone);
+    }
+
+    private static List<CompletableFuture<FileInfo>> occupyWorkers(Bucket bucket, List<Relay> relays) {
+        CountDownLatch swallowed = new CountDownLatch(64);
+        relays.get(0).fallsSilentAt = request -> {
+            if (request.startsWith("PUT /v1/files/locks/upload-")) {
+                swallowed.countDown();
+            }
+            return true;
+        };
+        List<CompletableFuture<FileInfo>> puts = IntStream.range(0, 64)
+                .mapToObj(i -> bucket.putAsync("upload-" + i, new byte[1]))
+                .toList();
+        await().until(() -> swallowed.getCount() == 0);
+        return puts;
+    }
+
+    /** A decorator that passes on the abstract methods, and inherits the others. */
+    private static Bucket withDefaultMethods(Bucket bucket) {
+        InvocationHandler handler = (proxy, method, arguments) -> {
+            try {
+                return method.isDefault()
+                        ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                        : method.invoke(bucket, arguments);
+            } catch (InvocationTargetException thrown) {
+                throw thrown.getCause();
+            }
+        };
+        return (Bucket) Proxy.newProxyInstance(Bucket.class.getClassLoader(), new Class<?>[] {Bucket.class}, handler);
     }
 
     /** The holders share one test, because each has to outlast the 15 s of its lease. */
