@@ -1,5 +1,6 @@
 package io.keplerfs.cli.admin;
 
+import com.google.gson.JsonObject;
 import io.keplerfs.KeplerException;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.FollowerStatus.State;
@@ -131,7 +132,12 @@ public final class MirrorCommand extends FollowerCommand {
 
     private static void warnOfKey(Mirrors mirrors, Names names, Output output) {
         try {
-            mirrors.keyWarning(names.bucket, names.target).ifPresent(warning -> output.note("warning: " + warning));
+            mirrors.keyWarning(names.bucket, names.target).ifPresent(warning -> {
+                output.note("warning: " + warning);
+                JsonObject note = new JsonObject();
+                note.addProperty("warning", warning);
+                output.jsonNote(note);
+            });
         } catch (KeplerException unknown) {
             // The mirror is added, and a node of an earlier release lacks this call.
         }

@@ -54,6 +54,8 @@ class MirrorCommandTest {
 
             assertThat(added.exitCode()).isZero();
             assertThat(added.err()).contains("the access key of target 'offsite' can remove versions");
+            var asJson = new Terminal().calling(node).run("mirror", "add", "photos", "offsite", "--json");
+            assertThat(asJson.err()).startsWith("{\"warning\":\"the access key of target 'offsite' can remove");
             assertThat(ClusterAdmin.of(node.cluster()).mirrors().list().get(0).problem())
                     .isEmpty();
         }

@@ -2,6 +2,7 @@ package io.keplerfs.cli.processes;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
@@ -12,9 +13,11 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.FollowerStatus;
 import java.io.File;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,11 +26,15 @@ import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.http.apache5.Apache5HttpClient;
+import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.ObjectVersion;
+import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
  * Prepares a real MinIO with the policy and the commands of docs/operating/backup-targets.md. With that key, a mirror and a restore work,
- * and none of the commands that delete removes a version.
+ * and no command removes or overwrites a version.
  */
 @Tag("long")
 class BackupPolicyIT {
@@ -53,7 +60,7 @@ class BackupPolicyIT {
                     Files.createFile(
                             home.resolve("targets.json"),
                             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))),
-                    "{%s, %s}".formatted(target("offsite", "copy", "mirror"), target("loose", "loose", "loose")));
+                    "{%s, %s}".formatted(targetOfPage(), target("loose", "loose", "loose")));
             try (Daemons node = Daemons.prepare(
                     Files.createDirectory(home.resolve("data")), 1, Map.of("TARGETS_FILE", targets.toString()))) {
                 node.startAll();
@@ -61,6 +68,7 @@ class BackupPolicyIT {
                     backUpAndTryToDestroy(node, cluster);
                 }
             }
+            protectAnExistingBucket();
         }
     }
 
@@ -93,20 +101,100 @@ class BackupPolicyIT {
 
         List<String> before = versions();
         assertThat(before).hasSizeGreaterThan(3);
-        String oneVersion = minio.client()
-                .headObject(head -> head.bucket("copy").key("kept"))
-                .versionId();
+        String oneVersion = currentVersion("copy");
         for (String command : List.of(
                 "rm --version-id " + oneVersion + " mirror/copy/kept",
                 "rm --versions --force mirror/copy/kept",
                 "rm --recursive --versions --force mirror/copy",
                 "rm --purge --force mirror/copy/kept",
+                "rm --version-id " + oneVersion + " offsite/copy/kept",
                 "rb --force mirror/copy",
                 "version suspend mirror/copy",
                 "ilm rule add --noncurrent-expire-days 1 mirror/copy")) {
             assertThat(mc(command)).as(command).isNotZero();
             assertThat(versions()).as(command).containsAll(before);
         }
+        assertThatThrownBy(() -> overwrite("copy", oneVersion)).isInstanceOf(S3Exception.class);
+        assertThat(content("copy", oneVersion)).isEqualTo("second");
+
+        renewRetention(oneVersion);
+        photos.put("kept", "third".getBytes(UTF_8));
+        awaitMirror(cluster);
+        assertThat(content("copy", currentVersion("copy"))).isEqualTo("third");
+
+        // The last step of the move from a bucket without Object Lock.
+        RecoveryPage.shell(home, "kepler mirror remove photos loose" + url);
+        assertThat(mc("rm --purge --force loose/loose/kept")).isZero();
+        assertThat(mc("admin user disable offsite loose")).isZero();
+        assertThat(mc("ls loose/loose")).isNotZero();
+    }
+
+    /** The weekly command of the manual extends the retention of a current copy, and adds no version. */
+    private void renewRetention(String version) throws Exception {
+        Instant first = retainedUntil(version);
+        assertThat(first).isAfter(Instant.now().plus(Duration.ofDays(29)));
+        await().until(() -> Instant.now().plus(Duration.ofDays(30)).isAfter(first.plusSeconds(2)));
+        assertThat(mc(renewalOfPage())).isZero();
+        assertThat(retainedUntil(version)).isAfter(first);
+        assertThat(currentVersion("copy")).isEqualTo(version);
+    }
+
+    /** Without a retention, which is also the state after one has ended, Object Lock and the policy let an overwrite pass. */
+    private void protectAnExistingBucket() throws Exception {
+        Files.writeString(home.resolve("earlier.json"), blockOfPage("json").replace(":::copy", ":::earlier"));
+        assertThat(mc("mb --with-lock offsite/earlier")).isZero();
+        assertThat(mc("admin policy create offsite earlier earlier.json")).isZero();
+        assertThat(mc("admin policy attach offsite earlier --user mirror")).isZero();
+        String version = minio.client()
+                .putObject(put -> put.bucket("earlier").key("kept"), RequestBody.fromString("first"))
+                .versionId();
+        overwrite("earlier", version);
+        assertThat(content("earlier", version)).isEqualTo("junk");
+
+        assertThat(mc(renewalOfPage().replace("/copy", "/earlier"))).isZero();
+        assertThatThrownBy(() -> overwrite("earlier", version)).isInstanceOf(S3Exception.class);
+    }
+
+    private static String renewalOfPage() throws IOException {
+        return Files.readString(PAGE)
+                .lines()
+                .filter(line -> line.startsWith("mc retention set --recursive"))
+                .findFirst()
+                .orElseThrow()
+                .substring("mc ".length());
+    }
+
+    /** MinIO lets a put name the version that it replaces. */
+    private void overwrite(String bucket, String version) {
+        try (S3Client mirror = new S3Endpoint(URI.create(minio.url()), "mirror", SECRET)
+                .configure(S3Client.builder())
+                .httpClientBuilder(Apache5HttpClient.builder())
+                .build()) {
+            mirror.putObject(
+                    put -> put.bucket(bucket)
+                            .key("kept")
+                            .overrideConfiguration(call -> call.putRawQueryParameter("versionId", version)),
+                    RequestBody.fromString("junk"));
+        }
+    }
+
+    private String currentVersion(String bucket) {
+        return minio.client()
+                .headObject(head -> head.bucket(bucket).key("kept"))
+                .versionId();
+    }
+
+    private String content(String bucket, String version) {
+        return minio.client()
+                .getObjectAsBytes(get -> get.bucket(bucket).key("kept").versionId(version))
+                .asUtf8String();
+    }
+
+    private Instant retainedUntil(String version) {
+        return minio.client()
+                .getObjectRetention(get -> get.bucket("copy").key("kept").versionId(version))
+                .retention()
+                .retainUntilDate();
     }
 
     private void followTheManual() throws Exception {
@@ -141,6 +229,21 @@ class BackupPolicyIT {
         return page.substring(start, page.indexOf("```", start));
     }
 
+    /** The example for MinIO, with the address and the key of this server, which has no certificate. */
+    private String targetOfPage() throws IOException {
+        String example = Files.readString(PAGE)
+                .lines()
+                .filter(line -> line.contains("minio.example.com"))
+                .findFirst()
+                .orElseThrow();
+        JsonObject target = JsonParser.parseString(example).getAsJsonObject().getAsJsonObject("offsite");
+        target.remove("caFile");
+        target.addProperty("url", minio.url());
+        target.addProperty("accessKeyId", "mirror");
+        target.addProperty("secretAccessKey", SECRET);
+        return "\"offsite\": " + target;
+    }
+
     private String target(String name, String bucket, String key) {
         return """
                 "%s": {"kind": "s3", "url": "%s", "bucket": "%s", "accessKeyId": "%s", "secretAccessKey": "%s"}""".formatted(name, minio.url(), bucket, key, SECRET);
@@ -156,7 +259,10 @@ class BackupPolicyIT {
         Instant changed = Instant.now();
         await("the mirror has caught up").atMost(Daemons.PATIENCE).until(() -> {
             Instant asked = Instant.now();
-            FollowerStatus status = ClusterAdmin.of(cluster).mirrors().list().get(0);
+            FollowerStatus status = ClusterAdmin.of(cluster).mirrors().list().stream()
+                    .filter(one -> one.target().equals("offsite"))
+                    .findFirst()
+                    .orElseThrow();
             assertThat(status.problem()).isEmpty();
             assertThat(status.failedKeys()).isZero();
             return status.lag().map(asked::minus).filter(changed::isBefore).isPresent();
@@ -171,6 +277,7 @@ class BackupPolicyIT {
                 "HOME", home.toString(),
                 "MC_UPDATE", "off",
                 "MC_HOST_offsite", login(OffsiteServer.KEY_ID, OffsiteServer.SECRET),
+                "MC_HOST_loose", login("loose", SECRET),
                 "MC_HOST_mirror", login("mirror", SECRET));
         return Daemon.builder(command, variables, home.resolve("mc.log"))
                 .directory(home.toFile())

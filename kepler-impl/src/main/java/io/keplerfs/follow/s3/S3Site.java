@@ -36,7 +36,7 @@ public final class S3Site implements Site {
     private static final String NEVER_WRITTEN = OWN_PREFIX + "never-written";
 
     private static final String DENY_IT = "Deny s3:DeleteObjectVersion to the key. At MinIO, the bucket also needs"
-            + " Object Lock. See docs/operating/backup-targets.md";
+            + " Object Lock and a retention. See docs/operating/backup-targets.md";
 
     private interface Change {
         void run() throws IOException;
