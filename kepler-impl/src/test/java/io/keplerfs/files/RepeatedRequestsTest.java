@@ -10,14 +10,21 @@ import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.base.wire.PushedStream;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.sim.SimNetwork.Courier;
 import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -45,6 +52,39 @@ class RepeatedRequestsTest {
     private CompletableFuture<FileInfo> append(int node, String text, PutOptions options) {
         return ((AsyncAppends) cluster.node(node).bucket())
                 .appendAsync(KEY, new ByteArrayInputStream(text.getBytes(UTF_8)), options, AsyncAppends.Guard.OPEN);
+    }
+
+    /** Sends the text at once, and the end of the stream when the future completes. */
+    private CompletableFuture<FileInfo> appendSlowly(
+            int node, String text, PutOptions options, CompletableFuture<?> end) {
+        PushedStream bytes = PushedStream.of(text.getBytes(UTF_8));
+        PushedStream slow = new PushedStream() {
+            private boolean waits;
+
+            @Override
+            public @Nullable ByteBuffer poll(int mostBytes) throws IOException {
+                ByteBuffer next = bytes.poll(mostBytes);
+                waits = next == null && !end.isDone();
+                return waits ? ByteBuffer.allocate(0) : next;
+            }
+
+            @Override
+            public void whenReadable(Runnable reader) {
+                (waits ? end : CompletableFuture.completedFuture(null))
+                        .thenRun(() -> cluster.node(node).process.execute(reader));
+            }
+        };
+        CompletableFuture<FileInfo> append =
+                ((AsyncAppends) cluster.node(node).bucket()).appendAsync(KEY, slow, options, AsyncAppends.Guard.OPEN);
+        cluster.pass(Duration.ofMillis(100));
+        return append;
+    }
+
+    private void restart(int... nodes) {
+        for (int node : nodes) {
+            cluster.node(node).restart();
+            cluster.pass(Duration.ofSeconds(5));
+        }
     }
 
     private void appendOthers(int count) {
@@ -126,6 +166,104 @@ class RepeatedRequestsTest {
         assertThat(content()).isEqualTo("start;" + ".".repeat(MANY) + "paid;");
     }
 
+    /** One word fits into a manifest. */
+    @ParameterizedTest
+    @CsvSource({"1, 0", "100, 0", "1, 3", "100, 3"})
+    void aSlowFirstAttemptIsAppendedAlthoughOwnersForgetMeanwhile(int words, int secondsLate) {
+        put("start;");
+        PutOptions options = firstAttempt();
+        appendOthers(20);
+        cluster.pass(Duration.ofSeconds(secondsLate));
+        CompletableFuture<Boolean> end = new CompletableFuture<>();
+        CompletableFuture<FileInfo> slow = appendSlowly(1, "paid;".repeat(words), options, end);
+        appendOthers(MANY);
+        restart(2, 3);
+
+        end.complete(true);
+        cluster.await(slow);
+
+        assertThat(content()).isEqualTo("start;" + ".".repeat(20 + MANY) + "paid;".repeat(words));
+    }
+
+    @Test
+    @Tag("long")
+    void aSlowFirstAttemptIsAppendedAlthoughOtherFilesFillTheMemory() {
+        cluster = new VirtualCluster(1, FormatLevel.NEWEST);
+        put("start;");
+        CompletableFuture<Boolean> end = new CompletableFuture<>();
+        CompletableFuture<FileInfo> slow = appendSlowly(1, "paid;".repeat(100), firstAttempt(), end);
+        appendOthers(MANY);
+        for (int write = 0; write < 17_000; write++) {
+            cluster.put(1, "other", new byte[1]);
+        }
+
+        end.complete(true);
+
+        assertThat(cluster.await(slow).sizeBytes()).isEqualTo(6 + MANY + 500);
+    }
+
+    /** @param silent the node whose release does not know the question */
+    @ParameterizedTest
+    @CsvSource({"2, 3", "3, 2"})
+    void aLateFirstAttemptIsAppendedDuringARollingUpdate(int restarted, int silent) {
+        cluster.network.courier((from, to, kind) ->
+                kind == MessageKind.RECALL && to.equals(cluster.node(silent).id()) ? Courier.LOST : 0);
+        put("start;");
+        PutOptions options = firstAttempt();
+        appendOthers(MANY);
+        restart(restarted);
+
+        cluster.await(append(1, "paid;", options));
+
+        assertThat(content()).isEqualTo("start;" + ".".repeat(MANY) + "paid;");
+    }
+
+    @Test
+    void oneOwnerThatRemembersStopsARepetition() {
+        cluster.network.courier((from, to, kind) ->
+                kind == MessageKind.RECALL && to.equals(cluster.node(3).id()) ? Courier.LOST : 0);
+        PutOptions options = firstAttempt();
+        cluster.await(append(1, "paid;", options));
+        appendOthers(MANY);
+        restart(2);
+
+        assertDoneOrInDoubt(append(2, "paid;", options));
+        assertThat(content()).isEqualTo("paid;" + ".".repeat(MANY));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 1", "1, 100", "2, 1", "2, 100"})
+    void aSlowRequestAppendsNothingIfItsRepetitionOvertakesIt(int node, int words) {
+        put("start;");
+        PutOptions options = firstAttempt();
+        String line = "paid;".repeat(words);
+        CompletableFuture<Boolean> end = new CompletableFuture<>();
+        CompletableFuture<FileInfo> slow = appendSlowly(node, line, options, end);
+        cluster.await(append(1, line, options));
+        appendOthers(MANY);
+
+        end.complete(true);
+
+        assertDoneOrInDoubt(slow);
+        assertThat(content()).isEqualTo("start;" + line + ".".repeat(MANY));
+    }
+
+    /** @param node takes the first request, and writes that the queue of the repetition does not see */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aRepetitionAtTheEndOfALongQueueAppendsNothing(int node) {
+        put("start;");
+        PutOptions options = firstAttempt();
+        List<CompletableFuture<FileInfo>> writes = new ArrayList<>(List.of(append(node, "paid;", options)));
+        for (int line = 0; line < 2 * MANY; line++) {
+            writes.add(append(line < MANY ? node : 1, ".", PutOptions.defaults()));
+        }
+
+        assertDoneOrInDoubt(append(1, "paid;", options));
+        writes.forEach(cluster::await);
+        assertThat(content().replace(".", "")).isEqualTo("start;paid;");
+    }
+
     @Test
     void aRepetitionAppendsNothingToAFileThatWasReplacedSince() {
         PutOptions options = firstAttempt();
@@ -191,6 +329,43 @@ class RepeatedRequestsTest {
 
         assertDoneOrInDoubt(cluster.putLater(node, KEY, "start;".getBytes(UTF_8), options));
         assertThat(content()).isEqualTo("start;" + ".".repeat(between));
+    }
+
+    @Test
+    void aRepeatedPutAtTheEndOfALongQueueLeavesTheLaterVersions() {
+        put("start;");
+        PutOptions options = firstAttempt().withIfPresent();
+        cluster.putLater(1, KEY, "first;".getBytes(UTF_8), options);
+        for (int write = 0; write < 40; write++) {
+            cluster.putLater(
+                    1, KEY, "later;".getBytes(UTF_8), PutOptions.defaults().withIfPresent());
+        }
+
+        assertDoneOrInDoubt(cluster.putLater(1, KEY, "first;".getBytes(UTF_8), options));
+        cluster.pass(Duration.ofSeconds(5));
+        assertThat(content()).isEqualTo("later;");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, true, 500", "true, false, 500", "true, true, 50", "false, true, 500", "false, false, 900"})
+    void aWriteWithAnIdFromAClockThatIsAheadHappensOnce(boolean appends, boolean isReplaced, int aheadMillis) {
+        put("start;");
+        cluster.pass(Duration.ofSeconds(2));
+        PutOptions options = PutOptions.defaults().withVersion(VersionId.notBefore(cluster.millis() + aheadMillis, 1));
+        Supplier<CompletableFuture<FileInfo>> write = () -> appends
+                ? append(1, "paid;", options)
+                : cluster.putLater(1, KEY, "paid;".getBytes(UTF_8), options.withIfPresent());
+        cluster.await(write.get());
+        if (isReplaced) {
+            put("new;");
+        }
+        appendOthers(isReplaced ? 1 : 20);
+        String before = content();
+
+        assertDoneOrInDoubt(write.get());
+        cluster.pass(Duration.ofSeconds(1));
+        assertDoneOrInDoubt(write.get());
+        assertThat(content()).isEqualTo(before);
     }
 
     @Test

@@ -203,7 +203,7 @@ public final class VirtualCluster {
     }
 
     /** Settled at this level, and without periodic jobs. */
-    VirtualCluster(int size, FormatLevel level) {
+    public VirtualCluster(int size, FormatLevel level) {
         this(size, NO_PERIODIC_JOBS, UnaryOperator.identity(), level);
     }
 
@@ -277,7 +277,12 @@ public final class VirtualCluster {
         });
     }
 
-    void pass(Duration time) {
+    /** The time of the cluster, as the first node knows it. */
+    public long millis() {
+        return node(1).process.time().millis();
+    }
+
+    public void pass(Duration time) {
         loop.runUntil(() -> false, time);
     }
 

@@ -71,7 +71,7 @@ class LayersTest {
             entry("backend.disk.directory", "DiskOptions PrivateFiles"),
             entry(
                     "cluster.register.value",
-                    "BallotWindow ChangeFunction ChangeResult HybridClock ListResult ReadResult RegisterValue Summary"
+                    "BallotWindow ChangeFunction ChangeResult HybridClock ListResult ReadResult RegisterValue SeenWrites Summary"
                             + " WriteFateResult"),
             entry("cluster.repair.compare", "AntiEntropy"),
             entry("cluster.repair.context", "RepairContext RetentionTimes UploadNeedCheck"),

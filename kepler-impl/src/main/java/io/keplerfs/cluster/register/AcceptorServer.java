@@ -132,10 +132,7 @@ public record AcceptorServer(
             return change(request, prepare.key(), row -> promise(row, prepare));
         } else if (request instanceof Recall recall) {
             // A read could find a row that is older than the memory.
-            return change(
-                    request,
-                    recall.key(),
-                    row -> Acceptor.Step.none(row, new Recalled(olderWrites.mayHaveAccepted(row, recall.write()))));
+            return change(request, recall.key(), row -> Acceptor.Step.none(row, recalled(row, recall)));
         } else if (request instanceof Accept accept && accept.deltaOf().isPresent()) {
             return change(request, accept.key(), row -> acceptDelta(row, accept));
         } else if (request instanceof Accept accept) {
@@ -242,6 +239,11 @@ public record AcceptorServer(
             }
             return new Stamped(page.rows(), Optional.of(reached), isRestored, page.scanned());
         }));
+    }
+
+    private Recalled recalled(RegisterRow row, Recall recall) {
+        return new Recalled(
+                olderWrites.mayHaveAccepted(row, recall.write()), olderWrites.remembers(row, recall.write()));
     }
 
     private Acceptor.Step promise(RegisterRow row, Prepare prepare) {

@@ -29,7 +29,7 @@ import java.util.Optional;
  * 12 filtered  as 9, then optional mark, bool restored, long scanned up to, bool more, bool wakes. From level 5 on
  * 13 held      list of (ballot accepted, bool voted, uint size, bytes value or none). From level 5 on
  * 14 each      list of the answers 2, 3 and 6. From level 5 on
- * 15 recalled  bool may have accepted the write
+ * 15 recalled  bool may have accepted the write, bool remembers it
  * 16 repeated  the owner has accepted this write before. An older release takes it for no answer
  * </pre>
  */
@@ -90,7 +90,7 @@ sealed interface RegisterAnswer {
                         in.bool(),
                         Optional.of(new Stamped.Scanned(in.int64(), in.bool(), in.bool())));
             case 13 -> new Held(in.list(one -> new Held.Value(one.ballot(), one.bool(), one.uint(), one.bytes())));
-            case 15 -> new Recalled(in.bool());
+            case 15 -> new Recalled(in.bool(), in.bool());
             case 16 -> new Repeated();
             default -> throw new MalformedMessageException("no register answer has the code " + code);
         };
@@ -133,10 +133,10 @@ sealed interface RegisterAnswer {
     }
 
     /** See {@link io.keplerfs.cluster.register.value.OlderWrites#mayHaveAccepted}. */
-    record Recalled(boolean mayHaveAccepted) implements RegisterAnswer {
+    record Recalled(boolean mayHaveAccepted, boolean remembers) implements RegisterAnswer {
         @Override
         public void write(WireWriter out) {
-            out.u8(15).bool(mayHaveAccepted);
+            out.u8(15).bool(mayHaveAccepted).bool(remembers);
         }
     }
 

@@ -250,12 +250,16 @@ final class RegisterWrite {
         return true;
     }
 
-    /** A proxy repeats a first attempt as it is. If the value cannot rule that out, only a prepare round can. */
+    /** A proxy repeats a first attempt as it is. If the known writes cannot rule that out, only a prepare round can. */
     private boolean mayBeRepetition(RegisterValue current) {
         boolean namesEveryWrite = hasLevelTwo() && current.forgottenUpTo() == 0 && current.overwrittenAt() == 0;
         return (namesEveryWrite || task.change().namesItsBase())
                 ? current.names(task.write())
-                : !current.rulesOut(task.write(), acceptors.loop().time().millis());
+                : !promiseCache.rulesOut(
+                        task.key(),
+                        task.write(),
+                        current,
+                        acceptors.loop().time().millis());
     }
 
     private boolean sendsDelta(OwnerSets ownerSets) {

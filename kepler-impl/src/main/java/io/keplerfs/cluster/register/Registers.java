@@ -56,6 +56,16 @@ public final class Registers {
         TURNED_AWAY
     }
 
+    /** What is known about an earlier attempt of a write. */
+    public enum Recollection {
+        /** Nothing points to one. */
+        NONE,
+        /** No owner remembers one, but a majority has forgotten writes that are as young as its id. */
+        FORGOTTEN,
+        /** The value names the write, or an owner has accepted it. */
+        REMEMBERED
+    }
+
     /**
      * The bandwidth limit of {@link Registers#offerNewest}.
      *
@@ -152,10 +162,10 @@ public final class Registers {
      *
      * @param current a value that was just read. The answer is about the writes up to this one
      */
-    public CompletableFuture<Boolean> mayHaveHappened(
+    public CompletableFuture<Recollection> recall(
             RegisterKey key, VersionId write, RegisterValue current, Duration timeout) {
         if (current.names(write) || current.rulesOut(write, loop.time().millis())) {
-            return completedFuture(current.names(write));
+            return completedFuture(current.names(write) ? Recollection.REMEMBERED : Recollection.NONE);
         }
         return onLoop(new WriteRecall(acceptors, key, write, acceptors.deadline(timeout))::start);
     }

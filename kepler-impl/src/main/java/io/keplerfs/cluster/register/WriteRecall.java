@@ -4,30 +4,28 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.cluster.register.RegisterAnswer.Behind;
 import io.keplerfs.cluster.register.RegisterAnswer.Recalled;
 import io.keplerfs.cluster.register.RegisterAnswer.Stale;
+import io.keplerfs.cluster.register.Registers.Recollection;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /**
  * Asks the owners of a register whether a write may have happened. It has not if a majority is sure that it has never accepted the write.
- * An owner of an older release does not answer. So without such a majority, the write counts as new unless an owner objects, and the
- * prepare round of its commit is the only check. Confined to the loop.
+ * Without such a majority, one owner that remembers the write is enough for a doubt, but owners that have forgotten must be a majority. An
+ * owner of an older release does not answer, and counts for neither side. Confined to the loop.
  */
 final class WriteRecall {
-    private static final Recalled NEVER = new Recalled(false);
-    private static final Recalled PERHAPS = new Recalled(true);
-
     private final AcceptorClient acceptors;
     private final RegisterKey key;
     private final VersionId write;
     private final long deadline;
-    private final CompletableFuture<Boolean> mayHaveHappened = new CompletableFuture<>();
+    private final CompletableFuture<Recollection> result = new CompletableFuture<>();
     private int pauses;
 
     WriteRecall(AcceptorClient acceptors, RegisterKey key, VersionId write, long deadline) {
@@ -37,9 +35,9 @@ final class WriteRecall {
         this.deadline = deadline;
     }
 
-    CompletableFuture<Boolean> start() {
+    CompletableFuture<Recollection> start() {
         ask();
-        return mayHaveHappened;
+        return result;
     }
 
     private void ask() {
@@ -53,26 +51,37 @@ final class WriteRecall {
         for (NodeId owner : owners.owners()) {
             acceptors.ask(owner, request, deadline, (answer, failure) -> {
                 answers.put(owner, Optional.ofNullable(answer));
-                if (owners.isMajority(one -> Optional.of(NEVER).equals(answers.get(one)))) {
-                    mayHaveHappened.complete(false);
+                if (owners.isMajority(told(answers, recalled -> !recalled.mayHaveAccepted()))) {
+                    result.complete(Recollection.NONE);
                 } else if (answers.size() == owners.owners().size()) {
-                    concludeWithoutMajority(answers.values());
+                    concludeWithoutMajority(owners, answers);
                 }
             });
         }
     }
 
-    private void concludeWithoutMajority(Collection<Optional<RegisterAnswer>> answers) {
-        if (answers.stream().flatMap(Optional::stream).anyMatch(one -> one instanceof Stale || one instanceof Behind)) {
+    private void concludeWithoutMajority(OwnerSets owners, Map<NodeId, Optional<RegisterAnswer>> answers) {
+        if (answers.values().stream()
+                .flatMap(Optional::stream)
+                .anyMatch(one -> one instanceof Stale || one instanceof Behind)) {
             askLater();
+        } else if (owners.owners().stream().anyMatch(told(answers, Recalled::remembers))) {
+            result.complete(Recollection.REMEMBERED);
+        } else if (owners.isMajorityOfAny(told(answers, Recalled::mayHaveAccepted))) {
+            result.complete(Recollection.FORGOTTEN);
         } else {
-            mayHaveHappened.complete(answers.contains(Optional.of(PERHAPS)));
+            result.complete(Recollection.NONE);
         }
+    }
+
+    private static Predicate<NodeId> told(Map<NodeId, Optional<RegisterAnswer>> answers, Predicate<Recalled> what) {
+        return owner -> answers.getOrDefault(owner, Optional.empty()).orElse(null) instanceof Recalled recalled
+                && what.test(recalled);
     }
 
     private void askLater() {
         if (!acceptors.pause(pauses++, deadline, this::ask)) {
-            mayHaveHappened.completeExceptionally(new UnavailableException("the owners of '" + key.key()
+            result.completeExceptionally(new UnavailableException("the owners of '" + key.key()
                     + "' are changing, and cannot tell whether version " + write + " is new"));
         }
     }

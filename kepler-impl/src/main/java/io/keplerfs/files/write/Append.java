@@ -25,6 +25,7 @@ import io.keplerfs.base.encryption.Keystream;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.SeenWrites;
 import io.keplerfs.cluster.register.value.WriteFateResult;
 import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.cluster.replication.UploadReleasedException;
@@ -80,6 +81,10 @@ final class Append {
     private final CallContext call;
     private final Duration timeout;
     private final AsyncAppends.Guard guard;
+    private final RepetitionCheck repetitions;
+
+    /** Those of the queue, once the append has its turn. */
+    private SeenWrites seen = new SeenWrites();
 
     /** The new bytes if they fit into a manifest. */
     private byte[] small = new byte[0];
@@ -96,15 +101,12 @@ final class Append {
      */
     private boolean mayExtend;
 
-    /** The newest value of the file that is known not to have this append. */
-    private RegisterValue without = RegisterValue.NONE;
-
     private record Staged(Upload upload, KeyedJoin.Source content) {}
 
     /** @param pinned the staged chunks that it has. So a large append that has lost a race repeats no more than a small one */
     private record Extended(UploadCommit commit, Set<ChunkRef> pinned) {}
 
-    Append(FilePut put, FileJoiner joiner, PutTarget target, AsyncAppends.Guard guard) {
+    Append(FilePut put, FileJoiner joiner, PutTarget target, AsyncAppends.Guard guard, RepetitionCheck repetitions) {
         this.put = put;
         this.joiner = joiner;
         this.node = put.node();
@@ -115,17 +117,21 @@ final class Append {
         this.call = target.call();
         this.timeout = target.options().timeout();
         this.guard = guard;
+        this.repetitions = repetitions;
         this.mayExtend = node.views().releases().allKnowSharedUploads();
     }
 
     /** Runs the attempts of an append when no other one of this node does so for the same file. */
     interface Turn {
-        CompletableFuture<FileInfo> take(Supplier<CompletableFuture<FileInfo>> attempts);
+        CompletableFuture<FileInfo> take(Function<SeenWrites, CompletableFuture<FileInfo>> attempts);
     }
 
-    /** @param whole all bytes of the source, if they fit into a manifest */
-    CompletableFuture<FileInfo> run(UploadSource source, Optional<byte[]> whole, Turn turn) {
-        return earlierAttempt().thenCompose(earlier -> {
+    /**
+     * @param whole all bytes of the source, if they fit into a manifest
+     * @param inDoubt whether another request with the same id may have happened before this one arrived
+     */
+    CompletableFuture<FileInfo> run(UploadSource source, Optional<byte[]> whole, boolean inDoubt, Turn turn) {
+        return earlierAttempt(inDoubt).thenCompose(earlier -> {
             if (earlier.isPresent()) {
                 return completedFuture(earlier.get());
             } else if (whole.isPresent()) {
@@ -152,24 +158,23 @@ final class Append {
     private CompletableFuture<FileInfo> unlessRepeated(
             RegisterValue current, Supplier<CompletableFuture<FileInfo>> append) {
         if (target.options().version().isEmpty()) {
+            seen.add(current);
             return append.get();
         }
         VersionId id = target.options().version().orElseThrow();
         if (current.names(id)) {
             return find(id, current).thenApply(found -> found.orElseGet(() -> replaced(id, current)));
         }
-        CompletableFuture<Boolean> inDoubt = current.namesAllSince(without.time() + 1)
-                ? completedFuture(false)
-                : node.registers().mayHaveHappened(register, id, current, call.left());
-        without = current;
-        return inDoubt.thenCompose(asks -> asks ? resolve(id) : completedFuture(Optional.<FileInfo>empty()))
+        return repetitions
+                .look(register, current, seen, call.left())
+                .thenCompose(inDoubt -> inDoubt ? resolve(id) : completedFuture(Optional.<FileInfo>empty()))
                 .thenCompose(earlier ->
                         earlier.map(CompletableFuture::completedFuture).orElseGet(append));
     }
 
     /** A repetition must not take its own first attempt for a reason to fail, or for the version to extend. */
-    private CompletableFuture<Optional<FileInfo>> earlierAttempt() {
-        return target.options().isRetry()
+    private CompletableFuture<Optional<FileInfo>> earlierAttempt(boolean inDoubt) {
+        return inDoubt || target.options().isRetry()
                 ? resolve(target.options().version().orElseThrow())
                 : completedFuture(Optional.empty());
     }
@@ -185,7 +190,7 @@ final class Append {
                 .exceptionallyCompose(Futures.translate(UnavailableException.class, tooFew -> unknown))
                 .thenCompose(resolved -> find(id, resolved.current()).thenCompose(found -> {
                     if (found.isPresent() || resolved.fate() == WriteFateResult.Fate.NEVER) {
-                        without = resolved.current();
+                        repetitions.notIn(resolved.current());
                         return completedFuture(found);
                     }
                     return resolved.fate() == WriteFateResult.Fate.PERHAPS
@@ -240,11 +245,14 @@ final class Append {
         CompletableFuture<FileInfo> written = (asked.notesAtEnd().isEmpty()
                         ? completedFuture(asked)
                         : chunked.withLastNotesOnWorker(asked))
-                .thenCompose(noted -> turn.take(() -> node.registers()
-                        .chosenOrNewVersion(asked.version())
-                        .thenApply(id -> asked.isRetry() ? noted : noted.withVersion(id))
-                        .thenCompose(
-                                named -> read().thenCompose(current -> untilWon(current, named, Optional.empty())))));
+                .thenCompose(noted -> turn.take(ofQueue -> {
+                    seen = ofQueue;
+                    return node.registers()
+                            .chosenOrNewVersion(asked.version())
+                            .thenApply(id -> asked.isRetry() ? noted : noted.withVersion(id))
+                            .thenCompose(
+                                    named -> read().thenCompose(current -> untilWon(current, named, Optional.empty())));
+                }));
         return asked.isRetry() ? written.thenCompose(file -> joiner.asStored(file, call.left())) : written;
     }
 

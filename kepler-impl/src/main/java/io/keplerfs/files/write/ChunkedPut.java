@@ -141,8 +141,9 @@ public record ChunkedPut(
     private CompletableFuture<Boolean> mayBeRepetition(PutTarget put, RegisterValue current) {
         return put.options()
                 .version()
-                .map(id -> registers.mayHaveHappened(
-                        put.register(), id, current, put.call().left()))
+                .map(id -> registers
+                        .recall(put.register(), id, current, put.call().left())
+                        .thenApply(found -> found == Registers.Recollection.REMEMBERED))
                 .orElseGet(() -> completedFuture(false));
     }
 

@@ -7,6 +7,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.AsyncAppends;
+import io.keplerfs.cluster.register.value.SeenWrites;
 import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.PutContent;
 import io.keplerfs.files.context.PutTarget;
@@ -17,15 +18,21 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Admits the appends of this node, and lets those of one file take turns. {@link Append} runs one of them. Thread-safe. */
 public final class FileAppender {
     private final FilePut put;
     private final FileJoiner joiner;
 
-    /** The end of the last append that waits for each file. */
-    private final Map<RegisterKey, CompletableFuture<?>> turns = new ConcurrentHashMap<>();
+    private final Map<RegisterKey, Queue> queues = new ConcurrentHashMap<>();
+
+    /**
+     * The appends that run or wait for one file.
+     *
+     * @param end completes when the last of them has ended
+     */
+    private record Queue(CompletableFuture<?> end, SeenWrites seen) {}
 
     public FileAppender(FilePut put, FileJoiner joiner) {
         this.put = put;
@@ -43,23 +50,51 @@ public final class FileAppender {
         }
         FilePut.check(bucket, key, asked);
         UploadSource source = new UploadSource(content, asked, call, put.node().workers());
-        Function<Optional<byte[]>, CompletableFuture<FileInfo>> append = whole -> put.committer()
-                .requireBucketFromBefore(call, bucket, asked.durability())
-                .thenCompose(record -> {
-                    PutTarget target = new PutTarget(record.registerOf(bucket, key), asked, call);
-                    return new Append(put, joiner, target, guard).run(source, whole, commit -> inTurn(target, commit));
-                });
+        RepetitionCheck repetitions = new RepetitionCheck(put.node(), asked.version(), call.deadline.age());
+        CompletableFuture<Boolean> onArrival = repetitions.isUrgent() && !asked.isRetry()
+                ? lookOnArrival(bucket, key, asked, call, repetitions)
+                : completedFuture(false);
+        Function<Optional<byte[]>, CompletableFuture<FileInfo>> append =
+                whole -> onArrival.thenCompose(inDoubt -> targetOf(bucket, key, asked, call)
+                        .thenCompose(target -> new Append(put, joiner, target, guard, repetitions)
+                                .run(source, whole, inDoubt, commit -> inTurn(target, commit))));
         return source.inTurn(() -> put.inline().read(bucket, key, source, asked, append));
     }
 
-    /** Otherwise all but one would lose their race, and the slowest might never win. */
-    private CompletableFuture<FileInfo> inTurn(PutTarget target, Supplier<CompletableFuture<FileInfo>> commit) {
+    private CompletableFuture<PutTarget> targetOf(String bucket, String key, PutOptions asked, CallContext call) {
+        return put.committer()
+                .requireBucketFromBefore(call, bucket, asked.durability())
+                .thenApply(record -> new PutTarget(record.registerOf(bucket, key), asked, call));
+    }
+
+    /** Runs while the content is read. If it fails, the next look of the append takes its place. */
+    private CompletableFuture<Boolean> lookOnArrival(
+            String bucket, String key, PutOptions asked, CallContext call, RepetitionCheck repetitions) {
+        return targetOf(bucket, key, asked, call)
+                .thenApply(PutTarget::register)
+                .thenCompose(register -> put.chunked()
+                        .versions()
+                        .newest(register, call.left())
+                        .thenCompose(current ->
+                                repetitions.look(register, current, seenBy(queues.get(register)), call.left())))
+                .exceptionally(failure -> false);
+    }
+
+    private static SeenWrites seenBy(@Nullable Queue queue) {
+        return queue == null ? new SeenWrites() : queue.seen;
+    }
+
+    /** Without turns, all appends but one would lose their race, and the slowest might never win. */
+    private CompletableFuture<FileInfo> inTurn(
+            PutTarget target, Function<SeenWrites, CompletableFuture<FileInfo>> commit) {
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
-        CompletableFuture<?> before = turns.put(target.register(), ended);
-        CompletableFuture<?> turn = before == null ? completedFuture(true) : before;
-        return turn.thenComposeAsync(mine -> commit.get(), put.node().loop()::execute)
+        Queue mine = new Queue(ended, seenBy(queues.get(target.register())));
+        Queue before = queues.put(target.register(), mine);
+        CompletableFuture<?> turn = before == null ? completedFuture(true) : before.end;
+        return turn.thenComposeAsync(
+                        begun -> commit.apply(mine.seen), put.node().loop()::execute)
                 .whenComplete((file, failure) -> {
-                    turns.remove(target.register(), ended);
+                    queues.remove(target.register(), mine);
                     ended.complete(true);
                 });
     }

@@ -65,7 +65,7 @@ class RegisterCodecTest {
             new RegisterAnswer.Refused(BALLOT, Ballot.ZERO),
             new RegisterAnswer.LacksBase(),
             new RegisterAnswer.Repeated(),
-            new RegisterAnswer.Recalled(true),
+            new RegisterAnswer.Recalled(true, false),
             new RegisterAnswer.Stale(4),
             new RegisterAnswer.Behind(4),
             new RegisterAnswer.Unfit("why"),

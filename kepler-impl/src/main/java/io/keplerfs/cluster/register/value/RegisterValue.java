@@ -58,7 +58,7 @@ public record RegisterValue(
     public static final int MAX_PAYLOAD_BYTES = 1 << 20;
 
     /** The nodes tell each other the time of the cluster once a second. */
-    private static final long CLOCKS_DIFFER_MILLIS = 1_000;
+    static final long CLOCKS_DIFFER_MILLIS = 1_000;
 
     private static final int FORMAT = 1;
     private static final int ABSENT = 1;
@@ -150,14 +150,26 @@ public record RegisterValue(
     /**
      * Whether the ancestors prove that a write is not among those that have led to this value. That needs an id with a time.
      *
-     * @param nowMillis the time of the cluster. An id from a clock that is ahead proves nothing
+     * @param nowMillis the time of the cluster. An id from a clock that is more than a second ahead proves nothing
      */
     public boolean rulesOut(VersionId write, long nowMillis) {
         long madeMillis = write.notBeforeMillis().orElse(0);
-        return isNone()
-                || (!names(write)
-                        && madeMillis <= nowMillis + CLOCKS_DIFFER_MILLIS
-                        && namesAllSince(HybridClock.stamp(madeMillis)));
+        if (isNone() || names(write) || madeMillis > nowMillis + CLOCKS_DIFFER_MILLIS) {
+            return isNone();
+        }
+        long made = HybridClock.stamp(madeMillis);
+        // A write can be older than its id. If it was left out of the ancestors, forgottenUpTo has the time of that id.
+        return namesAllSince(earliestTimeOf(write))
+                || (namesAllSince(made) && forgottenUpTo < made && !mayHaveOverwritten(write));
+    }
+
+    /** Whether the last unconditional write, which names nothing before it, may have come after this one. */
+    boolean mayHaveOverwritten(VersionId write) {
+        return overwrittenAt > 0 && overwrittenAt >= earliestTimeOf(write);
+    }
+
+    private static long earliestTimeOf(VersionId write) {
+        return HybridClock.stamp(Math.max(0, write.notBeforeMillis().orElse(0) - CLOCKS_DIFFER_MILLIS));
     }
 
     /** Compares values of two clusters, whose ballots tell no order. The ancestors decide, or else the times in the ids. */

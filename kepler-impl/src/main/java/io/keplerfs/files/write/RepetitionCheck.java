@@ -1,0 +1,75 @@
+package io.keplerfs.files.write;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.Registers.Recollection;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.SeenWrites;
+import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Looks for another request with the id of one append. Each look covers the writes since the one before, and begins after it has ended.
+ *
+ * <p>Writes that the owners have forgotten are a reason for doubt only in the first look of a request that has arrived late. Otherwise a
+ * slow stream or a long queue would make a first attempt fail. See docs/internals/protocol.md#at-most-once.
+ */
+final class RepetitionCheck {
+    private final NodeContext node;
+
+    /** Empty if this node makes the id, which nobody else can send. */
+    private final Optional<VersionId> id;
+
+    private boolean doubtsForgottenWrites;
+
+    /** The time of the newest value of the file that is known not to have the append. */
+    private long checkedUpTo;
+
+    /** @param waited how long ago the request has arrived */
+    RepetitionCheck(NodeContext node, Optional<VersionId> id, Duration waited) {
+        this.node = node;
+        this.id = id;
+        long madeMillis = id.map(chosen -> chosen.notBeforeMillis().orElse(0)).orElse(0L);
+        long arrivedMillis = node.loop().time().millis() - waited.toMillis();
+        this.doubtsForgottenWrites = madeMillis > 0 && arrivedMillis - madeMillis > Registers.NEW.toMillis();
+    }
+
+    /** Whether the request has arrived late and has had no look. The longer that look waits, the more the owners forget. */
+    boolean isUrgent() {
+        return doubtsForgottenWrites;
+    }
+
+    /** Completes with whether the append may be among the writes that have led to this value. It needs an id. */
+    CompletableFuture<Boolean> look(RegisterKey register, RegisterValue current, SeenWrites seen, Duration timeout) {
+        seen.add(current);
+        VersionId write = id.orElseThrow();
+        if (current.names(write) || seen.contains(write)) {
+            return completedFuture(true);
+        }
+        boolean isRuledOut = current.namesAllSince(checkedUpTo + 1)
+                || seen.rulesOutSince(write, checkedUpTo + 1, current)
+                || seen.rulesOut(write, current, node.loop().time().millis());
+        return (isRuledOut
+                        ? completedFuture(Recollection.NONE)
+                        : node.registers().recall(register, write, current, timeout))
+                .thenApply(found -> {
+                    boolean inDoubt = found == Recollection.REMEMBERED
+                            || (found == Recollection.FORGOTTEN && doubtsForgottenWrites);
+                    if (!inDoubt) {
+                        notIn(current);
+                    }
+                    return inDoubt;
+                });
+    }
+
+    /** Notes that the append is not among the writes that have led to this value. */
+    void notIn(RegisterValue value) {
+        checkedUpTo = value.time();
+        doubtsForgottenWrites = false;
+    }
+}
