@@ -255,6 +255,37 @@ class FastWritesAndChangesTest {
         assertThat(content()).isEqualTo("old line");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "THREE, COPY_ONTO_ITSELF, 1, 1",
+        "FOUR, JOIN_WITH_ITSELF, 1, 2",
+        "FIVE, COPY_ONTO_ITSELF, 100, 100",
+        "FIVE, JOIN_WITH_ITSELF, 100, 200"
+    })
+    void aFastDeleteIsAConflictIfTheFileWasMadeOfItself(FormatLevel level, Change change, int before, int after) {
+        cluster = new VirtualCluster(3, level);
+        FileInfo old = cluster.put(1, KEY, bytes("old ".repeat(before)));
+        cluster.pass(Duration.ofSeconds(1));
+        whileCutOff(() -> through(1).deleteAsync(KEY, FAST_DELETE));
+
+        cluster.await(change.apply(through(2), old));
+
+        assertThat(conflictsInTheEnd()).singleElement().matches(Conflict::isDelete);
+        assertThat(content()).isEqualTo("old ".repeat(after));
+    }
+
+    @Test
+    void aFastDeleteIsNoConflictIfACopyOfAnotherFileHasReplacedTheContent() {
+        putOld();
+        cluster.put(1, "source", bytes("new "));
+        whileCutOff(() -> through(1).deleteAsync(KEY, FAST_DELETE));
+
+        cluster.await(through(2).copyAsync("source", KEY, PutOptions.defaults()));
+
+        assertThat(conflictsInTheEnd()).isEmpty();
+        assertThat(content()).isEqualTo("new ");
+    }
+
     @Test
     void aFastDeleteIsNoConflictIfAPutHasReplacedTheContent() {
         putOld();

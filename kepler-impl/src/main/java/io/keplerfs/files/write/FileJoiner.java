@@ -27,6 +27,7 @@ import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.WriteFateResult.Fate;
 import io.keplerfs.files.admission.AsyncSemaphore;
+import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.content.PartLists;
 import io.keplerfs.files.content.Upload;
@@ -146,7 +147,11 @@ public final class FileJoiner {
         // The record of the bucket tells how much fits.
         return buckets.require(bucket, call.left())
                 .thenCompose(known -> put.encryption().forNew(bucket, known, options, target -> {
-                    PutTarget to = new PutTarget(known.registerOf(bucket, key), target.options(), call);
+                    boolean readsItself = pieces.stream()
+                            .anyMatch(piece ->
+                                    piece.bucket().equals(bucket) && piece.key().equals(key));
+                    PutTarget to = new PutTarget(
+                            known.registerOf(bucket, key), forCommit(target.options(), readsItself), call);
                     call.deadline.suspend();
                     return sources.gather(bucket).thenCompose(tooLarge -> {
                         call.deadline.restart();
@@ -159,6 +164,17 @@ public final class FileJoiner {
                         return write(to, all, CommitGate.OPEN);
                     });
                 }));
+    }
+
+    /**
+     * An unconditional write counts as new content, so a fast delete that it has missed would leave no conflict. A write that reads its
+     * own file therefore gets a condition that always holds: the current version does not have the new id as its tag. Owners of every
+     * release understand that if the write is forwarded.
+     */
+    private static PutOptions forCommit(PutOptions options, boolean readsItself) {
+        return readsItself && !WriteCondition.of(options).isAboutVersion()
+                ? options.withIfNotTag(options.version().orElseThrow().toString())
+                : options;
     }
 
     PieceReader reader() {
@@ -257,8 +273,8 @@ public final class FileJoiner {
         // The file system deletes a hidden file once it is copied to its name.
         boolean isDraft = source.register().bucket().equals(register.bucket())
                 && ReservedKeys.isDraft(source.register().key());
-        PutTarget to =
-                new PutTarget(register, target.options(), call, new QuotaCredit(isDraft ? source.length() : 0, 0));
+        PutOptions options = forCommit(target.options(), register.equals(source.register()));
+        PutTarget to = new PutTarget(register, options, call, new QuotaCredit(isDraft ? source.length() : 0, 0));
         if (source.manifest().content() instanceof Manifest.Inline inline
                 && target.key().isEmpty()
                 && !PieceReader.needsDecryption(source, given)) {
