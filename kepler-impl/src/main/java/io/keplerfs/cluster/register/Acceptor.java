@@ -196,6 +196,11 @@ public final class Acceptor {
         return accept(empty, ballot, Ballot.ZERO, value, value.encode()).row();
     }
 
+    /** Whether the row tells that its owner has accepted the write, itself or as an ancestor. */
+    public static boolean remembers(RegisterRow row, VersionId write) {
+        return WriteHistory.decode(row.memory()).remembers(write);
+    }
+
     /** Whether the owner has promised a ballot above this one, and has not voted for this one. */
     private static boolean promisedWithout(RegisterRow row, Ballot accepted) {
         return row.promised().compareTo(accepted) > 0

@@ -167,6 +167,11 @@ public final class Registers {
         if (current.names(write) || current.rulesOut(write, loop.time().millis())) {
             return completedFuture(current.names(write) ? Recollection.REMEMBERED : Recollection.NONE);
         }
+        return recall(key, write, timeout);
+    }
+
+    /** Asks the owners what they know about an earlier attempt of a write, and changes nothing. */
+    public CompletableFuture<Recollection> recall(RegisterKey key, VersionId write, Duration timeout) {
         return onLoop(new WriteRecall(acceptors, key, write, acceptors.deadline(timeout))::start);
     }
 

@@ -1,11 +1,13 @@
 package io.keplerfs.files.fast;
 
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.register.Acceptor;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.lookup.CurrentVersionReader;
 import io.keplerfs.files.lookup.SeenVersions;
+import io.keplerfs.spi.PendingWriteRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
 import java.util.ArrayList;
@@ -15,11 +17,28 @@ import java.util.Set;
 
 /** Finds the versions that a fast write names as its ancestors. Thread-safe. */
 record FastWriteAncestors(Loop loop, SeenVersions seen) {
+    /** So many overwritten writes of a register stay pending at most. The list of ancestors must name them all. */
+    private static final int MOST_WAITING = 12;
+
+    /**
+     * Whether a write replaces this pending one even before the owners have told that it is no repetition. That is so if its id is
+     * younger than the pending write.
+     */
+    static boolean replacesAtOnce(RegisterValue written, PendingWriteRow pending) {
+        long takenMillis =
+                Manifest.writtenOf(RegisterValue.decode(pending.value())).clusterMillis();
+        return written.descendsFrom(pending.id())
+                && (takenMillis <= written.id().notBeforeMillis().orElse(0)
+                        || written.ancestors().stream()
+                                .skip(MOST_WAITING)
+                                .anyMatch(known -> known.id().equals(pending.id())));
+    }
 
     /** @param isRetry whether the write may have been done before */
     List<RegisterValue.PastWrite> of(Store.Snapshot tables, RegisterKey key, RegisterValue written, boolean isRetry) {
         // A proxy has repeated the request. Its writer knew nothing of the writes that have followed the first one.
-        boolean isRepetition = CurrentVersionReader.localValue(tables, key).descendsFrom(written.id());
+        boolean isRepetition = CurrentVersionReader.localValue(tables, key).descendsFrom(written.id())
+                || Acceptor.remembers(tables.register(key), written.id());
         return isRepetition ? List.of() : known(tables, key, latestKnown(written, isRetry));
     }
 

@@ -38,6 +38,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -46,6 +47,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -63,6 +65,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A read or a change that depends on the current version lets the pending writes go first ({@link #deliverFirst}). Only a write that
  * replaces any version may discard them ({@link #overwritten}).
+ *
+ * <p>A write may be the repetition of an earlier one ({@link RepeatedFastWrites}). So it discards a pending write that is younger than its
+ * id only when its delivery has shown that it is new.
  *
  * <p>If the register is empty and the write is older than an eviction of this node, the write is kept as a conflict too,
  * because the file may have been deleted long ago ({@link FastWriteAgeCheck}).
@@ -108,6 +113,7 @@ public final class FastWrites {
     /** The deliveries that are running. Callers that need the same pending write share one. */
     private final Map<Map.Entry<RegisterKey, VersionId>, CompletableFuture<Void>> running = new ConcurrentHashMap<>();
 
+    private final RepeatedFastWrites repetitions;
     private final PendingDeletes deletes;
     private final PendingWriteIndex index;
     private final FastWriteReferences uploads;
@@ -117,21 +123,36 @@ public final class FastWrites {
      *
      * @param since see {@link FastWriteAgeCheck#since}
      * @param former the rules for a write of a former cluster, empty for any other
+     * @param replaced the pending writes that this one replaces if it is new
+     * @param successors see {@link #successorsOf}
      */
     private record Attempt(
             PendingWriteRow pending,
             RegisterValue value,
             Optional<Long> since,
             Optional<FormerClusterRules> former,
+            List<VersionId> replaced,
+            List<PendingWriteRow> successors,
             boolean firstTry) {
         static Attempt of(FastWriteAgeCheck ages, Store.Snapshot tables, PendingWriteRow pending, boolean firstTry) {
             RegisterValue value = RegisterValue.decode(pending.value());
             Optional<Long> since = FastWriteAgeCheck.since(tables, value);
-            return new Attempt(pending, value, since, FormerClusterRules.of(ages, tables, value), firstTry);
+            List<VersionId> replaced = tables.pendingWrites(pending.key()).stream()
+                    .filter(earlier -> replaces(pending, earlier))
+                    .map(PendingWriteRow::id)
+                    .toList();
+            return new Attempt(
+                    pending,
+                    value,
+                    since,
+                    FormerClusterRules.of(ages, tables, value),
+                    replaced,
+                    successorsOf(tables, pending),
+                    firstTry);
         }
 
         Attempt reuploaded(PendingWriteRow row) {
-            return new Attempt(row, RegisterValue.decode(row.value()), since, former, firstTry);
+            return new Attempt(row, RegisterValue.decode(row.value()), since, former, replaced, successors, firstTry);
         }
     }
 
@@ -165,6 +186,7 @@ public final class FastWrites {
                 })
                 .<VersionId, Boolean>build()
                 .asMap());
+        this.repetitions = new RepeatedFastWrites(node.loop(), node.registers());
         this.deletes = new PendingDeletes(node.loop(), node.rpc(), node.views(), AT_ONCE);
         deletes.serve();
         node.queue().handle(INTENT, this::deliver);
@@ -233,7 +255,7 @@ public final class FastWrites {
      *
      * @param isRetry whether the write may have been done before. Then its writer knew nothing that is newer than its id
      * @param more further changes for the same transaction
-     * @return the value that local reads return from now on
+     * @return the value of the write
      */
     public CompletableFuture<RegisterValue> write(
             RegisterKey key,
@@ -241,23 +263,30 @@ public final class FastWrites {
             boolean isRetry,
             ChangeFunction.Write write,
             Consumer<Store.Transaction> more) {
-        if (write.tombstone()) {
+        if (write.tombstone() && !repetitions.hasEnded(key, version)) {
             deletes.announce(key, version);
         }
         return clock.nextReserved().thenCompose(ballot -> {
             CompletableFuture<RegisterValue> stored = node.store().write(tables -> {
                 RegisterValue unrelated =
                         new RegisterValue(version, ballot.time(), List.of(), 0, write.tombstone(), write.payload());
+                more.accept(tables);
+                Optional<PendingWriteRow> first = CurrentVersionReader.pendingWrite(tables, key, version);
+                if (first.isPresent() || repetitions.hasEnded(key, version)) {
+                    first.ifPresent(pending -> add(tables, pending));
+                    return unrelated;
+                }
                 List<RegisterValue.PastWrite> known =
                         new FastWriteAncestors(node.loop(), seen).of(tables, key, unrelated, isRetry);
                 RegisterValue value =
                         new RegisterValue(version, ballot.time(), known, 0, write.tombstone(), write.payload());
-                removeOverwritten(tables, key, pending -> value.descendsFrom(pending.id()));
-
+                removeOverwritten(tables, key, pending -> FastWriteAncestors.replacesAtOnce(value, pending));
+                if (!isRetry) {
+                    repetitions.noteFirstAttempt(key, version);
+                }
                 takenJustNow.add(version);
                 FastWriteAgeCheck.note(tables, ballot.time());
                 add(tables, new PendingWriteRow(key, version, ballot, value.encode()));
-                more.accept(tables);
                 return value;
             });
             node.disk()
@@ -277,6 +306,20 @@ public final class FastWrites {
         tables.enqueue(task(pending.key(), pending.id()));
     }
 
+    /** Whether this node took one pending write in knowledge of the other. */
+    private static boolean replaces(PendingWriteRow later, PendingWriteRow earlier) {
+        return later.ballot().compareTo(earlier.ballot()) > 0
+                && RegisterValue.decode(later.value()).descendsFrom(earlier.id());
+    }
+
+    /** The pending writes that replace this one if they are new, the latest first. */
+    private static List<PendingWriteRow> successorsOf(Store.Snapshot tables, PendingWriteRow pending) {
+        return tables.pendingWrites(pending.key()).stream()
+                .filter(later -> replaces(later, pending))
+                .sorted(Comparator.comparing(PendingWriteRow::ballot).reversed())
+                .toList();
+    }
+
     /** Removes pending writes that a later write through this node knew. No other node has seen them. */
     private void removeOverwritten(Store.Transaction tables, RegisterKey key, Predicate<PendingWriteRow> overwritten) {
         tables.pendingWrites(key).stream()
@@ -284,6 +327,7 @@ public final class FastWrites {
                 .filter(pending -> !histories.takes(key, RegisterValue.decode(pending.value())))
                 .forEach(pending -> {
                     recentOverwrites.add(pending.id());
+                    repetitions.noteEnded(pending);
                     abandon(tables, pending);
                 });
     }
@@ -392,10 +436,22 @@ public final class FastWrites {
         });
     }
 
+    /** The writes that may replace this one go first, because a new one spares it the delivery. */
     private CompletableFuture<Void> deliver(RegisterKey key, VersionId version, boolean firstTry) {
+        Function<Store.Snapshot, Optional<Attempt>> find =
+                tables -> CurrentVersionReader.pendingWrite(tables, key, version)
+                        .map(pending -> Attempt.of(membershipCheck, tables, pending, firstTry));
         return node.store()
-                .read(tables -> CurrentVersionReader.pendingWrite(tables, key, version)
-                        .map(pending -> Attempt.of(membershipCheck, tables, pending, firstTry)))
+                .read(find)
+                .thenCompose(found -> {
+                    List<PendingWriteRow> successors =
+                            found.map(Attempt::successors).orElse(List.of());
+                    return successors.isEmpty()
+                            ? completedFuture(found)
+                            : node.loop()
+                                    .forEach(successors, later -> deliverOrJoin(key, later.id()))
+                                    .thenCompose(delivered -> node.store().read(find));
+                })
                 .thenCompose(Futures.ifPresent(
                         attempt -> target.spaceOf(key, Manifest.writtenOf(attempt.value()), !isAtOnce(attempt))
                                 .thenCompose(space -> deliverTo(space, attempt))))
@@ -480,7 +536,9 @@ public final class FastWrites {
                             : reupload.reupload(attempt.pending(), attempt.value())
                                     .thenCompose(Futures.ifPresent(row -> deliver(attempt.reuploaded(row)))));
         }
-        return deliver(attempt, Set.of()).thenCompose(outcome -> finish(attempt, outcome));
+        return deliver(attempt, Set.of())
+                .thenCompose(outcome ->
+                        outcome.map(result -> finish(attempt, result)).orElseGet(() -> remove(attempt.pending())));
     }
 
     /** Whether an earlier attempt has delivered the write, or another node of its former cluster. */
@@ -497,11 +555,12 @@ public final class FastWrites {
      * lose it. Every further turn is about another such version, because the key is being written meanwhile.
      *
      * @param kept versions that may be replaced now
+     * @return empty for a repetition
      */
-    private CompletableFuture<ChangeResult> deliver(Attempt attempt, Set<VersionId> kept) {
+    private CompletableFuture<Optional<ChangeResult>> deliver(Attempt attempt, Set<VersionId> kept) {
         RegisterKey key = attempt.pending().key();
         return change(attempt, kept).thenCompose(outcome -> {
-            if (!(outcome instanceof ChangeResult.Refused refused)) {
+            if (!(outcome.orElse(null) instanceof ChangeResult.Refused refused)) {
                 return completedFuture(outcome);
             }
             RegisterValue current = refused.current();
@@ -533,15 +592,16 @@ public final class FastWrites {
                 : completedFuture(null);
     }
 
-    /**
-     * Every delivery may be a repetition, and the owners cannot always tell. If in doubt, the later of the two versions wins as
-     * usual. If that is this write, it was not replaced before, or only by a version that is kept as a conflict now.
-     */
-    private CompletableFuture<ChangeResult> change(Attempt attempt, Set<VersionId> kept) {
+    /** Several nodes deliver the same write of a former cluster, and its own rules decide if the owners cannot tell. */
+    private CompletableFuture<Optional<ChangeResult>> change(Attempt attempt, Set<VersionId> kept) {
         PendingWriteRow pending = attempt.pending();
         ChangeFunction change = current -> decide(attempt, kept, current);
-        return node.registers()
-                .repeat(pending.key(), pending.id(), change, Terms.quorum(reupload.ballots(attempt.value()), TIMEOUT));
+        Terms terms = Terms.quorum(reupload.ballots(attempt.value()), TIMEOUT);
+        return attempt.former().isPresent()
+                ? node.registers()
+                        .repeat(pending.key(), pending.id(), change, terms)
+                        .thenApply(Optional::of)
+                : repetitions.deliver(pending, change, terms, () -> recentOverwrites.addAll(attempt.replaced()));
     }
 
     private ChangeFunction.Decision decide(Attempt attempt, Set<VersionId> kept, RegisterValue current) {
@@ -620,12 +680,18 @@ public final class FastWrites {
         }
         RegisterValue loser = written.absent() ? LostDeletes.asLoser(written) : written;
         return node.store()
-                .read(tables -> CurrentVersionReader.pendingWrite(tables, pending.key(), pending.id()))
+                .read(tables -> CurrentVersionReader.pendingWrite(tables, pending.key(), pending.id())
+                        .filter(stored -> successorsOf(tables, stored).stream().noneMatch(repetitions::isNew)))
                 .thenCompose(Futures.ifPresent(stored -> conflicts.keep(pending.key(), loser, winner.id())));
     }
 
     private CompletableFuture<Void> remove(PendingWriteRow pending) {
+        boolean isNew = repetitions.isNew(pending);
         return node.disk().write(tables -> {
+            if (isNew) {
+                removeOverwritten(tables, pending.key(), earlier -> replaces(pending, earlier));
+            }
+            repetitions.noteEnded(pending);
             tables.removePendingWrite(pending.key(), pending.id());
             forgetKeyIfIdle(tables, pending.key());
         });

@@ -1,0 +1,217 @@
+package io.keplerfs.files;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.Conflict;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.Durability;
+import io.keplerfs.ListOptions;
+import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.AsyncAppends;
+import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.VersionId;
+import java.io.ByteArrayInputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Sends a fast write twice as a proxy does. Of four nodes, one does not own the file. */
+class RepeatedFastWritesTest {
+    private static final PutOptions FAST = PutOptions.defaults().withDurability(Durability.FAST);
+    private static final int NODES = 4;
+
+    private VirtualCluster cluster = new VirtualCluster(NODES, FormatLevel.NEWEST);
+    private String key = "log";
+    private int ids;
+
+    /** The first write of a remote client has an id without a time. */
+    enum Id {
+        ON_TIME,
+        AHEAD,
+        TIMELESS
+    }
+
+    private VersionId newId(Id kind) {
+        long now = cluster.node(1).process.time().millis();
+        return kind == Id.TIMELESS
+                ? new VersionId(new UUID(7, ++ids))
+                : VersionId.notBefore(now + (kind == Id.AHEAD ? 60 : 0), ++ids);
+    }
+
+    private void pass(long millis) {
+        cluster.pass(Duration.ofMillis(millis));
+    }
+
+    private void put(int node, String text, PutOptions options) {
+        cluster.await(cluster.putLater(node, key, text.getBytes(UTF_8), options));
+    }
+
+    private void writeFast(int node, VersionId id, boolean deletes) {
+        if (deletes) {
+            DeleteOptions options = DeleteOptions.defaults().withDurability(Durability.FAST);
+            cluster.await(cluster.node(node).bucket().deleteAsync(key, options.withVersion(id)));
+        } else {
+            put(node, "A", FAST.withVersion(id));
+        }
+    }
+
+    private void append(int count) {
+        for (int line = 0; line < count; line++) {
+            cluster.await(((AsyncAppends) cluster.node(1).bucket())
+                    .appendAsync(
+                            key,
+                            new ByteArrayInputStream(new byte[] {'.'}),
+                            PutOptions.defaults(),
+                            AsyncAppends.Guard.OPEN));
+        }
+    }
+
+    /** A queue delivers one batch at a time, so the next fast write waits behind a slow one. */
+    private void holdUpQueue(int node) {
+        NodeId slow = cluster.node(node).id();
+        cluster.network.courier((from, to, kind) -> from.equals(slow) && kind == MessageKind.PREPARE ? 1_500 : 0);
+        cluster.await(cluster.putLater(node, "other", new byte[1], FAST));
+        pass(20);
+        cluster.network.courier((from, to, kind) -> 0);
+    }
+
+    private void assertEndsAs(String content, VersionId... losers) {
+        pass(5_000);
+        assertThat(new String(cluster.get(3, key), UTF_8)).as(key).isEqualTo(content);
+        List<Conflict> conflicts = cluster.await(
+                        cluster.node(3).bucket().conflicts().listPageAsync(ListOptions.prefix(key)))
+                .conflicts();
+        assertThat(conflicts)
+                .as(key)
+                .extracting(conflict -> conflict.loser().version())
+                .containsExactly(losers);
+        for (int node = 1; node <= NODES; node++) {
+            assertThat(cluster.<List<?>>look(node, tables -> tables.pendingKeysAfter(null, 1)))
+                    .isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "THREE, false, 0, ON_TIME, 10",
+        "FOUR, false, 20, ON_TIME, 5000",
+        "FIVE, false, 0, ON_TIME, 5000",
+        "FIVE, false, 70, ON_TIME, 10",
+        "FIVE, false, 0, AHEAD, 5000",
+        "FIVE, false, 20, TIMELESS, 5000",
+        "THREE, true, 20, ON_TIME, 5000",
+        "FOUR, true, 0, TIMELESS, 10",
+        "FIVE, true, 0, ON_TIME, 5000"
+    })
+    void aRepetitionLeavesWhatWasWrittenSince(FormatLevel level, boolean deletes, int appends, Id kind, int millis) {
+        cluster = new VirtualCluster(NODES, level);
+        VersionId id = newId(kind);
+        writeFast(1, id, deletes);
+        pass(30);
+        if (appends == 0) {
+            put(1, "B", PutOptions.defaults());
+        }
+        append(appends);
+        pass(millis);
+
+        for (int node = 1; node <= NODES; node++) {
+            writeFast(node, id, deletes);
+            assertEndsAs(appends == 0 ? "B" : (deletes ? "" : "A") + ".".repeat(appends));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "THREE, false, true, ON_TIME",
+        "FOUR, false, false, ON_TIME",
+        "FIVE, false, true, ON_TIME",
+        "FIVE, false, true, TIMELESS",
+        "THREE, true, false, TIMELESS",
+        "FIVE, true, true, ON_TIME"
+    })
+    void aRepetitionLeavesAPendingFastPut(FormatLevel level, boolean deletes, boolean secondIsFast, Id kind) {
+        cluster = new VirtualCluster(NODES, level);
+        for (int node = 1; node <= NODES; node++) {
+            key = "log" + node;
+            VersionId id = newId(kind);
+            writeFast(1, id, deletes);
+            pass(50);
+            put(node, "B", secondIsFast ? FAST : PutOptions.defaults());
+            pass(50);
+            holdUpQueue(node);
+            put(node, "C", FAST);
+
+            writeFast(node, id, deletes);
+
+            assertEndsAs("C");
+        }
+    }
+
+    /** No owner ever hears of the first write. */
+    @Test
+    void aRepetitionOfAWriteThatWasReplacedBeforeItsDeliveryChangesNothing() {
+        holdUpQueue(1);
+        VersionId id = newId(Id.ON_TIME);
+        writeFast(1, id, false);
+        put(1, "B", PutOptions.defaults());
+
+        writeFast(1, id, false);
+
+        assertEndsAs("B");
+    }
+
+    @Test
+    void aRepetitionThatAllOwnersHaveForgottenBecomesAConflict() {
+        VersionId id = newId(Id.ON_TIME);
+        writeFast(1, id, false);
+        pass(30);
+        append(70);
+        cluster.nodes.forEach(VirtualCluster.Node::restart);
+        pass(30_000);
+
+        writeFast(2, id, false);
+
+        assertEndsAs("A" + ".".repeat(70), id);
+    }
+
+    @Test
+    void aFirstAttemptThatIsOnlyLateReplacesABusyFile() {
+        VersionId id = newId(Id.TIMELESS);
+        append(70);
+        pass(5);
+
+        writeFast(2, id, false);
+
+        assertEndsAs("A");
+    }
+
+    /** The ids are older than the pending writes before them, as those of a remote client can be. */
+    @ParameterizedTest
+    @EnumSource(names = {"THREE", "FIVE"})
+    void newWritesWithOldIdsReplacePendingOnesWithoutAMajority(FormatLevel level) {
+        cluster = new VirtualCluster(NODES, level);
+        put(1, "old", PutOptions.defaults());
+        cluster.isolate(1);
+        for (int write = 1; write <= 40; write++) {
+            put(1, "v" + write, FAST.withVersion(newId(Id.TIMELESS)));
+            pass(100);
+        }
+        int pending = cluster.<Integer>look(
+                1,
+                tables -> tables.pendingWrites(tables.pendingKeysAfter(null, 1).get(0))
+                        .size());
+        assertThat(pending).isLessThan(16);
+
+        cluster.network.heal();
+        pass(30_000);
+
+        assertEndsAs("v40");
+    }
+}
