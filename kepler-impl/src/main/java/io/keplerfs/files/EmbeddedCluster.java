@@ -186,6 +186,11 @@ public final class EmbeddedCluster
         services.bucketCopies.start();
     }
 
+    /** Whether this member has yet to copy records of buckets. */
+    public boolean lacksBucketCopies() {
+        return services.bucketCopies.isBehind();
+    }
+
     /** Starts the work on what earlier runs left. Called once, on the loop. */
     public void start() {
         services.fastWrites.start();

@@ -248,7 +248,13 @@ public final class NodeParts {
         demands =
                 new ComparisonDemands(replication, antiEntropy, rpc.missedWrites(), environment.membership()::members);
         redundancy = new RedundancyCheck(
-                replication, antiEntropy, unique, soleHolders, demands, environment.membership()::members);
+                replication,
+                antiEntropy,
+                unique,
+                soleHolders,
+                demands,
+                environment.membership()::members,
+                this::lacksBucketCopies);
         copyReporter = new CopyReporter(replication, antiEntropy, unique, demands);
         compression = new CompressionJob(
                 loop,
@@ -323,6 +329,11 @@ public final class NodeParts {
         // Repair asks the files which uploads they need, and the files are built on top of it.
         Supplier<UploadNeedCheck> needCheck = () -> cluster.uploadNeedCheck();
         return new RepairContext(loop, rpc, store, views, handoff, queue, bandwidth, policy.retention(), needCheck);
+    }
+
+    /** The files are built after the check of redundancy. */
+    private boolean lacksBucketCopies() {
+        return cluster.lacksBucketCopies();
     }
 
     private SetAsideFiles buildSetAside() {

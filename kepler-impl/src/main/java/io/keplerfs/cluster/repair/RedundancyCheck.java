@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -52,6 +53,7 @@ public final class RedundancyCheck {
     private final SoleHolders soleHolders;
     private final ComparisonDemands demands;
     private final Supplier<List<MemberInfo>> membership;
+    private final BooleanSupplier lacksBucketCopies;
     private volatile boolean stopping;
 
     public RedundancyCheck(
@@ -60,7 +62,9 @@ public final class RedundancyCheck {
             UniqueData unique,
             SoleHolders soleHolders,
             ComparisonDemands demands,
-            Supplier<List<MemberInfo>> membership) {
+            Supplier<List<MemberInfo>> membership,
+            BooleanSupplier lacksBucketCopies) {
+        this.lacksBucketCopies = lacksBucketCopies;
         this.unique = unique;
         this.soleHolders = soleHolders;
         this.membership = membership;
@@ -134,8 +138,14 @@ public final class RedundancyCheck {
                 .thenCompose(fetches -> fetches
                         ? CompletableFuture.completedFuture("fetches chunks that it lacks")
                         : held.get()
-                                .thenApply(kinds ->
-                                        activity(kinds).or(this::awaitedHolder).orElse("")));
+                                .thenApply(kinds -> activity(kinds)
+                                        .or(this::bucketCopies)
+                                        .or(this::awaitedHolder)
+                                        .orElse("")));
+    }
+
+    private Optional<String> bucketCopies() {
+        return lacksBucketCopies.getAsBoolean() ? Optional.of("copies the settings of the buckets") : Optional.empty();
     }
 
     /** Says what only this node has. Empty if nothing. */

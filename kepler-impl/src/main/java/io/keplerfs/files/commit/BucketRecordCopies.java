@@ -75,6 +75,9 @@ public final class BucketRecordCopies {
     private long lookedNanos;
     private Optional<ChangeCursor> cursor = Optional.empty();
 
+    /** The membership in which a scan has reached the end. Empty while this node may have missed changes since. */
+    private volatile Optional<Membership> completeIn = Optional.empty();
+
     /** A node sets its rows aside when it joins a cluster anew, and no cursor outlasts a forced view. */
     private record Membership(UUID cluster, long lineage, long joinedEpoch) {}
 
@@ -90,6 +93,13 @@ public final class BucketRecordCopies {
         loop.jobs()
                 .selfPaced("bucket-copies", failures -> PAUSE, this::scanIfDue)
                 .start();
+    }
+
+    /** Whether this member has yet to copy records. For an owner of the records, the comparison of the owners tells that. Thread-safe. */
+    public boolean isBehind() {
+        return asMember()
+                .filter(now -> !isOwner(now) && !completeIn.equals(Optional.of(membershipIn(now))))
+                .isPresent();
     }
 
     /**
@@ -116,13 +126,18 @@ public final class BucketRecordCopies {
         loop.when(copyIf(BucketRecord.registerOf(bucket), now, isOlder), (done, failure) -> {
             if (failure != null) {
                 log.debug("the record of bucket {} cannot be copied yet: {}", bucket, failure.toString());
-                dueNanos = loop.nanoTime();
+                catchUp();
             }
             keeping.remove(seen.id());
             limit.cancel();
             ended.complete(failure == null);
         });
         return ended;
+    }
+
+    private void catchUp() {
+        dueNanos = loop.nanoTime();
+        completeIn = Optional.empty();
     }
 
     /** A node outside the view sets its rows aside when it joins, and cannot be a survivor before that. */
@@ -162,9 +177,9 @@ public final class BucketRecordCopies {
         lookedNanos = nanos;
         if (wasPaused
                 || views.ownersOf(BucketRecord.registerOf("")).owners().stream().noneMatch(registers::canReach)) {
-            dueNanos = nanos;
+            catchUp();
         }
-        return nanos - dueNanos < 0
+        return loop.nanoTime() - dueNanos < 0
                 ? completedFuture(LOOK_EVERY)
                 : scan(now).exceptionallyCompose(Futures.fallback(UnavailableException.class, LOOK_EVERY));
     }
@@ -183,6 +198,7 @@ public final class BucketRecordCopies {
                         return Duration.ZERO;
                     }
                     dueNanos = loop.nanoTime() + PAUSE.toNanos();
+                    completeIn = Optional.of(membershipIn(now));
                     return LOOK_EVERY;
                 }));
     }

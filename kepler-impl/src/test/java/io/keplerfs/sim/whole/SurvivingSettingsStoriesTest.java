@@ -14,6 +14,7 @@ import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.sim.SimNetwork.Courier;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
@@ -192,6 +193,29 @@ class SurvivingSettingsStoriesTest {
         assertThat(story.buckets(survivor)).isEqualTo(expected);
     }
 
+    @Test
+    void theClusterIsNotRedundantWhileANewMemberLacksTheRecords() {
+        Story story = new Story(4);
+        List<BucketInfo> expected = story.changeBuckets(story.owner());
+        WholeNode joiner = story.world.newNode(false);
+        story.world
+                .world
+                .network()
+                .courier(
+                        (from, to, kind) -> from.equals(joiner.id()) && kind == MessageKind.STAMPED ? Courier.LOST : 0);
+        joiner.start();
+        story.world.awaitOne(story.world.nodes);
+        story.world.pass(Duration.ofSeconds(30));
+
+        assertThat(Story.hasChangedBucket(joiner)).isFalse();
+        assertThat(story.obstacle()).contains("copies the settings of the buckets");
+
+        story.world.world.network().courier((from, to, kind) -> 0);
+        story.world.until(() -> story.obstacle().isEmpty());
+        story.loseAllBut(joiner);
+        assertThat(story.buckets(joiner)).isEqualTo(expected);
+    }
+
     /** A member removes its rows of a partition when it begins to gain that partition. */
     @Test
     void aMemberKeepsItsCopiesWhileItBecomesTheirOwner() {
@@ -295,6 +319,14 @@ class SurvivingSettingsStoriesTest {
 
         List<BucketInfo> buckets(WholeNode through) {
             return world.await(through.cluster().bucketsAsync());
+        }
+
+        String obstacle() {
+            CompletableFuture<String> obstacle =
+                    ClusterAdmin.of(owner().cluster()).views().statusAsync().thenApply(status -> status.obstacle());
+            assertThat(world.loop.runUntil(obstacle::isDone, Duration.ofMinutes(1)))
+                    .isTrue();
+            return obstacle.join();
         }
 
         void isolate(WholeNode node) {
