@@ -3,15 +3,18 @@ package io.keplerfs.files;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import com.google.common.collect.Maps;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.GetOptions;
 import io.keplerfs.Hold;
+import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.cluster.view.SetAsideFiles;
@@ -29,8 +32,12 @@ import io.keplerfs.files.write.PrefixCheck;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
+import io.keplerfs.text.AttributeNotes;
+import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.VersionId;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -38,14 +45,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
- * Decides whether the cluster lacks a version that this node has set aside, and brings the chunks of such a version to this node.
- * Thread-safe.
+ * Decides whether the cluster lacks a version or the settings of a bucket that this node has set aside, and brings the chunks of such a
+ * version to this node. Thread-safe.
  *
- * <p>A later time proves nothing, because an append or a conditional write may have been built on an older state. The cluster has a
- * version if its register was built on that write or has that version. An unversioned one is also accounted for if a later blind put,
- * fast put or delete would have replaced it anyway, or if the present content begins with it.
+ * <p>A later time proves nothing, because an append, a conditional write or the delete of a rotated log may have followed an older state.
+ * The cluster has a version if its register was built on that write, or has that version with its notes. An unversioned one is also
+ * accounted for if a later blind put or fast put would have replaced it anyway, or if the present content begins with it.
  */
 final class SetAsideContents implements SetAsideFiles.Contents {
     private final Store store;
@@ -54,6 +64,7 @@ final class SetAsideContents implements SetAsideFiles.Contents {
     private final RegisterReader registers;
     private final HistoryReader histories;
     private final PrefixCheck prefixes;
+    private final LongSupplier nowMillis;
 
     /** Chunks that no member has. Asking for them again in each comparison would only fill the log. */
     private final Set<ChunkId> gone = ConcurrentHashMap.newKeySet();
@@ -65,25 +76,106 @@ final class SetAsideContents implements SetAsideFiles.Contents {
         this.registers = registers;
         this.histories = histories;
         this.prefixes = prefixes;
+        this.nowMillis = node::nowMillis;
     }
 
     @Override
     public CompletableFuture<Boolean> isLacking(
             RegisterKey key, RegisterValue aside, boolean isCovered, Consumer<ChunkId> keep) {
-        if (BucketRecord.isDeleteNotice(key)) {
+        boolean isBucket = key.bucket().equals(BucketRecord.BUCKETS);
+        if (BucketRecord.isDeleteNotice(key) || (isBucket && isCovered)) {
             return completedFuture(false);
         }
-        return registers
-                .read(key)
-                .thenCompose(found -> {
+        // The replica is read first, so that it is not newer than the present value.
+        return store.read(tables -> Optional.of(tables.register(key)))
+                .exceptionally(damaged -> Optional.empty())
+                .thenCompose(replica -> registers.read(key).thenCompose(found -> {
                     RegisterValue present = found.value();
-                    boolean isAccountedFor = !History.of(present).hasStandIn()
-                            && (isCovered || present.ancestors().contains(aside.asPastWrite()));
-                    return isAccountedFor ? completedFuture(false) : new Pair(key, aside, present, keep).compare();
-                })
+                    boolean isKnown = isCovered
+                            || present.ancestors().contains(aside.asPastWrite())
+                            || replica.filter(row -> remembers(row, aside, present))
+                                    .isPresent();
+                    return (isKnown ? completedFuture(true) : ownersRecall(key, aside, present))
+                            .thenCompose(hasHadIt -> {
+                                if (isBucket) {
+                                    return completedFuture(lacksSettings(key.key(), aside, present, hasHadIt));
+                                }
+                                return hasHadIt && !History.of(present).hasStandIn()
+                                        ? completedFuture(false)
+                                        : new Pair(key, aside, present, keep).compare();
+                            });
+                }))
                 .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof MalformedMessageException
                         ? completedFuture(!isCovered)
                         : failedFuture(failure));
+    }
+
+    /**
+     * Whether this node's replica of the present value remembers the write. The time must match too, because a client may have repeated
+     * the write on an older state.
+     */
+    private static boolean remembers(RegisterRow replica, RegisterValue aside, RegisterValue present) {
+        return present.names(RegisterValue.writeOf(replica.value()).id()) && aside.isRememberedBy(replica);
+    }
+
+    /**
+     * Owners keep far more writes in memory than in a row, but tell no times. So they must also remember each ancestor, which they do
+     * not if a client has repeated the write on an older state.
+     */
+    private CompletableFuture<Boolean> ownersRecall(RegisterKey key, RegisterValue aside, RegisterValue present) {
+        Function<VersionId, CompletableFuture<Boolean>> recall = write -> registers
+                .registers()
+                .recall(key, write, present, Registers.ROUND_TIMEOUT)
+                .thenApply(Registers.Recollection.REMEMBERED::equals);
+        CompletableFuture<Boolean> all = recall.apply(aside.id());
+        for (RegisterValue.PastWrite ancestor : aside.ancestors()) {
+            all = all.thenCompose(soFar -> soFar ? recall.apply(ancestor.id()) : completedFuture(false));
+        }
+        return all;
+    }
+
+    /** The cluster lacks settings if a merge with the record that was set aside would change its own. */
+    private static boolean lacksSettings(String bucket, RegisterValue aside, RegisterValue present, boolean hasHadIt) {
+        BucketRecord then = BucketRecord.of(aside).orElse(BucketRecord.LOST);
+        BucketRecord now = BucketRecord.of(present).orElse(BucketRecord.LOST);
+        if (!present.absent() && now.isLost()) {
+            return !then.isLost();
+        } else if (hasHadIt || then.isLost() || isDeletedSince(then.space(bucket), aside, present)) {
+            return false;
+        } else if (now.isLost()) {
+            return true;
+        }
+        BucketRecord own = withoutProgress(now);
+        BucketRecord merged = own.mergedWith(withoutProgress(then), true);
+        return !merged.settings().equals(own.settings()) || !merged.quota().equals(own.quota());
+    }
+
+    /** The nodes write this note themselves. */
+    private static BucketRecord withoutProgress(BucketRecord record) {
+        return record.with(record.settings().withoutNote(S3Notes.LIFECYCLE_ROUND));
+    }
+
+    private static boolean isDeletedSince(String space, RegisterValue aside, RegisterValue bucket) {
+        return bucket.time() > aside.time() && BucketRecord.hasEnded(space, bucket);
+    }
+
+    /** Whether the present notes have the same tag and pairs, and hold the version at least as firmly. */
+    private boolean keepsNotes(Notes present, Notes aside) {
+        Hold now = present.hold();
+        Hold then = aside.hold();
+        boolean keepsRetention = then.until().toEpochMilli() <= nowMillis.getAsLong()
+                || (!now.until().isBefore(then.until())
+                        && (now.mode() == then.mode() || now.mode() == Hold.Mode.COMPLIANCE));
+        return keepsRetention
+                && (now.legal() || !then.legal())
+                && present.tag().equals(aside.tag())
+                && haveSamePairs(present, aside, name -> true);
+    }
+
+    /** Leaves out the notes about the stored bytes, which a rebuild or a change of keys writes anew. */
+    private static boolean haveSamePairs(Notes one, Notes other, Predicate<String> counts) {
+        Predicate<String> isCompared = counts.and(name -> !S3Notes.OF_STORED_BYTES.contains(name));
+        return Maps.filterKeys(one.pairs(), isCompared::test).equals(Maps.filterKeys(other.pairs(), isCompared::test));
     }
 
     /** A value that was set aside, and the present value of its register. */
@@ -119,8 +211,7 @@ final class SetAsideContents implements SetAsideFiles.Contents {
             return present.absent()
                     ? registers
                             .read(BucketRecord.registerOf(BucketNames.bucketOf(key.bucket())))
-                            .thenApply(record -> record.value().time() > aside.time()
-                                    && BucketRecord.hasEnded(key.bucket(), record.value()))
+                            .thenApply(record -> isDeletedSince(key.bucket(), aside, record.value()))
                     : completedFuture(false);
         }
 
@@ -144,8 +235,10 @@ final class SetAsideContents implements SetAsideFiles.Contents {
                 return completedFuture(true);
             }
             return unlessLost(histories.findAmongKept(key, presentHistory, version.id()))
-                    .thenCompose(found ->
-                            found.flatMap(same -> same).isPresent() ? completedFuture(true) : isSuperseded(version));
+                    .thenCompose(found -> found.flatMap(same -> same)
+                            .map(same -> completedFuture(keepsNotes(
+                                    same.manifest().notes(), version.manifest().notes())))
+                            .orElseGet(() -> isSuperseded(version)));
         }
 
         private CompletableFuture<Boolean> isSuperseded(StoredVersion version) {
@@ -153,17 +246,26 @@ final class SetAsideContents implements SetAsideFiles.Contents {
                     version.versioned() || !version.manifest().notes().hold().equals(Hold.NONE);
             if (stays || present.time() <= aside.time()) {
                 return completedFuture(false);
-            } else if (present.absent() || present.overwrittenAt() > aside.time() || isLaterFastPut()) {
+            } else if (present.overwrittenAt() > aside.time() || isLaterFastPut()) {
                 return completedFuture(true);
             }
             return StoredVersion.current(present)
+                    .filter(current -> keepsChangeOfNotes(current, version))
                     .map(current -> Futures.start(() -> prefixes.beginsWith(key, current, version))
                             .exceptionally(unproven -> false))
                     .orElseGet(() -> completedFuture(false));
         }
 
+        /** A value has another id than its version after a change of notes. The content cannot tell whether that was missed. */
+        private boolean keepsChangeOfNotes(StoredVersion current, StoredVersion version) {
+            return aside.id().equals(version.id())
+                    || haveSamePairs(
+                            current.manifest().notes(), version.manifest().notes(), AttributeNotes::outlivesChange);
+        }
+
         private boolean isLaterFastPut() {
-            return Manifest.isFast(present)
+            return !present.absent()
+                    && Manifest.isFast(present)
                     && !presentHistory.provesVersioning()
                     && Manifest.writtenOf(present).compareWith(Manifest.writtenOf(aside)) > 0;
         }

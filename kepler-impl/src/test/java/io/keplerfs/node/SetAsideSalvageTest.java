@@ -8,6 +8,7 @@ import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
+import io.keplerfs.Hold;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.PutOptions;
@@ -29,6 +30,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
@@ -104,6 +106,12 @@ class SetAsideSalvageTest {
     }
 
     private List<String> restore(KeplerNode node, String key) throws IOException {
+        return results(node, key).stream()
+                .map(result -> result.outcome().name())
+                .toList();
+    }
+
+    private List<Salvage.Result> results(KeplerNode node, String key) throws IOException {
         Path backup = home.resolve(UUID.randomUUID() + ".db");
         NodeAdmin.of(node).backup(backup);
         List<Salvage.Result> results = new ArrayList<>();
@@ -112,7 +120,6 @@ class SetAsideSalvageTest {
         }
         return results.stream()
                 .filter(result -> result.file().key().equals(key))
-                .map(result -> result.outcome().name())
                 .toList();
     }
 
@@ -175,6 +182,56 @@ class SetAsideSalvageTest {
             }
             assertThat(restore(node, "log")).containsExactly(outcome);
             assertThat(files.get("log")).asString(UTF_8).isEqualTo(hasGoneOn ? "ac" : "a" + "b".repeat(lostLines));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1", "70"})
+    void aLogComesBackIfTheClusterHasDeletedAnotherStateOfIt(int laterLines) throws IOException {
+        try (KeplerNode node = start()) {
+            node.cluster().createBucket("files").put("log", "a".getBytes(UTF_8));
+        }
+        RegisterRow earlier = inUse("log");
+        try (KeplerNode node = start()) {
+            node.cluster()
+                    .bucket("files")
+                    .append("log", new ByteArrayInputStream(new byte[] {'b'}), PutOptions.defaults());
+        }
+        goBackTo(earlier);
+
+        try (KeplerNode node = start()) {
+            Bucket files = node.cluster().bucket("files");
+            for (int i = 0; i < laterLines; i++) {
+                files.append("log", new ByteArrayInputStream(new byte[] {'c'}), PutOptions.defaults());
+            }
+            files.delete("log");
+
+            assertThat(restore(node, "log")).containsExactly("RESTORED");
+            assertThat(files.get("log")).asString(UTF_8).isEqualTo("ab");
+        }
+    }
+
+    @Test
+    void aHoldThatTheClusterLacksIsNamed() throws IOException {
+        try (KeplerNode node = start()) {
+            BucketSettings holding = BucketSettings.DEFAULTS
+                    .withVersioning(BucketSettings.Versioning.ON)
+                    .withHolds();
+            node.cluster().createBucket("kept", holding);
+            node.cluster().bucket("kept").put("paper", new byte[1]);
+        }
+        RegisterRow earlier = inUse("paper");
+        try (KeplerNode node = start()) {
+            node.cluster()
+                    .bucket("kept")
+                    .annotate("paper", Optional.empty(), notes -> notes.withHold(Hold.NONE.withLegal(true)));
+        }
+        goBackTo(earlier);
+
+        try (KeplerNode node = start()) {
+            assertThat(results(node, "paper"))
+                    .singleElement()
+                    .satisfies(result -> assertThat(result.detail()).contains("other notes", "legal=true"));
         }
     }
 

@@ -23,7 +23,9 @@ import java.util.function.Predicate;
 public final class UniqueData {
     /** What a node can be the only one to have. The kinds that an operator must act on come first. */
     public enum Kind {
-        SET_ASIDE_ROWS("has set aside files that the cluster may lack. " + SetAsideFiles.ADVICE, "files_aside"),
+        SET_ASIDE_ROWS(
+                "has set aside files that the cluster may lack, and its log names some. " + SetAsideFiles.ADVICE,
+                "files_aside"),
         FORMER_CLUSTER_ROWS("hands over the files of its former cluster", "settings"),
         PENDING_WRITES("has files that another node lacks", "intents"),
         HINTS("has files that another node lacks", "replication_queue"),

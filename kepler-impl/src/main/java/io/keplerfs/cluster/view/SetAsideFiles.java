@@ -2,13 +2,16 @@ package io.keplerfs.cluster.view;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.google.common.base.CharMatcher;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Pages;
 import io.keplerfs.base.async.Times;
 import io.keplerfs.base.wire.AsideKeys;
+import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.OwnerLookup;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.spi.RegisterKey;
@@ -16,6 +19,7 @@ import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -49,6 +53,9 @@ public final class SetAsideFiles {
 
     /** Registers that are read and compared together. Each has up to 1 MiB. */
     private static final int PAGE = 32;
+
+    /** How many of the lacking files the log names. The status names none, because health probes show it without a key. */
+    private static final int MOST_NAMED = 20;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration SHORTEST_PAUSE = Duration.ofSeconds(5);
@@ -93,7 +100,7 @@ public final class SetAsideFiles {
                 RegisterKey key, RegisterValue aside, boolean isCovered, Consumer<ChunkId> keep);
     }
 
-    private record Result(long stage, long additions, long missing, long repeatNanos) {}
+    private record Result(long stage, long additions, long missing, List<String> named, long repeatNanos) {}
 
     public SetAsideFiles(Loop loop, Store store, Views views, Registers registers, Contents contents) {
         this.loop = loop;
@@ -192,6 +199,7 @@ public final class SetAsideFiles {
         private final long beganNanos = loop.nanoTime();
         private final long additionsBefore = additions.get();
         private final Set<ChunkId> chunks = ConcurrentHashMap.newKeySet();
+        private final List<String> named = new ArrayList<>();
         private boolean wereAllCovered;
         private long missing;
 
@@ -253,20 +261,27 @@ public final class SetAsideFiles {
         }
 
         private void record(Duration pause) {
-            if (missing > 0 && last.filter(before -> before.missing() > 0).isEmpty()) {
-                log.warn("this node has set aside {} files that the cluster lacks. {}", missing, ADVICE);
+            if (missing > 0
+                    && last.filter(before -> before.named().equals(named)).isEmpty()) {
+                log.warn(
+                        "this node has set aside {} files that the cluster may lack: {}{}. {}",
+                        missing,
+                        String.join(", ", named),
+                        missing > named.size() ? ", and more" : "",
+                        ADVICE);
             }
             kept = chunks;
             last = Optional.of(
-                    new Result(ownership.stage(), additionsBefore, missing, loop.nanoTime() + pause.toNanos()));
+                    new Result(ownership.stage(), additionsBefore, missing, named, loop.nanoTime() + pause.toNanos()));
         }
 
         /** Compares contents one file at a time, because that may need the memory of two chunks. */
         private CompletableFuture<?> comparePage(List<RegisterRow> page) {
             long pageBeganNanos = loop.nanoTime();
-            // Reserved names begin with $. They hold no files, and a rebuild restores a bucket with its files.
+            // Reserved names begin with $. They hold no files.
             List<RegisterRow> rows = page.stream()
-                    .filter(row -> !row.key().bucket().startsWith("$") && RegisterValue.isLive(row.value()))
+                    .filter(row -> !row.key().bucket().startsWith("$") || isBucketRecord(row.key()))
+                    .filter(row -> RegisterValue.isLive(row.value()))
                     .toList();
             Map<RegisterKey, Boolean> isThere = new ConcurrentHashMap<>();
             return loop.onLoop(Futures.all(rows, row -> isUnchanged(row).thenAccept(is -> isThere.put(row.key(), is))))
@@ -275,7 +290,9 @@ public final class SetAsideFiles {
                                     .filter(row -> !isThere.getOrDefault(row.key(), false))
                                     .toList(),
                             row -> loop.onLoop(isLacking(row)).thenAccept(lacks -> {
-                                missing += lacks ? 1 : 0;
+                                if (lacks) {
+                                    addMissing(row.key());
+                                }
                                 isThere.put(row.key(), !lacks);
                             })))
                     .thenCompose(done -> cover(rows.stream()
@@ -284,6 +301,20 @@ public final class SetAsideFiles {
                     // Nothing waits for a walk over covered rows.
                     .thenCompose(done -> loop.elapsed(Duration.ofNanos(loop.nanoTime() - pageBeganNanos)
                             .multipliedBy(wereAllCovered ? PAUSE_FACTOR : 0)));
+        }
+
+        private static boolean isBucketRecord(RegisterKey key) {
+            return key.bucket().equals(OwnerLookup.BUCKET_RECORDS);
+        }
+
+        private void addMissing(RegisterKey key) {
+            missing++;
+            if (named.size() < MOST_NAMED) {
+                String name = isBucketRecord(key)
+                        ? "the settings of bucket " + key.key()
+                        : BucketNames.bucketOf(key.bucket()) + "/" + key.key();
+                named.add(CharMatcher.javaIsoControl().replaceFrom(name, '?'));
+            }
         }
 
         private boolean isCovered(RegisterRow row) {

@@ -1,6 +1,7 @@
 package io.keplerfs.node.salvage;
 
 import com.google.common.collect.Iterables;
+import com.google.common.collect.Sets;
 import com.google.common.io.ByteStreams;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
@@ -10,6 +11,7 @@ import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
 import io.keplerfs.Hold;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
@@ -25,6 +27,7 @@ import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.files.lookup.SalvagedVersion;
 import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.RestorePlan;
+import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -32,8 +35,11 @@ import java.io.InputStream;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
@@ -141,7 +147,7 @@ record BucketRestore(
             boolean isLost = false;
             try {
                 if (!follows && has(file)) {
-                    return new Result(file, Outcome.ALREADY_PRESENT, "");
+                    return new Result(file, Outcome.ALREADY_PRESENT, remarkOnNotes(file));
                 }
             } catch (CorruptFileException lost) {
                 // With versioning, the stand-in may be behind a good version.
@@ -152,9 +158,23 @@ record BucketRestore(
             }
             if (follows || isLost || mayReplace(newest, false, version)) {
                 Notes kept = plan.grantsOf(notes, Optional.empty());
-                boolean versioned = write(plan, version, newest, isLost, plan.withRetention(kept, clock.instant()));
+                Notes written = plan.withRetention(kept, clock.instant());
+                boolean hasNewId = isLost;
+                boolean versioned;
+                try {
+                    versioned = write(plan, version, newest, hasNewId, written);
+                } catch (IndeterminateException forgotten) {
+                    // The owners of a busy file that was deleted cannot tell whether they have had the old id.
+                    if (!readsSetAside() || newest.isPresent() || file.versioned() || version.isMarker()) {
+                        throw forgotten;
+                    }
+                    hasNewId = true;
+                    versioned = write(plan, version, newest, hasNewId, written);
+                }
                 // Owners that remember the id of a version take the write for a repetition, and store nothing.
-                if (!isLost && (!follows || (newest.isEmpty() && file.versioned())) && !has(file)) {
+                if (!hasNewId
+                        && (!follows || (newest.isEmpty() && (file.versioned() || readsSetAside())))
+                        && !has(file)) {
                     return new Result(
                             file, Outcome.OTHER_VERSION_PRESENT, "the cluster has removed version " + file.version());
                 }
@@ -184,6 +204,37 @@ record BucketRestore(
         }
     }
 
+    private boolean readsSetAside() {
+        return !replacement.equals(Replacement.NEVER);
+    }
+
+    /** Nothing tells which of two sets of notes is wanted, so the rebuild of files that were set aside names the difference. */
+    private String remarkOnNotes(FileInfo file) throws KeplerException {
+        if (!readsSetAside()) {
+            return "";
+        }
+        Notes aside = file.notes();
+        Notes present = bucket().versions()
+                .find(file.key(), Optional.of(file.version()))
+                .map(found -> found.file().notes())
+                .orElse(aside);
+        Set<String> names =
+                new TreeSet<>(Sets.union(aside.pairs().keySet(), present.pairs().keySet()));
+        names.removeIf(name -> S3Notes.OF_STORED_BYTES.contains(name)
+                || Objects.equals(aside.pairs().get(name), present.pairs().get(name)));
+        List<String> others = new ArrayList<>(names);
+        if (!aside.tag().equals(present.tag())) {
+            others.add("tag");
+        }
+        if (!aside.hold().equals(present.hold())) {
+            others.add(aside.hold().toString());
+        }
+        return others.isEmpty()
+                ? ""
+                : "version " + file.version() + " was set aside with other notes, which are not restored: "
+                        + String.join(", ", others);
+    }
+
     /** Fails if the version may have been lost to damage. */
     private boolean has(FileInfo file) throws KeplerException {
         return bucket().versions().find(file.key(), Optional.of(file.version())).isPresent();
@@ -199,10 +250,10 @@ record BucketRestore(
     /**
      * Returns whether the version is versioned now.
      *
-     * @param isLost whether it replaces a stand-in. It then gets a new id, because no owner can tell what became of the old one
+     * @param hasNewId true if no owner can tell what became of the old id, for example because the version replaces a stand-in
      */
     private boolean write(
-            RestorePlan plan, SalvagedVersion version, Optional<FileVersion> newest, boolean isLost, Notes notes)
+            RestorePlan plan, SalvagedVersion version, Optional<FileVersion> newest, boolean hasNewId, Notes notes)
             throws IOException {
         FileInfo file = version.info();
         Optional<String> etag = newest.filter(found -> !found.marker())
@@ -217,7 +268,7 @@ record BucketRestore(
         }
         PutOptions condition = etag.map(PutOptions::ifMatch).orElse(PutOptions.ifAbsent());
         // Owners cannot tell whether they have forgotten a write with an old id, once they have forgotten any.
-        if (!isLost) {
+        if (!hasNewId) {
             condition = newest.isEmpty() ? condition.retryOf(file.version()) : condition.withVersion(file.version());
         }
         condition = token.isPresent() ? condition.withFencingToken(token.getAsLong()) : condition;

@@ -94,10 +94,14 @@ final class SetAsideCopies {
         if (now.isEmpty() || then.isEmpty() || now.get().time() <= then.get().time()) {
             return false;
         }
-        // Versions are removed one by one, so a tombstone says nothing about those that its cluster never had.
+        // A tombstone says nothing about data that its cluster never had.
+        // A blind put in between would have replaced that data anyway, unless the file has versions.
         boolean mayBeUnseen = SalvagedVersionReader.isFile(aside.key())
                 && !now.get().descendsFrom(then.get().id())
-                && aside.version().filter(SalvagedVersionReader::keepsVersions).isPresent();
+                && (now.get().overwrittenAt() <= then.get().time()
+                        || aside.version()
+                                .filter(SalvagedVersionReader::keepsVersions)
+                                .isPresent());
         return (now.get().absent() && !mayBeUnseen)
                 || (SalvagedVersionReader.isBucket(aside.key())
                         && now.get().fence() > then.get().fence());

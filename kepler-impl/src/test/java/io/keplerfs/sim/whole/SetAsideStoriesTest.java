@@ -4,13 +4,24 @@ import static io.keplerfs.sim.whole.ClustersApart.files;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.google.common.reflect.Reflection;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.FileInfo;
+import io.keplerfs.GetOptions;
+import io.keplerfs.Hold;
+import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.view.Release;
+import io.keplerfs.cluster.view.SetAsideFiles;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.spi.ChunkRow;
@@ -18,21 +29,26 @@ import io.keplerfs.spi.ForwardingStore;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
+import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
 import java.lang.reflect.InvocationTargetException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /** Nodes return, mostly after a forced view, and set their files aside. The status tells whether the cluster lacks any. In virtual time. */
 @Tag("long")
@@ -43,9 +59,9 @@ class SetAsideStoriesTest {
     /** Longer than a reference lasts that no file renews. */
     private static final Duration UNTIL_COLLECTED = Duration.ofMinutes(20);
 
-    private final ClustersApart world = new ClustersApart(1, List.of(3), Duration.ofMinutes(2));
-    private final WholeNode survivor = world.nodes.get(2);
-    private final List<WholeNode> lost = List.copyOf(world.nodes.subList(0, 2));
+    private ClustersApart world = new ClustersApart(1, List.of(3), Duration.ofMinutes(2));
+    private WholeNode survivor = world.nodes.get(2);
+    private List<WholeNode> lost = List.copyOf(world.nodes.subList(0, 2));
     private final NavigableMap<RegisterKey, RegisterRow> asideOnFirst = new TreeMap<>();
     private boolean isWeekOver;
 
@@ -146,7 +162,185 @@ class SetAsideStoriesTest {
         world.put(survivor, "missed", "other");
         assertThat(obstacleAfterAWhile()).contains(REPORT);
         world.await(files(survivor).deleteAsync("missed"));
+        assertThat(obstacleAfterAWhile()).contains(REPORT);
+        world.put(survivor, "missed", "m".repeat(WholeNode.CHUNK));
+        assertThat(obstacleAfterAWhile()).isEmpty();
+        world.await(files(survivor).deleteAsync("missed"));
         world.until(() -> asideOnFirst.isEmpty() && !hasChunkOf("m"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 1", "true, 70", "false, 1", "false, 70"})
+    void aRotatedLogIsReportedOnlyIfItHasMissedALine(boolean isMissed, int laterLines) {
+        append(survivor, "first");
+        leaveSurvivorBehind();
+        if (isMissed) {
+            append(lost.get(0), "missed");
+        }
+        force();
+        for (int i = 0; i < laterLines; i++) {
+            append(survivor, "later");
+        }
+        world.await(files(survivor).copyAsync("log", "log.1", PutOptions.defaults()));
+        world.await(files(survivor).deleteAsync("log"));
+        comeBack();
+        isWeekOver = true;
+
+        assertThat(obstacleAfterAWhile().contains(REPORT)).isEqualTo(isMissed);
+        world.pass(Duration.ofMinutes(3));
+        assertThat(asideOnFirst.isEmpty()).isEqualTo(!isMissed);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "3, false, true",
+        "3, false, false",
+        "4, true, true",
+        "4, true, false",
+        "5, true, true",
+        "5, true, false"
+    })
+    void aBusyLogIsComparedAtEachLevelAndThroughItsEncryption(int level, boolean encrypts, boolean isMissed) {
+        beginAt(level);
+        if (encrypts) {
+            changeBucket(survivor, BucketSettings::withEncryption);
+        }
+        append(survivor, "a".repeat(3 * WholeNode.CHUNK));
+        append(survivor, "line");
+        leaveSurvivorBehind();
+        if (isMissed) {
+            append(lost.get(0), "missed");
+        }
+        force();
+        // Only the content can tell after more writes than a row remembers, and a restart.
+        appendManyLines();
+        appendManyLines();
+        survivor.crash();
+        survivor.start();
+        world.until(survivor::isServing);
+        comeBack();
+
+        assertThat(notesOf("log").pairs().containsKey(S3Notes.ENCRYPTION)).isEqualTo(encrypts);
+        assertThat(obstacleAfterAWhile().contains(REPORT)).isEqualTo(isMissed);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"legal hold", "longer retention", "stricter retention", "tags", "revoked grant"})
+    void aMissedChangeOfNotesIsReportedUntilItIsMadeAgain(String what) {
+        Instant end = Instant.parse("2200-01-01T00:00:00Z");
+        Hold hold = Hold.NONE.withRetention(Hold.Mode.GOVERNANCE, end);
+        Notes before = Notes.NONE.withHold(hold).with(S3Notes.ACL, "a grant");
+        Notes after = switch (what) {
+            case "legal hold" -> before.withHold(hold.withLegal(true));
+            case "longer retention" -> before.withHold(hold.withRetention(hold.mode(), end.plusSeconds(1)));
+            case "stricter retention" -> before.withHold(hold.withRetention(Hold.Mode.COMPLIANCE, end));
+            case "tags" -> before.with(S3Notes.TAGS, "{\"a\":\"b\"}");
+            default -> before.without(S3Notes.ACL);
+        };
+        changeBucket(survivor, now -> now.withVersioning(Versioning.ON).withHolds());
+        world.put(survivor, "paper", "content");
+        replaceNotes(survivor, "paper", before);
+        leaveSurvivorBehind();
+        replaceNotes(lost.get(0), "paper", after);
+        forceAndReturn();
+
+        assertThat(notesOf("paper")).isEqualTo(before);
+        assertThat(obstacleAfterAWhile()).contains(REPORT);
+        replaceNotes(survivor, "paper", after);
+        assertThat(obstacleAfterAWhile()).isEmpty();
+    }
+
+    @Test
+    void missedTagsOfALogAreReportedAlthoughItHasAllLines() {
+        append(survivor, "line");
+        leaveSurvivorBehind();
+        replaceNotes(lost.get(0), "log", Notes.NONE.with(S3Notes.TAGS, "{\"a\":\"b\"}"));
+        force();
+        append(survivor, "later");
+        comeBack();
+
+        assertThat(obstacleAfterAWhile()).contains(REPORT);
+    }
+
+    @Test
+    void notesAndSettingsThatTheClusterHasChangedItselfAreNotReported() {
+        world.put(survivor, "paper", "content");
+        replaceNotes(survivor, "paper", Notes.NONE.with("state", "old"));
+        changeBucket(survivor, now -> now.withNote("state", "old"));
+        leaveSurvivorBehind();
+        force();
+        for (int i = 0; i < 20; i++) {
+            String state = "new " + i;
+            replaceNotes(survivor, "paper", Notes.NONE.with("state", state));
+            changeBucket(survivor, now -> now.withNote("state", state));
+        }
+        comeBack();
+
+        assertThat(obstacleAfterAWhile()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aMissedChangeOfABucketIsReportedUntilItIsMadeAgain(boolean isOfNote) {
+        UnaryOperator<BucketSettings> change = now -> isOfNote
+                ? now.withNote("owner", "ada")
+                : now.withVersioning(Versioning.ON).withHolds();
+        leaveSurvivorBehind();
+        changeBucket(lost.get(0), change);
+        forceAndReturn();
+
+        assertThat(obstacleAfterAWhile()).contains(REPORT);
+        changeBucket(survivor, change);
+        assertThat(obstacleAfterAWhile()).isEmpty();
+    }
+
+    @Test
+    void aMissedBucketIsReportedUntilItIsCreatedAgain() {
+        leaveSurvivorBehind();
+        world.await(lost.get(0).cluster().createBucketAsync("missed"));
+        forceAndReturn();
+
+        assertThat(obstacleAfterAWhile()).contains(REPORT);
+        world.await(survivor.cluster().createBucketAsync("missed"));
+        assertThat(obstacleAfterAWhile()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {20, 60, 200})
+    void aRewrittenFileIsNotReportedWhileItsOwnersRememberTheWrite(int times) {
+        world.put(survivor, "heartbeat", "first");
+        leaveSurvivorBehind();
+        force();
+        for (int i = 0; i < times; i++) {
+            world.put(survivor, "heartbeat", "state " + i);
+        }
+        comeBack();
+
+        assertThat(obstacleAfterAWhile()).isEmpty();
+    }
+
+    @Test
+    void theLogOfTheNodeNamesWhatTheClusterMayLack() {
+        leaveSurvivorBehind();
+        world.put(lost.get(0), "a missed file", "content");
+        world.await(lost.get(0).cluster().createBucketAsync("missed"));
+        Logger logger = (Logger) LoggerFactory.getLogger(SetAsideFiles.class);
+        Level before = logger.getLevel();
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.start();
+        logger.setLevel(Level.WARN);
+        logger.addAppender(lines);
+        try {
+            forceAndReturn();
+            assertThat(obstacleAfterAWhile()).contains(REPORT).doesNotContain("a missed file");
+        } finally {
+            logger.detachAppender(lines);
+            logger.setLevel(before);
+        }
+
+        assertThat(lines.list)
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .anySatisfy(line -> assertThat(line).contains("files/a missed file", "the settings of bucket missed"));
     }
 
     @Test
@@ -237,6 +431,34 @@ class SetAsideStoriesTest {
 
         assertThat(asideOnFirst.keySet()).anyMatch(key -> key.key().equals("log"));
         assertThat(obstacleAfterAWhile()).isEmpty();
+    }
+
+    /** Replaces the cluster by one of this format level, whose nodes have encryption keys. */
+    private void beginAt(int level) {
+        world = new ClustersApart(1, List.of(3), Duration.ofMinutes(2), node -> new Release("test", 1, level));
+        survivor = world.nodes.get(2);
+        lost = List.copyOf(world.nodes.subList(0, 2));
+        for (WholeNode node : world.nodes) {
+            node.crash();
+            node.hasKeys = true;
+            node.start();
+        }
+        world.until(() -> world.nodes.stream().allMatch(WholeNode::isServing));
+        world.pass(Duration.ofSeconds(20));
+    }
+
+    private void changeBucket(WholeNode through, UnaryOperator<BucketSettings> change) {
+        world.await(through.cluster().changeBucketAsync(World.BUCKET, change));
+    }
+
+    private Notes notesOf(String key) {
+        return world.await(files(survivor).headAsync(key, GetOptions.defaults()))
+                .notes();
+    }
+
+    private void replaceNotes(WholeNode through, String key, Notes notes) {
+        FileInfo file = world.await(files(through).headAsync(key, GetOptions.defaults()));
+        world.await(files(through).versions().replaceNotesAsync(file, notes, true));
     }
 
     /** Returns the node that has replaced the first one. */

@@ -137,6 +137,11 @@ public record RegisterValue(
         return new PastWrite(id, time);
     }
 
+    /** Whether the owner of this row remembers this write with its time. An owner remembers more writes than a value names. */
+    public boolean isRememberedBy(RegisterRow row) {
+        return WriteHistory.decode(row.memory()).writes().contains(asPastWrite());
+    }
+
     /** Whether this value was built on that write, as far as the ancestors tell. If so, that write has happened. */
     public boolean descendsFrom(VersionId write) {
         return ancestors.stream().anyMatch(ancestor -> ancestor.id().equals(write));
