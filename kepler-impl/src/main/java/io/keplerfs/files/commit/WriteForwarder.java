@@ -77,6 +77,9 @@ public final class WriteForwarder implements Rivals {
             Request request, Function<CommitRequest, CompletableFuture<CommitOutcome>> commit) {
         clock.observe(request.ballotTime());
         boolean busy = node.registers().isBusy(request.write().key());
+        if (busy) {
+            met(request.write().key());
+        }
         return commit.apply(request.write())
                 .exceptionally(bug -> new Failed(new ChangeResult.Indeterminate(bug.toString())))
                 .thenApply(outcome ->
@@ -137,6 +140,11 @@ public final class WriteForwarder implements Rivals {
                 : owners.stream()
                         .filter(owner -> node.rpc().reachable(owner) && !avoided.contains(owner))
                         .findFirst();
+    }
+
+    /** Whether there has been a recent sign that another node writes the key too. */
+    public boolean isContended(RegisterKey key) {
+        return contended.containsKey(key);
     }
 
     @Override

@@ -7,12 +7,15 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.AsyncAppends;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.register.value.SeenWrites;
 import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.PutContent;
 import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.context.UploadSource;
 import io.keplerfs.spi.RegisterKey;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -22,6 +25,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Admits the appends of this node, and lets those of one file take turns. {@link Append} runs one of them. Thread-safe. */
 public final class FileAppender {
+    /** On average, while another node writes the file too. */
+    private static final int TURNS_PER_GAP = 16;
+
+    /** A slower append needs this long to lose its present attempt and to win the next one. */
+    private static final int GAP_IN_TURNS = 4;
+
+    private static final Duration LONGEST_GAP = Duration.ofMillis(250);
+
     private final FilePut put;
     private final FileJoiner joiner;
 
@@ -91,11 +102,37 @@ public final class FileAppender {
         Queue mine = new Queue(ended, seenBy(queues.get(target.register())));
         Queue before = queues.put(target.register(), mine);
         CompletableFuture<?> turn = before == null ? completedFuture(true) : before.end;
+        Loop loop = put.node().loop();
+        Runnable end = () -> {
+            queues.remove(target.register(), mine);
+            ended.complete(true);
+        };
         return turn.thenComposeAsync(
-                        begun -> commit.apply(mine.seen), put.node().loop()::execute)
-                .whenComplete((file, failure) -> {
-                    queues.remove(target.register(), mine);
-                    ended.complete(true);
-                });
+                begun -> {
+                    long beganNanos = loop.nanoTime();
+                    return Futures.start(() -> commit.apply(mine.seen))
+                            .whenComplete((file, failure) -> endTurn(target.register(), beganNanos, end));
+                },
+                loop::execute);
+    }
+
+    /**
+     * An append wins only if nobody commits between its read and its own commit. So a node with quick appends would starve the slower
+     * append of another node, unless it leaves a gap from time to time.
+     */
+    private void endTurn(RegisterKey register, long beganNanos, Runnable end) {
+        Loop loop = put.node().loop();
+        if (!put.committer().forwarder().isContended(register)) {
+            end.run();
+            return;
+        }
+        long gapNanos = Math.min(GAP_IN_TURNS * (loop.nanoTime() - beganNanos), LONGEST_GAP.toNanos());
+        loop.execute(() -> {
+            if (loop.random().nextInt(TURNS_PER_GAP) == 0) {
+                loop.schedule(Duration.ofNanos(gapNanos), end);
+            } else {
+                end.run();
+            }
+        });
     }
 }

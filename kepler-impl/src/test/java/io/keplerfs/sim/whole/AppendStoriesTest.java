@@ -232,6 +232,15 @@ class AppendStoriesTest {
                 .isLessThan((encrypts && oldBytes == 0 ? 600 : 300) + 2 * lines.get());
     }
 
+    /** Whether an append wins a race by luck depends on the seed. */
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void aLargeAppendNeedsNoLuckToWin(int seed) {
+        cluster = new ClustersApart(seed, List.of(3));
+
+        aLargeAppendIsNotStarvedAndIsStoredAgainOnlyForAnotherDataKey(true, 0);
+    }
+
     private CompletableFuture<?> appendWhile(AtomicBoolean goesOn, AtomicInteger lines) {
         return send(1, bytes(LINE), PutOptions.defaults()).thenCompose(file -> {
             lines.incrementAndGet();
