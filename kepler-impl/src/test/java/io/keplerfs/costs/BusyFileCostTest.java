@@ -121,9 +121,10 @@ class BusyFileCostTest {
                 0);
     }
 
-    @Test
-    void aPutOnAnyVersionCostsOneAcceptAlthoughManyWait() {
-        assertCosts(requests(32, () -> bucket.putAsync(KEY, oneByte(), withId().withIfPresent())), 0);
+    @ParameterizedTest
+    @ValueSource(ints = {1, 32})
+    void aPutOnAnyVersionCostsOneAcceptHoweverManyWait(int callers) {
+        assertCosts(requests(callers, () -> bucket.putAsync(KEY, oneByte(), withId().withIfPresent())), 0);
     }
 
     @Test

@@ -182,10 +182,11 @@ record AtMostOnce(Write write, List<Attempt> attempts, int sends, Findings findi
 
     /**
      * Whether this write can be among those that were forgotten. Their {@link RegisterValue.PastWrite#latestTime} is not below
-     * the first ballot they were sent with, nor below the time in their ids.
+     * the first ballot they were sent with, nor below the time in their ids. The id tells more if the ballot is that of a
+     * {@link PromiseCache cached promise}, which can be older than many writes of other nodes.
      */
     private boolean isForgotten(long forgottenUpTo) {
-        return forgottenUpTo > 0 && forgottenUpTo >= firstSent();
+        return forgottenUpTo > 0 && forgottenUpTo >= write.timeOfId && forgottenUpTo >= firstSent();
     }
 
     /** Since when an owner may have accepted this write. Of attempts through other nodes, only the id tells the time. */

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * <pre>
  * v  has the value    r  has it, and remembers the write    f  has it, and has forgotten writes up to time 50
  * o  has an older value                                     -  has not answered
+ * e  has the value, and has forgotten writes up to time 40
  * </pre>
  */
 class AtMostOnceTest {
@@ -94,6 +95,13 @@ class AtMostOnceTest {
         assertThat(step.findings().doubtSince()).isEqualTo(expected == Verdict.OVER ? 99 : AtMostOnce.NEVER);
     }
 
+    /** The ballot of the promise has the time 20. */
+    @ParameterizedTest
+    @CsvSource({"eee, OVER", "ree, OVER", "rre, UNKNOWN", "ffe, UNKNOWN"})
+    void anAttemptOnACachedPromiseIsNoForgottenWriteFromBeforeItsId(String owners, Verdict expected) {
+        assertThat(judge("sent cached", "60", owners).verdict()).isEqualTo(expected);
+    }
+
     @ParameterizedTest
     @CsvSource({
         "sent unconditional, 60!, rr-, HAPPENED",
@@ -120,7 +128,12 @@ class AtMostOnceTest {
                 answers.put(
                         NODES.get(i),
                         new Promised(
-                                ballot(held.time()), true, held.encode(), owner == 'r', owner == 'f' ? WRITE : 0, 0));
+                                ballot(held.time()),
+                                true,
+                                held.encode(),
+                                owner == 'r',
+                                owner == 'f' ? WRITE : owner == 'e' ? 40 : 0,
+                                0));
             }
         }
         Promises promises = new Promises(OWNERS, answers);
@@ -128,7 +141,8 @@ class AtMostOnceTest {
                 new AtMostOnce.Write(
                         id(WRITE), WRITE, is.contains("unconditional"), is.contains("retry"), is.contains("withdrawn")),
                 is.contains("sent")
-                        ? List.of(new AtMostOnce.Attempt(ballot(WRITE), OWNERS, is.contains("chosen"), 65))
+                        ? List.of(new AtMostOnce.Attempt(
+                                ballot(is.contains("cached") ? 20 : WRITE), OWNERS, is.contains("chosen"), 65))
                         : List.of(),
                 is.contains("twice") ? 2 : 1,
                 AtMostOnce.Findings.NONE);
