@@ -7,6 +7,7 @@ import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.Piece;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.wire.FormatLevel;
@@ -99,6 +100,21 @@ class RepeatedRequestsTest {
 
     private String content() {
         return new String(cluster.get(3, KEY), UTF_8);
+    }
+
+    private CompletableFuture<FileInfo> putThroughSecond(String text, PutOptions options) {
+        return cluster.putLater(2, KEY, text.getBytes(UTF_8), options);
+    }
+
+    /** Leaves the second node with a cached promise that is older than all writes that the owners remember. */
+    private FileInfo outdateCachedPromise() {
+        FileInfo first = cluster.await(putThroughSecond("a", firstAttempt().withIfAbsent()));
+        cluster.pass(Duration.ofMillis(1100));
+        FileInfo own = cluster.await(putThroughSecond("b", firstAttempt().withIfMatch(first.etag())));
+        for (int count = 0; count < MANY; count++) {
+            cluster.await(cluster.putLater(1, KEY, new byte[1], PutOptions.defaults()));
+        }
+        return own;
     }
 
     /** Any other failure would tell the caller that nothing has happened. */
@@ -368,6 +384,14 @@ class RepeatedRequestsTest {
         assertThat(content()).isEqualTo(before);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void suchAWriteAlsoHappensOnceAtALevelThatMarksNoUnconditionalPut(boolean appends) {
+        cluster = new VirtualCluster(3, FormatLevel.ONE);
+
+        aWriteWithAnIdFromAClockThatIsAheadHappensOnce(appends, true, 500);
+    }
+
     @Test
     void aRepeatedJoinOfAFileWithItselfHappensOnce() {
         put("a;");
@@ -379,5 +403,22 @@ class RepeatedRequestsTest {
         cluster.await(cluster.node(1).bucket().joinAsync(KEY, List.of(whole, whole), options));
 
         assertThat(content()).isEqualTo("a;a;.");
+    }
+
+    @Test
+    void aFirstAttemptOnAnOutdatedPromiseHappens() {
+        outdateCachedPromise();
+
+        cluster.await(putThroughSecond("c", firstAttempt().withIfPresent()));
+
+        assertThat(content()).isEqualTo("c");
+    }
+
+    @Test
+    void aFirstAttemptOnAnOutdatedPromiseLearnsThatItsConditionFails() {
+        FileInfo replaced = outdateCachedPromise();
+
+        assertThat(cluster.failureOf(putThroughSecond("c", firstAttempt().withIfMatch(replaced.etag()))))
+                .isInstanceOf(PreconditionFailedException.class);
     }
 }

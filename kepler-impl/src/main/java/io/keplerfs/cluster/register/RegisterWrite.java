@@ -258,7 +258,7 @@ final class RegisterWrite {
                 : !promiseCache.rulesOut(
                         task.key(),
                         task.write(),
-                        current,
+                        current.asProofAt(level()),
                         acceptors.loop().time().millis());
     }
 
@@ -472,7 +472,8 @@ final class RegisterWrite {
         sends++;
         Ballot next = nextBallotToPromise(ballot);
         Consumer<Round> won = round -> {
-            if (!next.isZero()) {
+            // The next writes of a contended key go to another node, whose ballots end this promise.
+            if (!next.isZero() && !task.isBetterElsewhere()) {
                 promiseCache.put(
                         task.key(),
                         new PromiseCache.Promise(

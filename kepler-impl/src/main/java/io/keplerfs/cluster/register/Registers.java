@@ -164,7 +164,8 @@ public final class Registers {
      */
     public CompletableFuture<Recollection> recall(
             RegisterKey key, VersionId write, RegisterValue current, Duration timeout) {
-        if (current.names(write) || current.rulesOut(write, loop.time().millis())) {
+        RegisterValue proof = current.asProofAt(acceptors.ownerLookup().level());
+        if (current.names(write) || proof.rulesOut(write, loop.time().millis())) {
             return completedFuture(current.names(write) ? Recollection.REMEMBERED : Recollection.NONE);
         }
         return recall(key, write, timeout);

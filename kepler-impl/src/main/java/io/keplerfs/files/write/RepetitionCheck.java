@@ -53,7 +53,10 @@ final class RepetitionCheck {
         }
         boolean isRuledOut = current.namesAllSince(checkedUpTo + 1)
                 || seen.rulesOutSince(write, checkedUpTo + 1, current)
-                || seen.rulesOut(write, current, node.loop().time().millis());
+                || seen.rulesOut(
+                        write,
+                        current.asProofAt(node.views().level()),
+                        node.loop().time().millis());
         return (isRuledOut
                         ? completedFuture(Recollection.NONE)
                         : node.registers().recall(register, write, current, timeout))
