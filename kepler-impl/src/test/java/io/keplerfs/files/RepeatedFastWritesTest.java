@@ -16,6 +16,7 @@ import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
 import java.time.Duration;
 import java.util.List;
+import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -213,5 +214,52 @@ class RepeatedFastWritesTest {
         pass(30_000);
 
         assertEndsAs("v40");
+    }
+
+    /** The owners have never seen the first attempt, and the restart has cleared the node's memory of it. */
+    @ParameterizedTest
+    @EnumSource(
+            value = Durability.class,
+            names = {"FAST", "QUORUM"})
+    void aRepetitionAfterARestartGivesWayToTheWriteThatReplacedIt(Durability durability) {
+        cluster = new VirtualCluster(NODES, FormatLevel.NEWEST);
+        holdUpQueue(1);
+        VersionId id = newId(Id.ON_TIME);
+        writeFast(1, id, false);
+        pass(30);
+        put(1, "B", PutOptions.defaults().withDurability(durability));
+        pass(3_000);
+        cluster.node(1).restart();
+        pass(3_000);
+
+        writeFast(1, id, false);
+
+        assertEndsAs("B", id);
+    }
+
+    /** A write with a lagging id leaves the one before it pending, and a third can replace it during its delivery. */
+    @Test
+    void consecutiveWritesThroughOneNodeLeaveNoConflict() {
+        cluster = new VirtualCluster(NODES, FormatLevel.NEWEST);
+        Random random = new Random(1);
+        for (int round = 0; round < 300; round++) {
+            int node = 1 + random.nextInt(NODES);
+            key = "file " + round;
+            put(node, "first", PutOptions.defaults());
+            pass(500);
+            for (int write = 0; write < 3; write++) {
+                long made = cluster.node(node).process.time().millis() - 300L * random.nextInt(2);
+                put(node, "write " + write, FAST.withVersion(VersionId.notBefore(made, ++ids)));
+                pass(random.nextInt(2));
+            }
+        }
+
+        pass(5_000);
+        for (int round = 0; round < 300; round++) {
+            assertThat(cluster.get(3, "file " + round)).asString(UTF_8).isEqualTo("write 2");
+        }
+        assertThat(cluster.await(cluster.node(3).bucket().conflicts().listPageAsync(ListOptions.prefix("")))
+                        .conflicts())
+                .isEmpty();
     }
 }

@@ -58,9 +58,12 @@ record FastWriteAncestors(Loop loop, SeenVersions seen) {
         if (!shown.isNone()) {
             versions.add(shown.asPastWrite());
         }
-        if (CurrentVersionReader.pendingWrite(tables, key, shown.id()).isPresent()) {
+        // During a delivery, the register can show the write already. Only its pending row names the writes that wait
+        // behind it.
+        CurrentVersionReader.pendingWrite(tables, key, shown.id()).ifPresent(pending -> {
+            versions.addAll(RegisterValue.decode(pending.value()).ancestors());
             versions.addAll(shown.ancestors());
-        }
+        });
         seen.of(key).ifPresent(versions::add);
         versions.removeIf(version -> version.millis() > latestMillis);
         List<RegisterValue.PastWrite> known = new ArrayList<>(versions);

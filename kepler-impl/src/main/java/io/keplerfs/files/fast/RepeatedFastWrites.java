@@ -16,7 +16,10 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Keeps a fast write from happening twice. A proxy can repeat a request through any node, and that node answers before it asks anybody. So
@@ -24,7 +27,7 @@ import java.util.concurrent.CompletableFuture;
  * writes of its age. Only then are they asked again. Thread-safe.
  */
 final class RepeatedFastWrites {
-    /** A write that is forgotten here is still known to the owners. */
+    /** A write that is forgotten here is still known to the owners, unless a later write replaced it before its delivery. */
     private static final int MOST_WRITES = 10_000;
 
     private enum State {
@@ -43,17 +46,28 @@ final class RepeatedFastWrites {
             .<Map.Entry<RegisterKey, VersionId>, State>build()
             .asMap();
 
+    /** The pending writes whose ids are from before this node's start. An earlier run may have taken them and seen them replaced. */
+    private final Set<Map.Entry<RegisterKey, VersionId>> olderThanMemory = ConcurrentHashMap.newKeySet();
+
+    private final long startNanos;
+
     RepeatedFastWrites(Loop loop, Registers registers) {
+        this.startNanos = loop.nanoTime();
         this.loop = loop;
         this.registers = registers;
     }
 
     void noteFirstAttempt(RegisterKey key, VersionId write) {
         states.put(Map.entry(key, write), State.UNSENT);
+        long startMillis = loop.time().millis() - TimeUnit.NANOSECONDS.toMillis(loop.nanoTime() - startNanos);
+        if (write.notBeforeMillis().orElse(startMillis) < startMillis) {
+            olderThanMemory.add(Map.entry(key, write));
+        }
     }
 
     void noteEnded(PendingWriteRow pending) {
         states.put(nameOf(pending), State.ENDED);
+        olderThanMemory.remove(nameOf(pending));
     }
 
     boolean hasEnded(RegisterKey key, VersionId write) {
@@ -82,6 +96,8 @@ final class RepeatedFastWrites {
         };
         if (isNew(pending)) {
             return repeat(pending, asNew, terms);
+        } else if (olderThanMemory.contains(nameOf(pending))) {
+            return askOwners(pending, change, asNew, terms);
         }
         Deadline deadline = Deadline.after(loop, terms.timeout());
         return registers
@@ -99,7 +115,7 @@ final class RepeatedFastWrites {
     private CompletableFuture<Optional<ChangeResult>> askOwners(
             PendingWriteRow pending, ChangeFunction change, ChangeFunction asNew, Terms terms) {
         return registers.recall(pending.key(), pending.id(), terms.timeout()).thenCompose(known -> {
-            if (known == Registers.Recollection.NONE) {
+            if (known == Registers.Recollection.NONE && !olderThanMemory.contains(nameOf(pending))) {
                 return repeat(pending, asNew, terms);
             } else if (known == Registers.Recollection.REMEMBERED && states.get(nameOf(pending)) == State.UNSENT) {
                 return completedFuture(Optional.empty());
