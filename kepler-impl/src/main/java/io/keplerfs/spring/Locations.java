@@ -28,6 +28,8 @@ final class Locations {
             "org.springframework.boot.",
             "org.springframework.context.",
             "org.springframework.core.",
+            "org.springframework.jdbc.",
+            "org.springframework.orm.",
             "org.springframework.security.",
             "org.springframework.web.reactive.config.",
             "org.springframework.web.reactive.resource.",

@@ -211,13 +211,14 @@ class LiteralNamesTest {
                         }));
     }
 
-    /** The classes of Spring MVC and WebFlux are not on the class path. They add a slash to each location. */
+    /** These classes are not on the class path. Spring MVC and WebFlux add a slash to each location. */
     @Test
-    void theLocationsOfStaticResourcesAreSettings() {
+    void theLocationsOfStaticResourcesAndScriptsAreSettings() {
         assertThat(List.of(
                         "org.springframework.web.servlet.resource.ResourceHttpRequestHandler",
                         "org.springframework.web.reactive.resource.ResourceWebHandler",
                         "org.springframework.web.reactive.config.ResourceHandlerRegistration",
+                        "org.springframework.jdbc.config.SortedResourcesFactoryBean",
                         "org.springframework.boot.autoconfigure.web.servlet.WebMvcAutoConfiguration"))
                 .allMatch(Locations::readsSettings);
         with(Map.of()).run(context -> {
