@@ -1,12 +1,14 @@
 package io.keplerfs.history;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.Deque;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
+import java.util.function.Consumer;
 
 /**
  * Searches for an order of the operations on one object that explains what every caller saw. The order must respect real time:
@@ -37,22 +39,35 @@ public final class Linearizability {
         for (int i = 0; i < ordered.size(); i++) {
             required.set(i, ordered.get(i).certain());
         }
-        Set<Visited<S>> seen = new HashSet<>();
+        Map<Visited<S>, List<BitSet>> seen = new HashMap<>();
         Deque<Visited<S>> open = new ArrayDeque<>(List.of(new Visited<>(new BitSet(), initial)));
-        while (!open.isEmpty()) {
+        for (int states = 0; !open.isEmpty(); states++) {
             Visited<S> at = open.pop();
             if (includes(at.done(), required)) {
                 return true;
-            }
-            if (seen.add(at)) {
-                pushNext(at, ordered, required, open);
-            }
-            if (seen.size() > MAX_STATES) {
+            } else if (states > MAX_STATES) {
                 throw new IllegalStateException("undecided after " + MAX_STATES + " states of " + operations.size()
                         + " operations: record fewer of them on one object");
             }
+            forEachNext(at, ordered, required, next -> {
+                if (isNew(next, required, seen)) {
+                    open.push(next);
+                }
+            });
         }
         return false;
+    }
+
+    /**
+     * A state is not new if the search has reached it with the same certain operations, and with only some of its uncertain ones.
+     *
+     * @param seen all operations that were done, by the certain ones among them and the state
+     */
+    private static <S> boolean isNew(Visited<S> at, BitSet required, Map<Visited<S>, List<BitSet>> seen) {
+        BitSet certain = (BitSet) at.done().clone();
+        certain.and(required);
+        List<BitSet> ways = seen.computeIfAbsent(new Visited<>(certain, at.state()), first -> new ArrayList<>(1));
+        return ways.stream().noneMatch(way -> includes(at.done(), way)) && ways.add(at.done());
     }
 
     private static boolean includes(BitSet all, BitSet some) {
@@ -62,8 +77,8 @@ public final class Linearizability {
     }
 
     /** Tries certain operations first and later ones last, because the real order is mostly close to that of the calls. */
-    private static <S> void pushNext(
-            Visited<S> at, List<Operation<S>> ordered, BitSet required, Deque<Visited<S>> open) {
+    private static <S> void forEachNext(
+            Visited<S> at, List<Operation<S>> ordered, BitSet required, Consumer<Visited<S>> next) {
         int end = candidates(at.done(), ordered, required);
         for (boolean certain : new boolean[] {false, true}) {
             for (int i = end - 1; i >= 0; i--) {
@@ -72,7 +87,7 @@ public final class Linearizability {
                     if (state != null) {
                         BitSet done = (BitSet) at.done().clone();
                         done.set(i);
-                        open.push(new Visited<>(done, state));
+                        next.accept(new Visited<>(done, state));
                     }
                 }
             }
