@@ -2,13 +2,9 @@ package io.keplerfs.sim.paths;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
-import io.keplerfs.BucketInfo;
 import io.keplerfs.DeleteOptions;
-import io.keplerfs.DeleteResult;
 import io.keplerfs.Deletion;
-import io.keplerfs.ExpiryRule;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
 import io.keplerfs.GetOptions;
@@ -17,29 +13,20 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.Quota;
-import io.keplerfs.base.expiry.LifecycleTime;
-import io.keplerfs.files.expiry.LifecycleRounds;
-import io.keplerfs.files.expiry.RuleSource;
 import io.keplerfs.files.expiry.WriteTimes;
-import io.keplerfs.nio.Intercepted;
+import io.keplerfs.sim.EarlyExpiry;
 import io.keplerfs.sim.paths.Call.Kind;
 import io.keplerfs.sim.paths.Call.Outcome;
-import io.keplerfs.text.ExpiryNote;
 import io.keplerfs.text.ReservedKeys;
 import java.io.IOException;
-import java.lang.reflect.InvocationTargetException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.BiFunction;
 
 /** Changes the keys of a round past the file system, as other programs and the cluster itself do. */
 final class BucketCaller extends Caller {
-    private static final Duration EXPIRES_AFTER = Duration.ofMinutes(1);
-
     enum Job {
         PUT,
         DELETE,
@@ -160,55 +147,23 @@ final class BucketCaller extends Caller {
         }
     }
 
-    /** Runs the production code of a round of expiry, at a time at which all keys of this directory are old. */
     private void expire() throws KeplerException {
         Optional<WriteTimes> times = process.connection.times();
-        if (times.isEmpty()) {
-            return;
-        }
-        BucketInfo ruled = cluster.changeBucket(
-                bucket.name(),
-                old -> old.withExpiryRules(List.of(ExpiryRule.files(keyOf(""), EXPIRES_AFTER)))
-                        .withoutNote(ExpiryNote.ROUND));
-        Intercepted recorder =
-                (method, arguments, call) -> method.equals("deleteBatch") ? expire((List<?>) arguments[0]) : call.run();
-        KeplerCluster recorded = Reflection.newProxy(KeplerCluster.class, (self, method, arguments) -> {
-            try {
-                return method.getName().equals("bucket") ? recorder.wrap(bucket) : method.invoke(cluster, arguments);
-            } catch (InvocationTargetException failure) {
-                throw Objects.requireNonNull(failure.getCause());
-            }
-        });
-        Duration age = EXPIRES_AFTER.multipliedBy(2);
-        WriteTimes later = Reflection.newProxy(
-                WriteTimes.class,
-                (self, method, arguments) -> method.getName().equals("now")
-                        ? times.get()
-                                .now()
-                                .thenApply(now ->
-                                        new LifecycleTime(now.wall().plus(age), now.clusterMillis() + age.toMillis()))
-                        : method.invoke(times.get(), arguments));
-        try (LifecycleRounds rounds = new LifecycleRounds(recorded, new RuleSource.OfBucket(), later, Thread::new)) {
-            rounds.walkIfDue(ruled);
+        if (times.isPresent()) {
+            EarlyExpiry.round(cluster, times.get(), bucket, keyOf(""), this::expire);
         }
     }
 
     /** The model has no rule that lets a directory expire. So the next caller that misses one is a violation. */
-    private List<DeleteResult> expire(List<?> deletions) {
-        List<DeleteResult> results = new ArrayList<>();
-        for (Object one : deletions) {
-            Deletion deletion = (Deletion) one;
-            String name = deletion.key().substring(keyOf("").length());
-            boolean isFile = Round.FILES.contains(name);
-            ifCarriedOut(
-                    Kind.REMOVES_DIRECTORY,
-                    name,
-                    "expire /" + name,
-                    (model, call) -> isFile ? model.deleteKey(call) : List.of(),
-                    () -> bucket.delete(deletion.key(), deletion.options()));
-            results.add(DeleteResult.failed(deletion, new PreconditionFailedException("the history has the result")));
-        }
-        return results;
+    private void expire(Deletion deletion) {
+        String name = deletion.key().substring(keyOf("").length());
+        boolean isFile = Round.FILES.contains(name);
+        ifCarriedOut(
+                Kind.REMOVES_DIRECTORY,
+                name,
+                "expire /" + name,
+                (model, call) -> isFile ? model.deleteKey(call) : List.of(),
+                () -> bucket.delete(deletion.key(), deletion.options()));
     }
 
     private void fill() throws KeplerException {
