@@ -13,7 +13,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Runs the {@link AppendWorkload} beside faults and orders, and proves that it finds planted bugs. */
+/** Runs the appends of the pool beside faults and orders, and proves that it finds planted bugs. */
 @Tag("long")
 @Tag("busy")
 @Isolated
@@ -45,7 +45,7 @@ class AppendSimulationTest {
         plan.cleansUp = names.contains("clean-up");
         plan.faultMillis = 4_000;
 
-        assertThat(Simulation.check(plan).world.counts.get("APPEND DONE")).isGreaterThan(5);
+        assertThat(Simulation.check(plan).world.counts.get("pool APPEND DONE")).isGreaterThan(5);
     }
 
     @ParameterizedTest
@@ -68,7 +68,7 @@ class AppendSimulationTest {
 
     private static Plan quiet(long seed) {
         Plan plan = Plan.quiet(seed).nodes(3).with(Feature.APPENDS);
-        plan.callMillis = 5_000;
+        plan.callMillis = 400;
         return plan;
     }
 }

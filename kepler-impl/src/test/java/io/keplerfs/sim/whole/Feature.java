@@ -33,8 +33,8 @@ enum Feature {
     CHUNK_COMPRESSION,
     /** The cluster begins with an earlier release, and so at a lower format level. */
     OLD_RELEASE,
-    /** Nodes that append to the same logs. */
-    APPENDS(AppendWorkload::new),
+    /** Appends to the files of the pool, in half of the plans also without rest. */
+    APPENDS,
     // No plan chooses the following ones. A run reaches them if its thresholds are low.
     BACKLOG,
     MEDIUM_FILES,
@@ -56,7 +56,7 @@ enum Feature {
 
     /** Whether its workload blocks in threads, and takes longer than the rest of a run. Half as many plans have it. */
     boolean isSlow() {
-        return workload != null && this != EXPIRY && this != SETTINGS && this != APPENDS;
+        return workload != null && this != EXPIRY && this != SETTINGS;
     }
 
     boolean comesFromThresholds() {

@@ -18,7 +18,6 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Piece;
-import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.CompletionFailures;
@@ -30,9 +29,6 @@ import io.keplerfs.sim.whole.KeyHistory.Result;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
-import java.io.InputStream;
-import java.io.PipedInputStream;
-import java.io.SequenceInputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -56,11 +52,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Is the one client of a plan. It writes and reads files through all nodes, and records each call in the {@link KeyHistory} of its key.
- * That history must be linearizable, and serves as the ledger of what must be readable in the end.
+ * Writes and reads files through all nodes, and records each call in the {@link KeyHistory} of its key. That history must be
+ * linearizable, and serves as the ledger of what must be readable in the end. It also sets the pace of the {@link PlannedPool}, which has
+ * the files with many writers.
  *
- * <p>Most files are written once with bytes of their own, so that no put mends the loss of another one. A few keys have many writers,
- * and share their chunks. A key belongs to the cluster in which it was first written, and rests from the end of that cluster.
+ * <p>Most of its own files are written once with bytes of their own, so that no put mends the loss of another one. A key belongs to the
+ * cluster in which it was first written, and rests from the end of that cluster.
  */
 final class FileWorkload implements Workload {
     private static final int MOST_OPEN = 12;
@@ -80,7 +77,6 @@ final class FileWorkload implements Workload {
     private final List<Call> writes = new ArrayList<>();
 
     private int open;
-    private long token;
     /** Whether the last checks have begun, before which a lost bucket is created again. */
     private boolean hasBucket;
 
@@ -139,13 +135,12 @@ final class FileWorkload implements Workload {
         switch (world.random.nextInt(20)) {
             case 0 -> list(node);
             case 1, 2 -> anyFile(node, file -> !file.isFull()).ifPresent(file -> get(node, file));
-            case 3, 4, 5 -> get(node, shared("key", 2, node));
-            case 6 -> delete(node, shared("key", 2, node), 0);
-            case 7 -> putBrokenStream(node, shared("key", 2, node));
-            case 8, 9 -> put(node, shared("key", 2, node));
-            case 10, 11, 12 -> withFeature(Feature.CONDITIONS, node, () -> putIf(node));
-            case 13, 14, 15 -> withFeature(Feature.FAST_WRITES, node, () -> world.oneIn(3) ? rival(node) : fast(node));
-            case 16 -> withFeature(Feature.PARTS, node, () -> putInParts(node, anyKey(node)));
+            case 3, 4, 5, 6, 7 -> run.pool.meet(node);
+            case 8, 9, 10, 11, 12 -> {
+                // A meeting makes several calls.
+            }
+            case 13, 14, 15 -> withFeature(Feature.FAST_WRITES, node, () -> fast(node));
+            case 16 -> withFeature(Feature.PARTS, node, () -> putInParts(node, newKey("once", node)));
             case 17 -> withFeature(Feature.COPIES, node, () -> copy(node));
             default -> putOnce(node);
         }
@@ -164,7 +159,7 @@ final class FileWorkload implements Workload {
         if (run.areApart() && world.oneIn(2)) {
             KeyHistory file = current.computeIfAbsent("both " + world.random.nextInt(4), role -> newKey("both", node));
             file.hasRivals = true;
-            var unused = world.oneIn(5) ? delete(node, file, 0) : put(node, file);
+            var unused = world.oneIn(5) ? delete(node, file) : put(node, file);
         } else {
             put(node, newKey("once", node));
         }
@@ -184,20 +179,10 @@ final class FileWorkload implements Workload {
         return file;
     }
 
-    private KeyHistory shared(String role, int count, WholeNode node) {
-        return current.compute(
-                role + world.random.nextInt(count) + newHome(node),
-                (same, file) -> file == null || file.isFull() ? newKey(role, node) : file);
-    }
-
-    private KeyHistory anyKey(WholeNode node) {
-        return world.oneIn(3) ? shared("key", 2, node) : newKey("once", node);
-    }
-
     private Optional<KeyHistory> anyFile(WholeNode node, Predicate<KeyHistory> which) {
         List<KeyHistory> files = histories.stream()
                 .filter(file -> file.lastSeen != null && file.home.equals(newHome(node)) && which.test(file))
-                .filter(file -> file.is("once") || file.is("key"))
+                .filter(file -> file.is("once"))
                 .toList();
         return files.isEmpty() ? Optional.empty() : Optional.of(world.anyOf(files));
     }
@@ -211,9 +196,9 @@ final class FileWorkload implements Workload {
         return call;
     }
 
-    private Call beginPut(WholeNode node, KeyHistory file, Kind kind) {
+    private Call beginPut(WholeNode node, KeyHistory file) {
         boolean isUnique = file.is("once") || world.oneIn(3);
-        Call call = begin(node, file, kind, isUnique ? contents.unique(world.random) : contents.draw(world.random));
+        Call call = begin(node, file, Kind.PUT, isUnique ? contents.unique(world.random) : contents.draw(world.random));
         call.isUnique = isUnique;
         return call;
     }
@@ -232,7 +217,7 @@ final class FileWorkload implements Workload {
 
     /** Callers choose every other id: without a time, with the time of their node, or with one that is years ago. */
     private CompletableFuture<?> put(WholeNode node, KeyHistory file) {
-        Call call = beginPut(node, file, Kind.PUT);
+        Call call = beginPut(node, file);
         PutOptions options = options(call);
         long now = node.life().time().millis();
         long bits = world.random.nextLong();
@@ -244,31 +229,6 @@ final class FileWorkload implements Workload {
                     case 2 -> options.withVersion(VersionId.notBefore(now / 2, bits));
                     default -> options;
                 });
-    }
-
-    private CompletableFuture<?> putIf(WholeNode node) {
-        if (world.oneIn(3)) {
-            return fenced(node, shared("lock", 1, node), ++token);
-        }
-        KeyHistory file = shared("key", 2, node);
-        track(on(node, bucket -> bucket.findAsync(file.key)), (found, failure) -> mayFail(file, "a head", failure));
-        FileInfo seen = world.oneIn(3) ? null : file.lastSeen;
-        Call call = beginPut(node, file, seen == null ? Kind.CREATE : Kind.SWAP);
-        call.base = seen == null ? 0 : opOf(seen);
-        return send(
-                call,
-                seen == null ? options(call).withIfAbsent() : options(call).withIfMatch(seen.etag()));
-    }
-
-    /** Some writers have an old token, as if they had paused after they got it. */
-    private CompletableFuture<?> fenced(WholeNode node, KeyHistory file, long newest) {
-        long own = world.oneIn(3) ? Math.max(1, newest - world.random.nextInt(3)) : newest;
-        if (world.oneIn(4)) {
-            return delete(node, file, own);
-        }
-        Call call = beginPut(node, file, Kind.FENCED_PUT);
-        call.token = own;
-        return send(call, options(call).withFencingToken(own));
     }
 
     /** One caller writes this key through one node, so that its last acknowledged write is known. */
@@ -290,19 +250,9 @@ final class FileWorkload implements Workload {
     }
 
     private CompletableFuture<?> putFast(WholeNode node, KeyHistory file) {
-        Call call = beginPut(node, file, Kind.PUT);
+        Call call = beginPut(node, file);
         call.isFast = true;
         return send(call, options(call).withDurability(Durability.FAST));
-    }
-
-    /** Writes a key fast through several nodes, or reads the versions that have lost such a conflict. */
-    private CompletableFuture<?> rival(WholeNode node) {
-        KeyHistory file = shared("rival", 1, node);
-        file.hasRivals = true;
-        if (!world.oneIn(3)) {
-            return world.oneIn(3) ? put(node, file) : putFast(node, file);
-        }
-        return track(losers(node, file), (found, failure) -> mayFail(file, "a read of conflicts", failure));
     }
 
     /** Reads the losing versions of a key, and returns the numbers of their writes. */
@@ -342,14 +292,14 @@ final class FileWorkload implements Workload {
         return written(call, new RandomPartUpload(run, call, options).run());
     }
 
-    /** Copies a version that others may replace meanwhile, as a whole or as two pieces. */
+    /** Copies a file, as a whole or as two pieces. */
     private CompletableFuture<?> copy(WholeNode node) {
         KeyHistory from = anyFile(node, any -> true).orElse(null);
         if (from == null) {
             return completedFuture(null);
         }
         FileInfo source = Objects.requireNonNull(from.lastSeen);
-        Call call = begin(node, anyKey(node), Kind.PUT, writes.get(opOf(source) - 1).content);
+        Call call = begin(node, newKey("once", node), Kind.PUT, writes.get(opOf(source) - 1).content);
         call.file.sources.add(from);
         Piece whole = Piece.of(source);
         List<Piece> pieces = call.content.length > WholeNode.CHUNK && world.oneIn(2)
@@ -367,27 +317,17 @@ final class FileWorkload implements Workload {
                                         : failure)));
     }
 
-    private void putBrokenStream(WholeNode node, KeyHistory file) {
-        // A pipe without a writer fails at its first read.
-        InputStream broken = new SequenceInputStream(
-                new ByteArrayInputStream(new byte[WholeNode.CHUNK * 5 / 2]), new PipedInputStream());
-        track(on(node, bucket -> bucket.putAsync(file.key, broken, PutOptions.defaults())), (info, failure) -> {
-            if (failure == null) {
-                world.violation("an upload that broke off was acknowledged: " + info);
-            }
-        });
-    }
-
-    private CompletableFuture<?> delete(WholeNode node, KeyHistory file, long fence) {
+    private CompletableFuture<?> delete(WholeNode node, KeyHistory file) {
         Call call = begin(node, file, Kind.DELETE, new byte[0]);
-        call.token = fence;
-        DeleteOptions options =
-                fence == 0 ? DeleteOptions.defaults() : DeleteOptions.defaults().withFencingToken(fence);
-        return written(call, on(node, bucket -> bucket.deleteAsync(file.key, options)));
+        return written(call, on(node, bucket -> bucket.deleteAsync(file.key)));
     }
 
     private <T> CompletableFuture<T> on(WholeNode node, Function<Bucket, CompletableFuture<T>> call) {
-        return world.call(node, cluster -> call.apply(cluster.bucket(World.BUCKET)));
+        return on(node, World.BUCKET, call);
+    }
+
+    private <T> CompletableFuture<T> on(WholeNode node, String bucket, Function<Bucket, CompletableFuture<T>> call) {
+        return world.call(node, cluster -> call.apply(cluster.bucket(bucket)));
     }
 
     /** Completes like the call, after the check. */
@@ -412,9 +352,7 @@ final class FileWorkload implements Workload {
     private CompletableFuture<?> written(Call call, CompletableFuture<?> answer) {
         KeyHistory file = call.file;
         return track(answer, (result, failure) -> {
-            Result outcome = resultOf(call, failure);
-            // In the other cluster, a condition does not see a file that has yet to arrive.
-            end(call, outcome == Result.REFUSED && !isAtHome(file.home) ? Result.NOTHING : outcome);
+            end(call, resultOf(call, failure));
             call.wasApart = run.areApart();
             // The call may have taken effect in the other cluster, which has not seen the earlier writes yet.
             file.hasRivals |= !isAtHome(file.home)
@@ -440,8 +378,6 @@ final class FileWorkload implements Workload {
     private Result resultOf(Call call, @Nullable Throwable failure) {
         if (failure == null) {
             return Result.DONE;
-        } else if (failure instanceof PreconditionFailedException) {
-            return Result.REFUSED;
         } else if (failure instanceof UnavailableException
                 || (failure instanceof InvalidRequestException && call.isFast)) {
             return Result.NOTHING;
@@ -697,28 +633,29 @@ final class FileWorkload implements Workload {
     }
 
     private void erase(KeyHistory file) {
-        erase(file.key);
+        erase(World.BUCKET, file.key);
         file.calls.forEach(call -> call.chunks = List.of());
     }
 
     /** Removes a file with all its versions and conflicts. That must work for a damaged one too. */
-    void erase(String key) {
+    void erase(String name, String key) {
         DeleteOptions options = DeleteOptions.defaults();
         AtomicBoolean isRepeated = new AtomicBoolean();
         insist(
                 "a file cannot be deleted: " + key,
                 () -> (isRepeated.getAndSet(true) && run.losses.isUnreadable(key)
-                                ? giveUpMissing(key)
+                                ? giveUpMissing(name, key)
                                 : CompletableFuture.completedFuture(null))
-                        .thenCompose(givenUp -> eraseOnce(key, options)));
+                        .thenCompose(givenUp -> eraseOnce(name, key, options)));
     }
 
     /** Follows the advice of {@code kepler repair missing}, because no listing shows the versions of a lost page. */
-    private CompletableFuture<?> giveUpMissing(String key) {
+    private CompletableFuture<?> giveUpMissing(String name, String key) {
         WholeNode node = world.someNode();
         return world.call(node, cluster -> cluster.admin().repair().missingFilesAsync("", 500))
                 .thenCompose(missing -> on(
                         node,
+                        name,
                         bucket -> collect(
                                 missing.files().stream()
                                         .filter(file -> file.bucket().equals(bucket.name())
@@ -728,9 +665,10 @@ final class FileWorkload implements Workload {
                                 id -> bucket.versions().deleteAsync(key, id, DeleteOptions.defaults()))));
     }
 
-    private CompletableFuture<?> eraseOnce(String key, DeleteOptions options) {
+    private CompletableFuture<?> eraseOnce(String name, String key, DeleteOptions options) {
         return on(
                 world.someNode(),
+                name,
                 bucket -> bucket.deleteAsync(key, options)
                         .thenCompose(
                                 deleted -> bucket.versions().listPageAsync(ListOptions.prefix(key), Optional.empty()))

@@ -20,9 +20,6 @@ final class KeyHistory {
 
     enum Kind {
         PUT,
-        CREATE,
-        SWAP,
-        FENCED_PUT,
         DELETE,
         GET
     }
@@ -30,12 +27,9 @@ final class KeyHistory {
     enum Result {
         OPEN,
         DONE,
-        REFUSED,
         NOTHING,
         MAYBE
     }
-
-    private record State(int op, long token) {}
 
     static final class Call {
         final KeyHistory file;
@@ -45,9 +39,6 @@ final class KeyHistory {
         final Optional<UUID> cluster;
         final byte[] content;
         final long called;
-        long token;
-        /** The write that a swap expects to replace. */
-        int base;
 
         boolean isFast;
         boolean isCopy;
@@ -86,20 +77,18 @@ final class KeyHistory {
 
         /** Whether the call may have changed the key. */
         boolean mayCount() {
-            return changes() && result != Result.REFUSED && result != Result.NOTHING;
+            return changes() && result != Result.NOTHING;
         }
 
         @Override
         public String toString() {
-            return "%s %s%s #%d of %d bytes base=%d token=%d seen=%d %s [%.6f, %s]"
+            return "%s %s%s #%d of %d bytes seen=%d %s [%.6f, %s]"
                     .formatted(
                             through.name(),
                             isFast ? "fast " : isCopy ? "copying " : "",
                             kind,
                             op,
                             content.length,
-                            base,
-                            token,
                             seen,
                             result,
                             called / 1e9,
@@ -138,11 +127,11 @@ final class KeyHistory {
     }
 
     boolean isLinearizable() {
-        List<Operation<State>> operations = new ArrayList<>();
+        List<Operation<Integer>> operations = new ArrayList<>();
         for (Call call : calls) {
             boolean says = call.changes() || call.result == Result.DONE;
             if (says && call.result != Result.NOTHING) {
-                boolean certain = call.result == Result.DONE || call.result == Result.REFUSED;
+                boolean certain = call.result == Result.DONE;
                 operations.add(new Operation<>(
                         call.toString(),
                         call.called,
@@ -151,24 +140,15 @@ final class KeyHistory {
                         state -> after(call, state)));
             }
         }
-        return Linearizability.holds(new State(ABSENT, 0), operations);
+        return Linearizability.holds(ABSENT, operations);
     }
 
-    private static @Nullable State after(Call call, State state) {
-        boolean holds = switch (call.kind) {
-            case PUT, GET -> true;
-            case CREATE -> state.op() == ABSENT;
-            case SWAP -> state.op() == call.base;
-            case FENCED_PUT, DELETE -> state.token() <= call.token;
+    private static @Nullable Integer after(Call call, Integer state) {
+        return switch (call.kind) {
+            case PUT -> call.op;
+            case DELETE -> ABSENT;
+            case GET -> state == call.seen ? state : null;
         };
-        if (call.kind == Kind.GET) {
-            return state.op() == call.seen ? state : null;
-        } else if (call.result == Result.REFUSED) {
-            return holds ? null : state;
-        } else if (!holds) {
-            return null;
-        }
-        return new State(call.kind == Kind.DELETE ? ABSENT : call.op, call.token);
     }
 
     /** Whether a quorum put was acknowledged before this time, and no delete can have followed it. */

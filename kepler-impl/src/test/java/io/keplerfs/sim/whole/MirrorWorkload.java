@@ -28,6 +28,7 @@ import io.keplerfs.follow.mirror.SourceNode;
 import io.keplerfs.follow.mirror.index.IndexFormat;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.sim.SimProcess;
+import io.keplerfs.sim.pool.Pool;
 import io.keplerfs.values.Target;
 import io.keplerfs.work.FeedQuery;
 import java.io.IOException;
@@ -64,7 +65,7 @@ import java.util.stream.Stream;
  * </ol>
  */
 final class MirrorWorkload implements Workload, FaultySite.Faults {
-    private static final String BUCKET = "photos";
+    static final String BUCKET = "photos";
     private static final List<String> KEYS = List.of("a", "b", "c", "d/e", "d-e", ".kepler/claim", "\uD83D\uDE00");
     private static final Target OFFSITE = Target.kepler("offsite", "http://offsite.invalid", "", "");
     private static final Target RECEIVER = Target.webhook("receiver", "http://receiver.invalid", "secret");
@@ -220,8 +221,9 @@ final class MirrorWorkload implements Workload, FaultySite.Faults {
         }
     }
 
+    /** The keys of the pool have their own writers. */
     private void writeSoon(String key) {
-        if (hasSource && hasFaults) {
+        if (hasSource && hasFaults && !Pool.owns(key)) {
             openWrites++;
             world.when(client.attempt(cluster -> write(cluster.bucket(BUCKET), key)), (written, failure) -> {
                 openWrites--;

@@ -27,6 +27,8 @@ final class SettingsWorkload implements Workload {
         this.world = run.world;
         settings = run.files.firstSettings();
         run.files.onReceipt = (write, receipt) -> checkPut(write);
+        run.pool.keepsVersions = (through, calledNanos) -> settings.versioning() == Versioning.ON
+                && isInForce(through, Simulation.clusterOf(through), calledNanos);
     }
 
     @Override
@@ -59,12 +61,16 @@ final class SettingsWorkload implements Workload {
     }
 
     /** An owner that was paused or cut off may follow the old settings. A member without data may not. */
-    private void checkPut(KeyHistory.Call write) {
-        boolean isInForce = changedNanos <= write.called
-                && write.cluster.equals(cluster)
+    private boolean isInForce(WholeNode through, Optional<UUID> itsCluster, long calledNanos) {
+        return changedNanos <= calledNanos
+                && itsCluster.equals(cluster)
                 && !run.invariants.hasEnded(cluster.orElseThrow())
                 && !run.losses.isBucketForgotten(World.BUCKET)
-                && (!write.through.ownsData || run.faults.isCalmSince(changeBeganNanos));
+                && (!through.ownsData || run.faults.isCalmSince(changeBeganNanos));
+    }
+
+    private void checkPut(KeyHistory.Call write) {
+        boolean isInForce = isInForce(write.through, write.cluster, write.called);
         write.isKept |= isInForce && !write.isFast && settings.versioning() == Versioning.ON;
         if (isInForce
                 && settings.encryptionKey().isPresent()

@@ -14,11 +14,15 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.DataKeys;
 import io.keplerfs.admin.Mirrors;
+import io.keplerfs.admin.Quotas;
+import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.sim.SimProcess;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -54,6 +58,7 @@ public final class SimThreads implements AutoCloseable {
             ClusterAdmin.class,
             Mirrors.class,
             DataKeys.class,
+            Quotas.class,
             ClusterViews.class);
 
     private final Semaphore turnOfLoop = new Semaphore(0);
@@ -63,7 +68,7 @@ public final class SimThreads implements AutoCloseable {
     private boolean isOver;
 
     /** Blocking work. */
-    interface Work<T> {
+    public interface Work<T> {
         T run() throws Exception;
     }
 
@@ -71,6 +76,17 @@ public final class SimThreads implements AutoCloseable {
     interface Gate {
         /** @param call returns when its result is complete */
         CompletableFuture<?> pass(Callable<CompletableFuture<?>> call) throws Exception;
+    }
+
+    /** Brings each request of a blocking call to its node. */
+    public interface Carrier {
+        /** Calls an async method of the target, and returns when its result is complete. */
+        CompletableFuture<?> send(Object target, Method method, Object[] arguments) throws Exception;
+
+        /** Whether the node runs an append. Otherwise the caller joins the file and the bytes, as it does for an older node. */
+        default boolean sendsAppends() {
+            return false;
+        }
     }
 
     /** Unwinds the threads that are left at the end. */
@@ -102,7 +118,7 @@ public final class SimThreads implements AutoCloseable {
         }
     }
 
-    <T> CompletableFuture<T> start(SimProcess life, Work<T> work) {
+    public <T> CompletableFuture<T> start(SimProcess life, Work<T> work) {
         CompletableFuture<T> result = new CompletableFuture<>();
         life.execute(() -> {
             Strand strand = new Strand(life);
@@ -135,11 +151,11 @@ public final class SimThreads implements AutoCloseable {
         stalledUntilNanos.put(life, life.nanoTime() + time.toNanos());
     }
 
-    void sleep(Duration time) {
+    public void sleep(Duration time) {
         await(life().elapsed(time));
     }
 
-    void await(CompletableFuture<?> event) {
+    public void await(CompletableFuture<?> event) {
         Strand self = Objects.requireNonNull(running);
         if (!isOver) {
             event.whenComplete((result, failure) -> self.life.execute(self::resumeUnlessStalled));
@@ -157,23 +173,32 @@ public final class SimThreads implements AutoCloseable {
     }
 
     KeplerCluster blocking(KeplerCluster cluster, Gate gate) {
-        return (KeplerCluster) Objects.requireNonNull(view(cluster, gate));
+        return carried(
+                cluster,
+                (target, method, arguments) ->
+                        gate.pass(() -> ended((CompletableFuture<?>) method.invoke(target, arguments))));
     }
 
-    private @Nullable Object view(@Nullable Object real, Gate gate) {
+    public KeplerCluster carried(KeplerCluster cluster, Carrier carrier) {
+        return (KeplerCluster) Objects.requireNonNull(view(cluster, carrier));
+    }
+
+    private @Nullable Object view(@Nullable Object real, Carrier carrier) {
         Class<?>[] types = API.stream().filter(type -> type.isInstance(real)).toArray(Class<?>[]::new);
         return real == null || types.length == 0
                 ? real
                 : Proxy.newProxyInstance(
                         types[0].getClassLoader(),
                         types,
-                        (view, method, arguments) -> call(real, view, method, arguments, gate));
+                        (view, method, arguments) -> call(real, view, method, arguments, carrier));
     }
 
-    private @Nullable Object call(Object real, Object view, Method method, Object[] arguments, Gate gate)
+    private @Nullable Object call(Object real, Object view, Method method, Object[] arguments, Carrier carrier)
             throws Throwable {
-        if (method.isDefault()
-                && !Set.of(CompletableFuture.class, Mirrors.class, DataKeys.class)
+        if (method.getName().equals("append") && arguments[1] instanceof InputStream bytes && carrier.sendsAppends()) {
+            return append(real, (String) arguments[0], bytes, (PutOptions) arguments[2], carrier);
+        } else if (method.isDefault()
+                && !Set.of(CompletableFuture.class, Mirrors.class, DataKeys.class, Quotas.class)
                         .contains(method.getReturnType())) {
             return InvocationHandler.invokeDefault(view, method, arguments);
         } else if (method.getName().equals("put")) {
@@ -188,12 +213,29 @@ public final class SimThreads implements AutoCloseable {
         }
         try {
             return method.getReturnType() == CompletableFuture.class
-                    ? gate.pass(() -> ended((CompletableFuture<?>) method.invoke(real, arguments)))
-                            .thenApply(result -> view(result, gate))
-                    : view(method.invoke(real, arguments), gate);
+                    ? carrier.send(real, method, arguments == null ? new Object[0] : arguments)
+                            .thenApply(result -> view(result, carrier))
+                    : view(method.invoke(real, arguments), carrier);
         } catch (InvocationTargetException failed) {
             throw Objects.requireNonNull(failed.getCause());
         }
+    }
+
+    /** A stream that breaks off does so at the node. */
+    private static Object append(Object bucket, String key, InputStream content, PutOptions options, Carrier carrier)
+            throws Exception {
+        ByteArrayOutputStream read = new ByteArrayOutputStream();
+        InputStream body;
+        try {
+            content.transferTo(read);
+            body = new ByteArrayInputStream(read.toByteArray());
+        } catch (IOException broken) {
+            body = new SequenceInputStream(new ByteArrayInputStream(read.toByteArray()), content);
+        }
+        Method async = AsyncAppends.class.getMethod(
+                "appendAsync", String.class, InputStream.class, PutOptions.class, AsyncAppends.Guard.class);
+        return Waiting.forResult(
+                carrier.send(bucket, async, new Object[] {key, body, options, AsyncAppends.Guard.OPEN}));
     }
 
     /** Waits for a call in virtual time. */

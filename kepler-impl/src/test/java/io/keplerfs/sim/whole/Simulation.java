@@ -35,6 +35,7 @@ final class Simulation {
     final Losses losses;
     final Invariants invariants;
     final FileWorkload files;
+    final PlannedPool pool;
     final FaultInjector faults;
     final Operator operator;
 
@@ -52,6 +53,7 @@ final class Simulation {
         losses = new Losses(this);
         invariants = new Invariants(this);
         files = new FileWorkload(this);
+        pool = new PlannedPool(this);
         faults = new FaultInjector(this);
         operator = new Operator(this);
     }
@@ -89,6 +91,7 @@ final class Simulation {
         plan.features.forEach(feature -> feature.workload(this).ifPresent(made -> others.put(feature, made)));
         files.begin();
         others.values().forEach(Workload::begin);
+        pool.files.begin();
 
         repeat(plan.callMillis, files::step);
         others.forEach((feature, workload) -> repeat(WORKLOAD_PAUSE_MILLIS, () -> during(feature, workload.step())));
@@ -103,11 +106,14 @@ final class Simulation {
         world.note("faults end", "");
         faults.stop();
         operator.finish();
-        world.require(() -> openSteps == 0 && files.isIdle(), ENDS_WITHIN, "a call is never answered");
+        world.require(
+                () -> openSteps == 0 && files.isIdle() && pool.files.isIdle(), ENDS_WITHIN, "a call is never answered");
         invariants.everyOrderEnds();
         if (!owners().isEmpty()) {
             files.check();
+            pool.check();
             others.values().forEach(Workload::check);
+            pool.files.remove(plan.cleansUp || losses.any());
             invariants.everyRepairEnds();
             others.values().forEach(Workload::end);
         }

@@ -45,8 +45,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs the production parts of one node on a simulated disk and network, through crashes and restarts. */
 public class WholeNode {
-    static final int CHUNK = 1024;
-    static final int INLINE = 64;
+    public static final int CHUNK = 1024;
+    public static final int INLINE = 64;
     private static final int BUFFERS = 8;
 
     private final World world;

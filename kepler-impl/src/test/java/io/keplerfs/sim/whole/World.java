@@ -238,6 +238,11 @@ public final class World {
         trace.note(event + " " + details);
     }
 
+    /** Adds an event to the trace alone, which proves that a seed gives one run. */
+    public void trace(String event) {
+        trace.note(event);
+    }
+
     static List<String> names(List<WholeNode> some) {
         return some.stream().map(WholeNode::name).toList();
     }

@@ -1,0 +1,196 @@
+package io.keplerfs.sim.pool;
+
+import io.keplerfs.CorruptFileException;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.KeplerException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.nio.Intercepted.Killed;
+import io.keplerfs.sim.pool.Call.Outcome;
+import io.keplerfs.sim.pool.Call.Seen;
+import io.keplerfs.sim.pool.Connection.Trouble;
+import io.keplerfs.sim.whole.WholeNode;
+import io.keplerfs.sim.whole.World;
+import io.keplerfs.values.VersionId;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/** Makes calls about the files of one pair, through one node and in one way, and records them. Its methods block. */
+abstract class Caller {
+    /** The timeout of a call that names none, and a second. */
+    private static final Duration ENDS_WITHIN = PutOptions.DEFAULT_TIMEOUT.plusSeconds(1);
+
+    final Pool pool;
+    final World world;
+    final FilePair pair;
+    final Way way;
+    final Connection connection;
+
+    /** Whether its changes meet interrupts, deaths, proxies and short timeouts. */
+    boolean hasTroubles;
+    /** Runs when the caller has read what its next change needs. */
+    Runnable beforeChange = () -> {};
+
+    /** The body of a call, which fills in what it asks for and what it learns. */
+    interface Body {
+        void run(Call call) throws IOException;
+    }
+
+    Caller(Pool pool, FilePair pair, Way way, Connection connection) {
+        this.pool = pool;
+        this.world = pool.world;
+        this.pair = pair;
+        this.way = way;
+        this.connection = connection;
+    }
+
+    static Caller of(Pool pool, FilePair pair, Way way, Connection connection) {
+        return way == Way.PATH ? new PathCaller(pool, pair, connection) : new BucketCaller(pool, pair, way, connection);
+    }
+
+    /** Makes one change, after the reads that it needs. It throws only if one of those fails, and leaves the change out if it has no subject. */
+    abstract void change(Kind kind, int file) throws IOException;
+
+    /** Appends one short record. */
+    abstract void appendLine(int file);
+
+    /** Empty if the read has failed. */
+    abstract Optional<Seen> read(int file);
+
+    /** What a failure other than a lost or unavailable call means. Empty if this call must not end so. */
+    abstract Optional<Outcome> outcomeOf(Call call, IOException failure);
+
+    /** Reads a file, and first writes one if there is none. Empty if the caller has found none. */
+    final Optional<Seen> readPresent(int file) throws IOException {
+        Optional<Seen> found = read(file);
+        if (found.isPresent() && !found.get().exists()) {
+            Runnable later = beforeChange;
+            beforeChange = () -> {};
+            change(Kind.PUT, file);
+            beforeChange = later;
+            found = read(file);
+        }
+        return found.filter(Seen::exists);
+    }
+
+    /** Most records are short. Some fill several chunks, and some of those share all but the first with other files. */
+    final List<Integer> newRecord(boolean mayShare) {
+        if (mayShare && world.oneIn(3)) {
+            return List.of(pool.records.add(WholeNode.CHUNK, pool.plan.commonBytes()));
+        }
+        int most = world.anyOf(List.of(WholeNode.INLINE, WholeNode.INLINE, WholeNode.INLINE, 400, 3 * WholeNode.CHUNK));
+        return List.of(pool.records.add(world.random.nextInt(Records.SHORTEST, most), new byte[0]));
+    }
+
+    final List<Integer> newLine() {
+        return List.of(pool.records.add(Records.SHORTEST, new byte[0]));
+    }
+
+    final Call record(Kind kind, int file, Body body) {
+        if (kind != Kind.READ) {
+            beforeChange.run();
+        }
+        Call call = new Call(pair.calls.size() + 1, kind, way, file, connection.node, connection.nanoTime());
+        pair.calls.add(call);
+        CompletableFuture<Call> end = new CompletableFuture<>();
+        pool.plan.began(kind, end);
+        if (pool.isHealthy()) {
+            world.loop.after(ENDS_WITHIN, () -> requireEnded(call));
+        }
+        connection.beginCall(
+                hasTroubles && kind != Kind.READ ? drawTrouble() : Trouble.NONE, () -> pair.calls.size() - call.number);
+        Outcome outcome = Outcome.DONE;
+        try {
+            body.run(call);
+        } catch (IOException failure) {
+            call.remarks += " (" + failure + ")";
+            outcome = judge(call, failure);
+        } catch (Killed killed) {
+            call.remarks += " (died)";
+            world.count("death of a caller");
+            outcome = connection.hasWritten() ? Outcome.MAYBE : Outcome.NOTHING;
+        }
+        end(call, kind == Kind.READ && outcome != Outcome.DONE ? Outcome.NOTHING : outcome);
+        end.complete(call);
+        return call;
+    }
+
+    private Trouble drawTrouble() {
+        return switch (world.random.nextInt(16)) {
+            case 0, 1, 2 -> Trouble.REPEATS;
+            case 3 -> Trouble.INTERRUPT;
+            case 4 -> Trouble.DEATH;
+            default -> Trouble.NONE;
+        };
+    }
+
+    private void requireEnded(Call call) {
+        if (call.outcome == Outcome.OPEN) {
+            world.violation("a call does not end in a healthy cluster: " + pair + " " + call + pair.history());
+        }
+    }
+
+    private Outcome judge(Call call, IOException failure) {
+        if (failure instanceof UnavailableException) {
+            return Outcome.NOTHING;
+        } else if (failure instanceof IndeterminateException) {
+            return Outcome.MAYBE;
+        }
+        Optional<Outcome> outcome = outcomeOf(call, failure);
+        if (outcome.isEmpty() && !isExplained(failure)) {
+            world.violation("an undocumented outcome: " + pair + " " + call + pair.history());
+        }
+        return outcome.orElse(Outcome.MAYBE);
+    }
+
+    /** A file system also reads the keys beside its file. */
+    private boolean isExplained(IOException failure) {
+        Surroundings plan = pool.plan;
+        boolean mayMeetDamage = plan.mayBeAway() || (way == Way.PATH && plan.isUnreadable(pair.bucket, "/"));
+        return (failure instanceof CorruptFileException && mayMeetDamage)
+                || (failure instanceof KeplerException && (pair.isDestroyed(plan) || hasEnded()));
+    }
+
+    private boolean hasEnded() {
+        return !pool.isHealthy() && !pool.plan.clusters().contains(pair.home);
+    }
+
+    private void end(Call call, Outcome outcome) {
+        boolean wasInterrupted = connection.endCall();
+        call.outcome = outcome;
+        call.returnedNanos = connection.nanoTime();
+        call.hasWritten = connection.hasWritten();
+        call.repeatsPlainPut = !call.kind.appends() && connection.hasRepeatedPlainWrite();
+        call.isTroubled = connection.hasFailed();
+        call.remarks += (wasInterrupted ? " (interrupted)" : "") + connection.story();
+        pair.hasRivals |= hasEnded();
+        world.count("pool " + call.kind + " " + outcome);
+        world.trace(pair + " #" + call.number + " " + call.kind + " " + outcome);
+        boolean worksOnDisk = way == Way.PATH
+                && Stream.of(Kind.DELETE, Kind.MOVE, Kind.APPEND).anyMatch(call.kind::equals);
+        if (wasInterrupted && worksOnDisk && pool.isHealthy() && outcome != Outcome.DONE && call.isTroubled) {
+            KnownFault.INTERRUPT_FAILS_PATH.met(world, "an interrupt fails a call that works on a disk: " + call);
+        }
+        if (call.kind.isFast() && call.mayHaveChanged()) {
+            awaitDelivery(call, Objects.requireNonNull(call.version));
+        }
+        if (outcome == Outcome.DONE && call.kind != Kind.READ) {
+            pool.plan.acknowledged(call.through);
+        }
+    }
+
+    private void awaitDelivery(Call call, VersionId id) {
+        if (pool.plan.isPending(call.through, id)) {
+            Duration waited = Duration.ofNanos(connection.nanoTime() - call.returnedNanos);
+            world.loop.after(Duration.ofMillis(2).plus(waited.dividedBy(4)), () -> awaitDelivery(call, id));
+        } else {
+            call.deliveredNanos = connection.nanoTime();
+            pair.hasRivals |= hasEnded();
+        }
+    }
+}

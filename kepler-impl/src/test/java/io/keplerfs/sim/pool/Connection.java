@@ -1,0 +1,332 @@
+package io.keplerfs.sim.pool;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.Durability;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.Waiting;
+import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.nio.Intercepted.Killed;
+import io.keplerfs.nio.VirtualEnvironment;
+import io.keplerfs.sim.SimProcess;
+import io.keplerfs.sim.whole.SimThreads;
+import io.keplerfs.sim.whole.WholeNode;
+import io.keplerfs.sim.whole.World;
+import io.keplerfs.values.VersionId;
+import java.io.ByteArrayInputStream;
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The process of one caller, and its way to one node. It delays each request, and gives a call the {@link Trouble} that its caller has
+ * drawn. The process dies with its node, and then throws {@link Killed} at each request.
+ */
+final class Connection extends VirtualEnvironment implements SimThreads.Carrier {
+    static final Duration LATEST_REPETITION = Duration.ofSeconds(1);
+
+    private static final Pattern READS = Pattern.compile("(find|head|snapshot|list|read|parts|changePage).*");
+
+    /** The guarantees let a write happen again after 64 others. Each call may be several writes. */
+    private static final int MOST_CALLS_BETWEEN = 20;
+
+    enum Trouble {
+        NONE,
+        /** A proxy sends the writes twice: at once, after it has lost the answer, or late. */
+        REPEATS,
+        /** The thread is interrupted before the call, or between two of its requests. */
+        INTERRUPT,
+        /** The process dies before a request, or before its answer. */
+        DEATH
+    }
+
+    final WholeNode node;
+    /** Its calls block. */
+    final KeplerCluster cluster;
+
+    private final World world;
+    private final SimProcess life;
+    private final Supplier<List<WholeNode>> peers;
+    private final Duration distance;
+    private Trouble trouble = Trouble.NONE;
+    private int requestsBeforeTrouble;
+    private LongSupplier callsSince = () -> 0;
+    private boolean isDead;
+    private boolean hasWritten;
+    private boolean hasFailed;
+    private boolean hasRepeatedPlainWrite;
+    private String story = "";
+
+    /**
+     * @param peers the nodes that may take its requests at present
+     * @param distance the least time that a request needs to reach the node
+     */
+    Connection(World world, WholeNode node, Supplier<List<WholeNode>> peers, Duration distance) {
+        super(world.random.nextLong(), new AtomicLong());
+        this.world = world;
+        this.node = node;
+        this.life = node.life();
+        this.peers = peers;
+        this.distance = distance;
+        cluster = world.threads.carried(node.cluster(), this);
+    }
+
+    /** @param callsSince counts the calls on the same files that begin after this one */
+    void beginCall(Trouble drawn, LongSupplier callsSince) {
+        this.callsSince = callsSince;
+        trouble = drawn;
+        requestsBeforeTrouble = world.oneIn(2) ? 0 : world.random.nextInt(6);
+        hasWritten = false;
+        hasFailed = false;
+        hasRepeatedPlainWrite = false;
+        story = "";
+        if (trouble == Trouble.INTERRUPT && requestsBeforeTrouble == 0) {
+            interrupt();
+        }
+    }
+
+    /** Returns whether the thread was interrupted. */
+    boolean endCall() {
+        trouble = Trouble.NONE;
+        return Thread.interrupted();
+    }
+
+    /** Whether the present call has sent a write. */
+    boolean hasWritten() {
+        return hasWritten;
+    }
+
+    /** Whether a request of the present call has had no clear answer. */
+    boolean hasFailed() {
+        return hasFailed;
+    }
+
+    /** Whether a write of the present call that has no condition was sent twice. */
+    boolean hasRepeatedPlainWrite() {
+        return hasRepeatedPlainWrite;
+    }
+
+    /** What has happened to the requests of the present call. */
+    String story() {
+        return story;
+    }
+
+    boolean isDead() {
+        isDead = isDead || life.isDead() || !peers.get().contains(node);
+        return isDead;
+    }
+
+    VersionId newId() {
+        return VersionId.notBefore(life.time().millis(), random());
+    }
+
+    @Override
+    public CompletableFuture<?> send(Object target, Method method, Object[] arguments) throws Exception {
+        world.threads.sleep(distance.plus(world.upTo(1L << world.random.nextInt(4))));
+        boolean strikes = requestsBeforeTrouble-- == 0;
+        boolean dies = strikes && trouble == Trouble.DEATH;
+        requireAlive(dies && world.oneIn(3));
+        if (strikes && trouble == Trouble.INTERRUPT) {
+            interrupt();
+        }
+        hasWritten |= !READS.matcher(method.getName()).matches();
+        CompletableFuture<?> answer;
+        if (Thread.currentThread().isInterrupted()) {
+            answer = interrupted((CompletableFuture<?>) method.invoke(target, arguments));
+        } else if (trouble == Trouble.REPEATS && target instanceof Bucket bucket) {
+            answer = sendTwice(bucket, method, arguments);
+        } else {
+            answer = world.call(node, any -> invoke(target, method, arguments));
+        }
+        requireAlive(dies);
+        Throwable failure = failureOf(answer);
+        requireAlive(life.isDead());
+        hasFailed |= isUnclear(failure);
+        if (Boolean.getBoolean("sim.calls")) {
+            story += "\n      %.4f %s %s -> %s"
+                    .formatted(
+                            nanoTime() / 1e9,
+                            method.getName(),
+                            Arrays.toString(arguments),
+                            failure == null ? answer.join() : failure);
+        }
+        return answer;
+    }
+
+    @Override
+    public boolean sendsAppends() {
+        return true;
+    }
+
+    private void requireAlive(boolean diesNow) {
+        isDead |= diesNow;
+        if (isDead()) {
+            hasFailed = true;
+            throw new Killed();
+        }
+    }
+
+    private void interrupt() {
+        world.count("interrupt of a caller");
+        Thread.currentThread().interrupt();
+    }
+
+    /** The node has not answered yet, so the thread gets what the product makes of the interrupt. */
+    private static CompletableFuture<?> interrupted(CompletableFuture<?> call) {
+        try {
+            return completedFuture(Waiting.forResult(call));
+        } catch (KeplerException outcome) {
+            return failedFuture(outcome);
+        }
+    }
+
+    /** Only a write that has succeeded or has no condition is repeated. Otherwise its second arrival could rightly succeed alone. */
+    private CompletableFuture<?> sendTwice(Bucket bucket, Method method, Object[] arguments) {
+        VersionId id = identify(arguments).orElse(null);
+        CompletableFuture<?> first = world.call(node, any -> invoke(bucket, method, arguments));
+        if (id == null) {
+            return first;
+        }
+        boolean isPlain = Stream.of(arguments).anyMatch(any -> any instanceof PutOptions options && isPlain(options));
+        boolean isAtOnce = isPlain && world.oneIn(3);
+        if (!isAtOnce && failureOf(first) != null) {
+            return first;
+        }
+        world.count("repeated request");
+        hasRepeatedPlainWrite |= isPlain;
+        LongSupplier calls = callsSince;
+        if (!isAtOnce && world.oneIn(2)) {
+            story += " (" + method.getName() + " is repeated late)";
+            world.loop.after(
+                    world.upTo(LATEST_REPETITION.toMillis()), () -> repeat(bucket.name(), method, arguments, calls));
+            return first;
+        }
+        story += " (" + method.getName() + (isAtOnce ? " is sent twice at once)" : " is repeated)");
+        world.threads.sleep(world.upTo(isAtOnce ? 4 : 100));
+        CompletableFuture<?> second = repeat(bucket.name(), method, arguments, calls);
+        failureOf(CompletableFuture.allOf(first, second));
+        if (isUnclear(failureOf(first)) || isUnclear(failureOf(second))) {
+            // A proxy whose one request fails cannot say that nothing has changed.
+            return failedFuture(new IndeterminateException("the proxy has lost the answer", id));
+        }
+        CompletableFuture<?> answer = first.isCompletedExceptionally() ? second : first;
+        CompletableFuture<?> repeated = answer == first ? second : first;
+        if (!answer.isCompletedExceptionally() && deniesEffect(method, answer, repeated)) {
+            KnownFault.REPETITION_DENIES_EFFECT.met(
+                    world, "a repeated request denies what it has done: " + method.getName() + " of " + arguments[0]);
+            return answer;
+        }
+        return repeated;
+    }
+
+    private boolean deniesEffect(Method method, CompletableFuture<?> answer, CompletableFuture<?> repeated) {
+        Throwable failure = failureOf(repeated);
+        return method.getName().equals("joinAsync")
+                ? failure instanceof NotFoundException
+                : failure == null
+                        && answer.join().equals(true)
+                        && repeated.join().equals(false);
+    }
+
+    private CompletableFuture<?> repeat(String bucket, Method method, Object[] arguments, LongSupplier calls) {
+        List<WholeNode> nodes = peers.get();
+        CompletableFuture<Object> dropped = failedFuture(new UnavailableException("the proxy has given up"));
+        return nodes.isEmpty()
+                ? dropped
+                : world.call(
+                        world.anyOf(nodes),
+                        other -> calls.getAsLong() > MOST_CALLS_BETWEEN
+                                ? dropped
+                                : invoke(other.bucket(bucket), method, arguments));
+    }
+
+    /** Gives a quorum write an id, as a remote client does before it sends it. Empty for any other request. */
+    private Optional<VersionId> identify(Object[] arguments) {
+        for (int at = 0; at < arguments.length; at++) {
+            if (arguments[at] instanceof PutOptions options && options.durability() != Durability.FAST) {
+                PutOptions named = options.version().isPresent() ? options : options.withVersion(newId());
+                arguments[at] = named;
+                return named.version();
+            } else if (arguments[at] instanceof DeleteOptions options && options.durability() != Durability.FAST) {
+                DeleteOptions named = options.version().isPresent() ? options : options.withVersion(newId());
+                arguments[at] = named;
+                return named.version();
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static boolean isPlain(PutOptions options) {
+        return options.ifMatch().isEmpty()
+                && options.ifNotTag().isEmpty()
+                && options.fencingToken().isEmpty()
+                && !options.onlyIfAbsent()
+                && !options.onlyIfPresent();
+    }
+
+    /** Each arrival of a request reads its body from the start. */
+    @SuppressWarnings("unchecked") // Any future is one of objects for its readers.
+    private static CompletableFuture<Object> invoke(Object target, Method method, Object[] arguments) {
+        Object[] own = arguments.clone();
+        for (int at = 0; at < own.length; at++) {
+            if (own[at] instanceof ByteArrayInputStream body) {
+                body.reset();
+                own[at] = new ByteArrayInputStream(body.readAllBytes());
+            }
+        }
+        try {
+            return (CompletableFuture<Object>) Objects.requireNonNull(method.invoke(target, own));
+        } catch (ReflectiveOperationException failure) {
+            return failedFuture(Objects.requireNonNullElse(failure.getCause(), failure));
+        }
+    }
+
+    private @Nullable Throwable failureOf(CompletableFuture<?> call) {
+        if (!call.isDone()) {
+            world.threads.await(call);
+        }
+        return call.handle((result, failure) -> CompletionFailures.unwrap(failure))
+                .join();
+    }
+
+    private static boolean isUnclear(@Nullable Throwable failure) {
+        return failure != null
+                && !(failure instanceof PreconditionFailedException || failure instanceof NotFoundException);
+    }
+
+    @Override
+    public long nanoTime() {
+        return world.loop.nowNanos();
+    }
+
+    @Override
+    public Instant now() {
+        return Instant.ofEpochMilli(world.outside().wallMillis());
+    }
+
+    @Override
+    public void pause(Duration time) {
+        world.threads.sleep(time);
+        runDueTimers();
+    }
+}

@@ -1,0 +1,335 @@
+package io.keplerfs.sim.pool;
+
+import com.google.common.collect.ImmutableList;
+import com.google.common.collect.Iterables;
+import io.keplerfs.Bucket;
+import io.keplerfs.Conflict;
+import io.keplerfs.CorruptFileException;
+import io.keplerfs.DeleteResult;
+import io.keplerfs.Deletion;
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileVersion;
+import io.keplerfs.GetOptions;
+import io.keplerfs.Hold;
+import io.keplerfs.KeplerException;
+import io.keplerfs.ListOptions;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PartUploadInfo;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.BucketUsage;
+import io.keplerfs.sim.pool.Call.Outcome;
+import io.keplerfs.sim.pool.Call.Seen;
+import io.keplerfs.sim.whole.World;
+import io.keplerfs.text.ReservedKeys;
+import io.keplerfs.values.VersionId;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Judges the files of the pool after all callers have stopped, and then deletes them. Its methods let time pass. */
+final class Inspection {
+    /** The faults that {@link FileModel} can allow. */
+    private static final List<KnownFault> OF_MODEL = List.of(
+            KnownFault.APPEND_IGNORES_CLAIM,
+            KnownFault.NOTES_MISS_CURRENT_VERSION,
+            KnownFault.REPEATED_PUT_HAPPENS_AGAIN,
+            KnownFault.WRAPPED_CLAIM_STAYS);
+
+    /** A busy log has hundreds of versions, so only the bytes of some are read. */
+    private static final int VERSIONS_READ = 4;
+
+    private final Pool pool;
+    private final World world;
+    private final Surroundings plan;
+    private final UUID home;
+
+    Inspection(Pool pool, UUID home) {
+        this.pool = pool;
+        this.world = pool.world;
+        this.plan = pool.plan;
+        this.home = home;
+    }
+
+    void judge(Watcher watcher) {
+        world.require(
+                () -> pool.pairs.stream()
+                        .flatMap(pair -> pair.calls(call -> call.kind.isFast() && call.mayHaveChanged()))
+                        .noneMatch(call -> plan.isPending(call.through, Objects.requireNonNull(call.version))),
+                Duration.ofMinutes(10),
+                "a fast write is never delivered");
+        Map<FilePair, List<Seen>> watched = new LinkedHashMap<>();
+        for (FilePair pair : pool.pairs) {
+            if (pair.isDestroyed(plan)) {
+                // Its conflicts may be unreadable, so each fast write counts as one.
+                pair.calls(call -> call.kind.isFast()).forEach(call -> pair.kept.add(call.version));
+            } else if (!pair.calls.isEmpty()) {
+                List<Seen> last = pool.insist(
+                        "a file is lost: " + pair + " stays unavailable",
+                        home,
+                        connection -> inspect(pair, connection));
+                if (pair.bucket.equals(Pool.BUCKET)) {
+                    watched.put(pair, last);
+                }
+            }
+            if (!pair.hasRivals && !pair.isForgotten(plan)) {
+                checkOrder(pair);
+            }
+        }
+        checkEvents(watcher, watched);
+    }
+
+    /** The first reads complete the moves of dead callers. After them, every way must find the same. */
+    private List<Seen> inspect(FilePair pair, Connection connection) throws IOException {
+        BucketCaller direct = new BucketCaller(pool, pair, Way.BUCKET, connection);
+        List<Caller> others =
+                List.of(new PathCaller(pool, pair, connection), new BucketCaller(pool, pair, Way.WRAPPER, connection));
+        if (pair.calls(call -> call.kind == Kind.MOVE).findAny().isPresent()) {
+            read(others.get(0), 0);
+            read(others.get(0), 1);
+        }
+        List<Seen> last = new ArrayList<>();
+        for (int file = 0; file < 2; file++) {
+            Seen seen = read(direct, file);
+            Seen other = read(world.anyOf(others), file);
+            if (!Objects.equals(seen.records(), other.records())) {
+                world.violation("two ways find different files: " + pair + pair.history());
+            }
+            last.add(seen);
+            readKept(pair, file, direct, connection.cluster.bucket(pair.bucket));
+        }
+        return last;
+    }
+
+    private static Seen read(Caller caller, int file) throws UnavailableException {
+        return caller.read(file).orElseThrow(() -> new UnavailableException(caller.pair.history()));
+    }
+
+    /** Reads the conflicts and the versions of a file. */
+    private void readKept(FilePair pair, int file, BucketCaller reader, Bucket bucket) throws KeplerException {
+        String key = pair.key(file);
+        for (Conflict conflict :
+                bucket.conflicts().listPage(ListOptions.prefix(key)).conflicts()) {
+            reader.recordsOf(bucket.conflicts().snapshot(key, conflict.loser().version(), GetOptions.defaults()));
+            pair.kept.add(conflict.loser().version());
+        }
+        List<FileInfo> versions = versions(bucket, key).stream()
+                .filter(version -> !version.marker())
+                .map(FileVersion::file)
+                .toList();
+        Set<VersionId> ids = new HashSet<>();
+        for (FileInfo version : versions) {
+            if (!ids.add(version.version())) {
+                world.violation("a change has happened twice: " + version + pair.history());
+            } else if (world.random.nextInt(versions.size()) < VERSIONS_READ) {
+                checkBytes(
+                        pair,
+                        version,
+                        reader.recordsOf(bucket.versions().snapshot(key, version.version(), GetOptions.defaults())));
+            }
+        }
+        pair.kept.addAll(ids);
+        pair.calls(call -> (call.transfers ? 1 - call.file : call.file) == file && call.outcome == Outcome.DONE)
+                .forEach(call -> checkVersion(pair, call, ids.contains(call.version)));
+    }
+
+    private void checkBytes(FilePair pair, FileInfo version, List<Integer> content) {
+        pair.calls(call -> version.version().equals(call.version) && !call.records.isEmpty())
+                .filter(call -> !call.records.equals(
+                        call.kind.appends() && !content.isEmpty()
+                                ? content.subList(content.size() - 1, content.size())
+                                : content))
+                .forEach(call -> world.violation("wrong bytes: " + content + " for " + call + pair.history()));
+    }
+
+    /** A version stays until it is removed, and a removed one never comes back. No removal takes one that is held. */
+    private void checkVersion(FilePair pair, Call call, boolean exists) {
+        boolean mayBeRemoved = pair.calls(other -> other.kind == Kind.REMOVAL && other.mayHaveChanged())
+                .anyMatch(removal -> Objects.equals(removal.version, call.version));
+        if (!exists && ((call.isKept && !mayBeRemoved) || call.kind == Kind.HOLD) && !pair.hasRivals) {
+            world.violation("a version is lost: " + pair + " " + call + pair.history());
+        } else if (exists && call.kind == Kind.REMOVAL && !pair.hasRivals) {
+            world.violation("a removed version is back: " + pair + " " + call + pair.history());
+        }
+    }
+
+    /** Blames a known fault only if the history has no order without it. */
+    private void checkOrder(FilePair pair) {
+        Optional<String> strict = FileModel.violation(pair, pool.records, Set.of());
+        if (strict.isEmpty()) {
+            return;
+        }
+        Set<KnownFault> needed = EnumSet.copyOf(OF_MODEL);
+        Optional<String> lenient = FileModel.violation(pair, pool.records, needed);
+        if (lenient.isPresent()) {
+            world.violation(lenient.get());
+            return;
+        }
+        for (KnownFault fault : OF_MODEL) {
+            needed.remove(fault);
+            FileModel.violation(pair, pool.records, needed).ifPresent(violation -> {
+                needed.add(fault);
+                fault.met(world, violation);
+            });
+        }
+    }
+
+    private void checkEvents(Watcher watcher, Map<FilePair, List<Seen>> last) {
+        if (!watcher.isWatching()) {
+            world.violation("a watch key has become invalid, although its directory exists");
+        }
+        boolean mayBeBlind = watcher.isWrapped && KnownFault.WRAPPER_SEES_NO_EVENTS.isSkipped();
+        world.becomesTrue(() -> gaps(watcher, last).findAny().isEmpty(), Duration.ofSeconds(mayBeBlind ? 1 : 30));
+        gaps(watcher, last).findFirst().ifPresent(gap -> {
+            if (watcher.isWrapped) {
+                KnownFault.WRAPPER_SEES_NO_EVENTS.met(world, gap);
+            } else {
+                world.violation(gap);
+            }
+        });
+        watcher.stop();
+    }
+
+    private static Stream<String> gaps(Watcher watcher, Map<FilePair, List<Seen>> last) {
+        return last.entrySet().stream()
+                .flatMap(pair -> Stream.of(0, 1)
+                        .flatMap(file ->
+                                watcher.gap(pair.getKey(), file, pair.getValue().get(file)).stream()));
+    }
+
+    // Nothing is left behind
+
+    /** Deletes all that the pool has left in a bucket that it shares. */
+    void empty(String bucket) {
+        eraseDestroyed(bucket);
+        pool.insist("a file cannot be deleted", home, connection -> {
+            remove(connection.cluster.bucket(bucket), Pool::owns);
+            return true;
+        });
+    }
+
+    /** Deletes what the callers know of: their files, their uploads and their directory. Then the bucket must be empty. */
+    void deleteBucket() {
+        eraseDestroyed(Pool.BUCKET);
+        pool.insist("a file cannot be deleted", home, connection -> {
+            Bucket bucket = connection.cluster.bucket(Pool.BUCKET);
+            remove(bucket, Pool::isFile);
+            Files.deleteIfExists(connection.fileSystem(bucket).getPath("/" + Pool.DIRECTORY));
+            remove(bucket, Pool.DIRECTORY::equals);
+            return true;
+        });
+        pool.insist("something is left behind", home, connection -> {
+            Bucket bucket = connection.cluster.bucket(Pool.BUCKET);
+            try {
+                requireFreeAndDelete(connection);
+            } catch (PreconditionFailedException notEmpty) {
+                List<String> left = versions(bucket, "").stream()
+                        .map(version -> version.file().key())
+                        .toList();
+                if (left.isEmpty() || !left.stream().allMatch(Inspection::isOfFileSystem)) {
+                    throw new PreconditionFailedException(notEmpty.getMessage() + ": " + left);
+                }
+                KnownFault.OWN_KEYS_STAY.met(world, "something is left behind: " + left);
+                remove(bucket, Inspection::isOfFileSystem);
+                requireFreeAndDelete(connection);
+            }
+            return true;
+        });
+    }
+
+    private static void requireFreeAndDelete(Connection connection) throws KeplerException {
+        try {
+            BucketUsage.Count used = connection
+                    .cluster
+                    .admin()
+                    .quotas()
+                    .count(Pool.BUCKET)
+                    .count()
+                    .orElseThrow();
+            if (used.bytes() + used.files() + used.olderBytes() + used.olderVersions() + used.partBytes() > 0) {
+                throw new PreconditionFailedException("the quota is not free: " + used);
+            }
+            connection.cluster.deleteBucket(Pool.BUCKET);
+        } catch (NotFoundException deleted) {
+            // An earlier attempt has lost its answer.
+        }
+    }
+
+    private static boolean isOfFileSystem(String key) {
+        return key.equals(Tenant.FOLDER) || key.contains(ReservedKeys.DIRECTORY + "/");
+    }
+
+    private void eraseDestroyed(String name) {
+        if (!plan.isUnreadable(name, "/")) {
+            return;
+        }
+        for (FilePair pair : pool.pairs) {
+            if (pair.bucket.equals(name) && pair.isDestroyed(plan)) {
+                pool.insist("a hold stays", home, connection -> releaseHolds(connection.cluster.bucket(name), pair));
+                plan.erase(name, pair.key(0));
+                plan.erase(name, pair.key(1));
+            }
+        }
+    }
+
+    private static boolean releaseHolds(Bucket bucket, FilePair pair) throws KeplerException {
+        for (Call hold : pair.calls(call -> call.kind == Kind.HOLD && call.mayHaveChanged())
+                .toList()) {
+            try {
+                bucket.annotate(
+                        pair.key(hold.file), Optional.ofNullable(hold.version), notes -> notes.withHold(Hold.NONE));
+            } catch (NotFoundException | CorruptFileException gone) {
+                // It holds nothing.
+            }
+        }
+        return true;
+    }
+
+    /** Removes the versions, conflicts and uploads of these keys. */
+    private void remove(Bucket bucket, Predicate<String> keys) throws KeplerException {
+        List<Deletion> deletions = new ArrayList<>();
+        for (FileVersion version :
+                Iterables.concat(versions(bucket, Tenant.FOLDER), versions(bucket, ReservedKeys.DIRECTORY))) {
+            FileInfo file = version.file();
+            if (keys.test(file.key())) {
+                if (file.notes().hold().legal()) {
+                    bucket.annotate(file.key(), Optional.of(file.version()), notes -> notes.withHold(Hold.NONE));
+                }
+                deletions.add(Deletion.ofVersion(file.key(), file.version()));
+            }
+        }
+        for (DeleteResult result : bucket.deleteBatch(deletions)) {
+            if (result.failure().isPresent()) {
+                throw result.failure().get();
+            }
+        }
+        ListOptions all = ListOptions.prefix(Pool.DIRECTORY);
+        for (Conflict conflict : bucket.conflicts().listPage(all).conflicts()) {
+            bucket.conflicts().drop(conflict.loser().key(), conflict.loser().version());
+        }
+        for (PartUploadInfo upload : bucket.partUploads().listPage(all).uploads()) {
+            bucket.partUploads().get(upload.key(), upload.id()).abort();
+        }
+    }
+
+    private static List<FileVersion> versions(Bucket bucket, String prefix) throws KeplerException {
+        try {
+            return ImmutableList.copyOf(bucket.versions().list(prefix));
+        } catch (UncheckedIOException failure) {
+            throw (KeplerException) Objects.requireNonNull(failure.getCause());
+        }
+    }
+}

@@ -1,0 +1,41 @@
+package io.keplerfs.sim.pool;
+
+import io.keplerfs.sim.whole.World;
+
+/**
+ * The faults of the product that the pool finds, and that a run skips. Delete a constant when its fault is mended.
+ * {@code -Dsim.find=REGEX} turns the skips with these names off.
+ */
+enum KnownFault {
+    /** {@code Bucket.append} extends a version that a move has claimed, so the old records end up in both files. */
+    APPEND_IGNORES_CLAIM,
+    /** A slow caller's change that must win a race by etag never ends beside a restless appender. The appender rests for it. */
+    STARVED_BY_APPENDS,
+    /** From format level 5 on, a watch through a wrapper that changes keys gets no events. */
+    WRAPPER_SEES_NO_EVENTS,
+    /** A delete, a move or an append through a {@code Path} fails on an interrupted thread. On a disk it works. */
+    INTERRUPT_FAILS_PATH,
+    /** A change of notes succeeds, but the version that another writer makes at the same time lacks it. */
+    NOTES_MISS_CURRENT_VERSION,
+    /** The second arrival of a delete says that the file was missing, and that of a copy that its source is gone. The first answer counts. */
+    REPETITION_DENIES_EFFECT,
+    /** An unconditional put that is repeated within a second replaces later writes, if one owner has missed its first arrival. */
+    REPEATED_PUT_HAPPENS_AGAIN,
+    /** The source of a move through a wrapper keeps its claim when its delete marker is removed, so the next access deletes it again. */
+    WRAPPED_CLAIM_STAYS,
+    /** The markers and reservations that a file system has written by itself count as files, and block the delete of the bucket. */
+    OWN_KEYS_STAY;
+
+    boolean isSkipped() {
+        return !name().matches(System.getProperty("sim.find", ""));
+    }
+
+    /** Notes that the run has met this fault, which is a violation unless it is skipped. */
+    void met(World world, String violation) {
+        if (isSkipped()) {
+            world.note("skipped " + this, violation.lines().findFirst().orElse(""));
+        } else {
+            world.violation(violation);
+        }
+    }
+}

@@ -1,0 +1,59 @@
+package io.keplerfs.sim.pool;
+
+import io.keplerfs.BucketSettings;
+import io.keplerfs.sim.whole.WholeNode;
+import io.keplerfs.values.VersionId;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+
+/** What a {@link Pool} needs to know of the plan in which it runs. */
+public interface Surroundings {
+    /** The kinds of change that the plan has. */
+    List<Kind> kinds();
+
+    /** A choice that depends on the seed and the purpose alone. */
+    boolean choice(String purpose);
+
+    /** For the bucket that only the pool uses. */
+    BucketSettings settings();
+
+    /** The buckets that the pool shares with other workloads, as far as they exist. */
+    List<String> sharedBuckets();
+
+    /** The clusters that have not agreed to join another one. */
+    List<UUID> clusters();
+
+    /** The running nodes of a cluster. Empty once it has agreed to join another one. */
+    List<WholeNode> nodesOf(UUID cluster);
+
+    /** Whether the length of the plan has passed. */
+    boolean isOver();
+
+    /** Whether the newest value of such a key, or its bucket, is on no disk. */
+    boolean isForgotten(String bucket, String partOfKey);
+
+    /** Whether such a key is forgotten, or every replica of a part of it is damaged or gone. */
+    boolean isUnreadable(String bucket, String partOfKey);
+
+    /** Whether the only replica of any file may be on a node that is no member at present. */
+    boolean mayBeAway();
+
+    /** Whether a fast write waits for its delivery on this node's disk. */
+    boolean isPending(WholeNode node, VersionId write);
+
+    /** Whether a write that began at this time and has just ended must have seen that versioning is on. */
+    boolean mustKeepVersion(String bucket, WholeNode through, long calledNanos);
+
+    /** Bytes whose chunks other files have too. */
+    byte[] commonBytes();
+
+    /** Is told of each change when it begins. */
+    void began(Kind kind, CompletableFuture<?> end);
+
+    /** Is told of each acknowledged change at once. */
+    void acknowledged(WholeNode by);
+
+    /** Removes a file that faults may have destroyed, as the manual advises. It lets time pass. */
+    void erase(String bucket, String key);
+}
