@@ -36,7 +36,9 @@ class PlantedWorldBugsTest {
                         arguments("DRAIN_FORGETS_FORMER_CLUSTER", "MERGE DRAIN|SHRINK|MIGRATE|CANCEL"),
                         arguments("EVICTION_COUNTS_AS_HANDOVER", "SHRINK|MIGRATE|CANCEL"),
                         arguments("FORCED_VIEW_DROPS_GAINED_REGISTERS", "DISK_LOSS|ROLLBACK"),
-                        arguments("DAMAGED_REGISTER_STAYS", "DAMAGED_ROW"))
+                        arguments("DAMAGED_REGISTER_STAYS", "DAMAGED_ROW"),
+                        arguments("CHANGE_DROPS_A_FAST_PUT", "FAST_WRITES"),
+                        arguments("REPEATED_APPEND_HAPPENS_TWICE", "APPENDS"))
                 : RecordedSeeds.countedBugs().stream().map(bug -> arguments(bug, ""));
     }
 
