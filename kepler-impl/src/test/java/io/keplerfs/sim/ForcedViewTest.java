@@ -54,10 +54,10 @@ class ForcedViewTest {
         RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
         PatchedCode planted = Patch.named(bug).plant();
         seeds.hunt(SEEDS_TO_FIND_A_RARE_BUG, seed -> {
+            assertThat(new Story(seed).wrongAnswers()).isEmpty();
             try {
                 return planted.call(() -> new Story(seed).wrongAnswers());
             } catch (AssertionError unsettled) {
-                assertThat(new Story(seed).wrongAnswers()).isEmpty();
                 return List.of(unsettled.toString());
             }
         });

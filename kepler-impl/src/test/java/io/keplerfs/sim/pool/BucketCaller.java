@@ -182,6 +182,7 @@ final class BucketCaller extends Caller {
             call.version = unknown.version();
         }
         call.remarks += " (retried)";
+        connection.failOver();
         try {
             return write.send(options.retryOf(call.version));
         } catch (UnavailableException | PreconditionFailedException | NotFoundException failure) {
@@ -394,7 +395,8 @@ final class BucketCaller extends Caller {
     private Seen find(int file) throws IOException {
         FileSnapshot found;
         try {
-            found = bucket.snapshot(key(file), GetOptions.defaults().withTimeout(timeout()));
+            GetOptions options = GetOptions.defaults().withTimeout(timeout());
+            found = bucket.snapshot(key(file), pool.isHealthy() ? options.withVerifySha256() : options);
         } catch (NotFoundException absent) {
             return Seen.ABSENT;
         }

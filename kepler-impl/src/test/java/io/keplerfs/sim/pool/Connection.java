@@ -75,6 +75,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
     private boolean hasWritten;
     private boolean hasFailed;
     private boolean hasRepeatedPlainWrite;
+    private boolean failsOver;
     private String story = "";
 
     /**
@@ -99,10 +100,16 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         hasWritten = false;
         hasFailed = false;
         hasRepeatedPlainWrite = false;
+        failsOver = false;
         story = "";
         if (trouble == Trouble.INTERRUPT && requestsBeforeTrouble == 0) {
             interrupt();
         }
+    }
+
+    /** Sends the further requests of the present call to any node, as a remote client does with a retry. */
+    void failOver() {
+        failsOver = true;
     }
 
     /** Returns whether the thread was interrupted. */
@@ -153,6 +160,8 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         CompletableFuture<?> answer;
         if (Thread.currentThread().isInterrupted()) {
             answer = interrupted((CompletableFuture<?>) method.invoke(target, arguments));
+        } else if (failsOver && target instanceof Bucket bucket) {
+            answer = repeat(bucket.name(), method, arguments, () -> 0);
         } else if (trouble == Trouble.REPEATS && target instanceof Bucket bucket) {
             answer = sendTwice(bucket, method, arguments);
         } else {

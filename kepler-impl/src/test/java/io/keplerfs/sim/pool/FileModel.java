@@ -168,7 +168,9 @@ final class FileModel {
                         || pair.calls(other ->
                                         other.kind.isFast() || (other.kind == Kind.DELETE && other.way != Way.PATH))
                                 .filter(Call::mayHaveChanged)
-                                .anyMatch(other -> other.through == call.through && other.races(call)));
+                                .anyMatch(other -> other.through == call.through
+                                        && other.races(call)
+                                        && other.returnedNanos >= call.calledNanos));
     }
 
     /** Returns the state after a call that has one step, or null if the call cannot succeed in this state. */

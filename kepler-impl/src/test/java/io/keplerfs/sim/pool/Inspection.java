@@ -38,6 +38,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Judges the files of the pool after all callers have stopped, and then deletes them. Its methods let time pass. */
@@ -49,7 +50,7 @@ final class Inspection {
             KnownFault.REPEATED_PUT_HAPPENS_AGAIN,
             KnownFault.WRAPPED_CLAIM_STAYS);
 
-    /** A busy log has hundreds of versions, so only the bytes of some are read. */
+    /** A busy log has hundreds of versions, so only the bytes of some of its appends are read. */
     private static final int VERSIONS_READ = 4;
 
     private final Pool pool;
@@ -76,6 +77,8 @@ final class Inspection {
             if (pair.isDestroyed(plan)) {
                 // Its conflicts may be unreadable, so each fast write counts as one.
                 pair.calls(call -> call.kind.isFast()).forEach(call -> pair.kept.add(call.version));
+                plan.checkDestroyed(pair.bucket, pair.key(0));
+                plan.checkDestroyed(pair.bucket, pair.key(1));
             } else if (!pair.calls.isEmpty()) {
                 List<Seen> last = pool.insist(
                         "a file is lost: " + pair + " stays unavailable",
@@ -130,11 +133,14 @@ final class Inspection {
                 .filter(version -> !version.marker())
                 .map(FileVersion::file)
                 .toList();
+        Set<VersionId> appended = pair.calls(call -> call.kind.appends())
+                .map(call -> call.version)
+                .collect(Collectors.toSet());
         Set<VersionId> ids = new HashSet<>();
         for (FileInfo version : versions) {
             if (!ids.add(version.version())) {
                 world.violation("a change has happened twice: " + version + pair.history());
-            } else if (world.random.nextInt(versions.size()) < VERSIONS_READ) {
+            } else if (!appended.contains(version.version()) || world.random.nextInt(versions.size()) < VERSIONS_READ) {
                 checkBytes(
                         pair,
                         version,

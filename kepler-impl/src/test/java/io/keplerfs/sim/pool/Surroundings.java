@@ -54,6 +54,9 @@ public interface Surroundings {
     /** Is told of each acknowledged change at once. */
     void acknowledged(WholeNode by);
 
+    /** Requires that the cluster is not called redundant if this file exists and cannot be read. It lets time pass. */
+    void checkDestroyed(String bucket, String key);
+
     /** Removes a file that faults may have destroyed, as the manual advises. It lets time pass. */
     void erase(String bucket, String key);
 }

@@ -2,6 +2,7 @@ package io.keplerfs.sim.whole;
 
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.sim.pool.Kind;
@@ -11,6 +12,7 @@ import io.keplerfs.spi.Reference;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.values.VersionId;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -187,6 +189,23 @@ final class PlannedPool implements Surroundings {
     @Override
     public void acknowledged(WholeNode by) {
         world.loop.after(0, () -> run.faults.acknowledged(by));
+    }
+
+    @Override
+    public void checkDestroyed(String bucket, String key) {
+        if (run.owners().size() >= World.REPLICATION && failsToRead(bucket, key)) {
+            world.pass(Duration.ofSeconds(5));
+            if (failsToRead(bucket, key)) {
+                run.invariants.isNotCalledRedundant(key);
+            }
+        }
+    }
+
+    private boolean failsToRead(String bucket, String key) {
+        return world.failureOf(world.call(
+                        world.someNode(), cluster -> cluster.bucket(bucket).getAsync(key)))
+                .filter(failure -> !(failure instanceof NotFoundException))
+                .isPresent();
     }
 
     @Override
