@@ -134,7 +134,7 @@ public final class VirtualCluster {
                     10,
                     inlineBytes,
                     OptionalInt.empty(),
-                    TestCalls.budget(CHUNK, 64),
+                    TestCalls.budget(VirtualCluster.CHUNK, 64),
                     longestUpload,
                     Duration.ofDays(7),
                     DAY,
