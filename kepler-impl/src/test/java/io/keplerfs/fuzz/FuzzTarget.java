@@ -17,7 +17,7 @@ import io.keplerfs.gateway.s3.signature.ChunkedFuzz;
 import io.keplerfs.gateway.s3.signature.SignatureFuzz;
 import io.keplerfs.nio.protocol.MoveClaimFuzz;
 import io.keplerfs.profile.ProfileFuzz;
-import io.keplerfs.sim.whole.WireFuzz;
+import io.keplerfs.sim.plans.WireFuzz;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.DirectoryStream;

@@ -30,7 +30,7 @@ public final class SeedRecorder {
     static final Path SOURCES = Path.of("src/test/java");
     static final String TAG = "@Tag(\"" + "recorded\")";
 
-    private static final String DRAWN_PLANS = "io.keplerfs.sim.whole.PlantedWorldBugsTest";
+    private static final String DRAWN_PLANS = "io.keplerfs.sim.plans.PlantedWorldBugsTest";
 
     private final List<String> names = new ArrayList<>();
     private final List<String> properties = new ArrayList<>();

@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** A cluster of whole nodes whose owners change at a moment that a story chooses. */
-final class ChangingOwners {
-    enum Change {
+public final class ChangingOwners {
+    public enum Change {
         FOUR_SHRINK_TO_ONE(3, 4, 0, 3),
         THREE_REPLACE_THREE(3, 3, 3, 3),
         ONE_GROWS_TO_THREE(3, 1, 2, 0),
@@ -40,17 +40,17 @@ final class ChangingOwners {
         }
     }
 
-    final ClustersApart world = new ClustersApart(1, List.of());
-    final FaultyNetwork network = world.world.network();
-    final List<WholeNode> members = new ArrayList<>();
-    final List<WholeNode> leaving;
+    public final ClustersApart world = new ClustersApart(1, List.of());
+    public final FaultyNetwork network = world.world.network();
+    public final List<WholeNode> members = new ArrayList<>();
+    public final List<WholeNode> leaving;
     private final Change change;
 
-    ChangingOwners(Change change) {
+    public ChangingOwners(Change change) {
         this(change, node -> {});
     }
 
-    ChangingOwners(Change change, Consumer<WholeNode> beforeStart) {
+    public ChangingOwners(Change change, Consumer<WholeNode> beforeStart) {
         this.change = change;
         for (int i = 0; i < change.founders; i++) {
             members.add(start(beforeStart));
@@ -68,19 +68,19 @@ final class ChangingOwners {
         return node;
     }
 
-    WholeNode startNonOwner() {
+    public WholeNode startNonOwner() {
         WholeNode node = start(fresh -> fresh.ownsData = false);
         world.pass(Duration.ofSeconds(5));
         return node;
     }
 
     /** A member that stays. */
-    WholeNode survivor() {
+    public WholeNode survivor() {
         return members.get(members.size() - 1);
     }
 
     /** Returns when the leaving nodes may be stopped. They still run. */
-    void change() {
+    public void change() {
         for (int i = 0; i < change.joining; i++) {
             members.add(start(node -> {}));
         }
@@ -102,24 +102,24 @@ final class ChangingOwners {
                         now != null && now.next().isEmpty() && now.allMembers().size() == members.size()));
     }
 
-    void stopLeavingNodes() {
+    public void stopLeavingNodes() {
         leaving.forEach(WholeNode::crash);
     }
 
-    static boolean isOneOf(int code, MessageKind... kinds) {
+    public static boolean isOneOf(int code, MessageKind... kinds) {
         return Arrays.stream(kinds).anyMatch(kind -> kind.code() == code);
     }
 
-    static boolean storesChunks(int code) {
+    public static boolean storesChunks(int code) {
         return isOneOf(code, MessageKind.PIN, MessageKind.PIN_STORED, MessageKind.CHUNK_PUT, MessageKind.CHUNK_CHAIN);
     }
 
-    static boolean commits(int code) {
+    public static boolean commits(int code) {
         return isOneOf(code, MessageKind.PREPARE, MessageKind.ACCEPT, MessageKind.FORWARD);
     }
 
     /** Of the chunks that these uploads have pinned on any node, those that no majority of the present owners has pinned and stored. */
-    List<ChunkId> misplaced(Predicate<Pin> uploads) {
+    public List<ChunkId> misplaced(Predicate<Pin> uploads) {
         List<Reference> references = world.nodes.stream()
                 .flatMap(node -> node
                         .onDisk(tables -> tables.chunksAfter(null, 10_000).stream()

@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /** Describes the state of every node for the message of a failed run. */
-final class ClusterDescription {
+public final class ClusterDescription {
     private ClusterDescription() {}
 
-    static String of(List<WholeNode> nodes) {
+    public static String of(List<WholeNode> nodes) {
         return nodes.stream()
                 .map(node -> node.name()
                         + (node.destroyed ? " destroyed" : node.isServing() ? " up " : " down ")

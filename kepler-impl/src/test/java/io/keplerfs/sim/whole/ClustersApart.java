@@ -23,28 +23,28 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 
 /** Founds clusters of whole simulated nodes that cannot see each other, and lets them meet. */
-final class ClustersApart {
+public final class ClustersApart {
     /** What {@link #read} returns for a file that does not exist. */
-    static final String MISSING = "missing";
+    public static final String MISSING = "missing";
 
     private static final Duration PATIENCE = Duration.ofHours(1);
 
-    final World world;
-    final SimLoop loop;
-    final List<List<WholeNode>> clusters = new ArrayList<>();
-    final List<WholeNode> nodes;
+    public final World world;
+    public final SimLoop loop;
+    public final List<List<WholeNode>> clusters = new ArrayList<>();
+    public final List<WholeNode> nodes;
 
     /** @param sizes number of nodes of each cluster */
-    ClustersApart(long seed, List<Integer> sizes) {
+    public ClustersApart(long seed, List<Integer> sizes) {
         this(seed, sizes, Duration.ofDays(100));
     }
 
-    ClustersApart(long seed, List<Integer> sizes, Duration evictAfter) {
+    public ClustersApart(long seed, List<Integer> sizes, Duration evictAfter) {
         this(seed, sizes, evictAfter, node -> Release.THIS);
     }
 
     /** @param releases the release with which each node begins, by its number from 0 */
-    ClustersApart(long seed, List<Integer> sizes, Duration evictAfter, IntFunction<Release> releases) {
+    public ClustersApart(long seed, List<Integer> sizes, Duration evictAfter, IntFunction<Release> releases) {
         world = new World(seed);
         world.evictAfter = evictAfter;
         loop = world.loop;
@@ -69,22 +69,22 @@ final class ClustersApart {
         clusters.forEach(cluster -> await(cluster.get(0).cluster().createBucketAsync(World.BUCKET)));
     }
 
-    WholeNode newNode(boolean founds) {
+    public WholeNode newNode(boolean founds) {
         return world.newNode(founds);
     }
 
-    void meet() {
+    public void meet() {
         world.trace().note("the clusters meet");
         world.network().heal();
     }
 
     /** Waits until these nodes are one cluster, and nothing is left to hand over. */
-    void awaitOne(List<WholeNode> members) {
+    public void awaitOne(List<WholeNode> members) {
         until(() -> isOne(members) && members.stream().allMatch(ClustersApart::isQuiet));
     }
 
     /** Whether all these nodes are the members of one cluster, and no others. */
-    static boolean isOne(List<WholeNode> members) {
+    public static boolean isOne(List<WholeNode> members) {
         Set<Ownership> known = new HashSet<>();
         for (WholeNode node : members) {
             Ownership own = node.ownership();
@@ -107,17 +107,17 @@ final class ClustersApart {
                         && tables.pendingWrites((String) null).isEmpty());
     }
 
-    void pass(Duration time) {
+    public void pass(Duration time) {
         loop.runUntil(() -> false, time);
     }
 
     /** Lets all clusters age, and gives the nodes a while to notice. */
-    void skip(Duration time) {
+    public void skip(Duration time) {
         nodes.forEach(node -> node.life().age(time));
         pass(Duration.ofMinutes(20));
     }
 
-    void until(BooleanSupplier condition) {
+    public void until(BooleanSupplier condition) {
         long end = loop.nowNanos() + PATIENCE.toNanos();
         while (!condition.getAsBoolean()) {
             if (loop.nowNanos() >= end) {
@@ -127,25 +127,25 @@ final class ClustersApart {
         }
     }
 
-    <T> T await(CompletableFuture<T> call) {
+    public <T> T await(CompletableFuture<T> call) {
         until(call::isDone);
         return call.join();
     }
 
-    static Bucket files(WholeNode node) {
+    public static Bucket files(WholeNode node) {
         return node.cluster().bucket(World.BUCKET);
     }
 
-    void put(WholeNode node, String key, String content) {
+    public void put(WholeNode node, String key, String content) {
         await(files(node).putAsync(key, content.getBytes(StandardCharsets.UTF_8)));
     }
 
     /** The content of a file, or {@link #MISSING}. */
-    String read(WholeNode node, String key) {
+    public String read(WholeNode node, String key) {
         return await(readAsync(node, key));
     }
 
-    CompletableFuture<String> readAsync(WholeNode node, String key) {
+    public CompletableFuture<String> readAsync(WholeNode node, String key) {
         return files(node)
                 .snapshotAsync(key, GetOptions.defaults())
                 .thenCompose(ClustersApart::text)
@@ -155,7 +155,7 @@ final class ClustersApart {
     }
 
     /** The contents of the versions that have lost, by key. */
-    Map<String, Set<String>> conflicts(WholeNode node) {
+    public Map<String, Set<String>> conflicts(WholeNode node) {
         Map<String, Set<String>> found = new TreeMap<>();
         for (Conflict conflict : await(files(node).conflicts().listPageAsync(ListOptions.prefix("")))
                 .conflicts()) {

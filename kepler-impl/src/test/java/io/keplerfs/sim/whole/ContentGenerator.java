@@ -9,7 +9,7 @@ import java.util.Random;
 import java.util.SplittableRandom;
 
 /** Generates file contents from a few chunks, so that many files share them, and some chunks are unneeded for a while. */
-final class ContentGenerator {
+public final class ContentGenerator {
     private static final int COMMON = 8;
     /** Each of these is uploaded again every few seconds, often while it is being collected. */
     private static final int RARE = 24;
@@ -20,14 +20,14 @@ final class ContentGenerator {
     private final byte[][] blocks = new byte[COMMON + RARE][WholeNode.CHUNK];
 
     /** Whether small files repeat a few bytes, so that most of them compress. It changes no random draw. */
-    boolean repeats;
+    public boolean repeats;
 
-    ContentGenerator() {
+    public ContentGenerator() {
         Random same = new Random(7);
         Arrays.stream(blocks).forEach(same::nextBytes);
     }
 
-    byte[] draw(SplittableRandom random) {
+    public byte[] draw(SplittableRandom random) {
         if (random.nextInt(3) == 0) {
             byte[] small = Arrays.copyOf(blocks[random.nextInt(COMMON)], random.nextInt(WholeNode.INLINE));
             for (int i = REPEATED_BYTES; repeats && i < small.length; i++) {
@@ -46,7 +46,7 @@ final class ContentGenerator {
     }
 
     /** Bytes that no other file has. A third of these files is small, and some have a medium size. */
-    byte[] unique(SplittableRandom random) {
+    public byte[] unique(SplittableRandom random) {
         if (random.nextInt(3) > 0) {
             return unique(random, WholeNode.INLINE + 1);
         }
@@ -57,18 +57,18 @@ final class ContentGenerator {
     }
 
     /** The last chunk has at least eight bytes, so that it is unique too. */
-    byte[] unique(SplittableRandom random, int leastBytes) {
+    public byte[] unique(SplittableRandom random, int leastBytes) {
         int size = random.nextInt(leastBytes, 3 * WholeNode.CHUNK);
         byte[] content = new byte[size % WholeNode.CHUNK < 8 ? size + 8 : size];
         random.nextBytes(content);
         return content;
     }
 
-    static List<ChunkId> chunksOf(byte[] content) {
+    public static List<ChunkId> chunksOf(byte[] content) {
         return chunksOf(content, WholeNode.INLINE);
     }
 
-    static List<ChunkId> chunksOf(byte[] content, int inlineBytes) {
+    public static List<ChunkId> chunksOf(byte[] content, int inlineBytes) {
         List<ChunkId> ids = new ArrayList<>();
         if (content.length > inlineBytes) {
             for (int at = 0; at < content.length; at += WholeNode.CHUNK) {

@@ -16,21 +16,21 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /** Holds the files and tables of one disk, which survive the crashes of its node. */
-final class DiskContent {
-    DiskTables tables = new DiskTables();
+public final class DiskContent {
+    public DiskTables tables = new DiskTables();
     /** The format level that a release must know to open this disk. */
-    int formatLevel = 1;
+    public int formatLevel = 1;
     /** Bytes by chunk, possibly damaged. A file counts only if its chunk has a row. */
-    final NavigableMap<ChunkId, byte[]> files = new TreeMap<>();
+    public final NavigableMap<ChunkId, byte[]> files = new TreeMap<>();
 
     /** When each chunk was last moved to the trash. It was live on this disk until then. */
-    final Map<ChunkId, Long> collectedNanos = new HashMap<>();
+    public final Map<ChunkId, Long> collectedNanos = new HashMap<>();
 
     /** The chunks that compression has examined. Their bytes stay as they are. */
-    final Set<ChunkId> compressed = new HashSet<>();
+    public final Set<ChunkId> compressed = new HashSet<>();
 
     /** Whether an undamaged copy would survive a power cut now. */
-    boolean hasGood(ChunkId id) {
+    public boolean hasGood(ChunkId id) {
         byte[] bytes = files.get(id);
         return bytes != null
                 && tables.read(snapshot -> snapshot.chunk(id))
@@ -45,21 +45,21 @@ final class DiskContent {
     }
 
     /** A snapshot of what is durable. */
-    DiskContent copy() {
+    public DiskContent copy() {
         DiskContent copy = new DiskContent();
         copy.restore(this);
         return copy;
     }
 
     /** Replaces everything by what is durable on the other disk. */
-    void restore(DiskContent snapshot) {
+    public void restore(DiskContent snapshot) {
         tables = snapshot.tables.copy();
         files.clear();
         files.putAll(snapshot.files);
     }
 
     /** Changes the tables behind the back of the node, and makes that durable. */
-    void alter(Consumer<Store.Transaction> change) {
+    public void alter(Consumer<Store.Transaction> change) {
         DiskTables.Changes changes = new DiskTables.Changes(0);
         tables.change(
                 transaction -> {
@@ -76,7 +76,7 @@ final class DiskContent {
     }
 
     /** Flips one bit of a chunk. Returns an empty value if the chunk is not there. */
-    Optional<ChunkId> rot(ChunkId id, int bit) {
+    public Optional<ChunkId> rot(ChunkId id, int bit) {
         byte[] bytes = files.get(id);
         if (bytes == null) {
             return Optional.empty();

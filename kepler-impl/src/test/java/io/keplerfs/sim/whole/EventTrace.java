@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /** Keeps a checksum of all events of a run, and the text of the last ones. */
-final class EventTrace {
+public final class EventTrace {
     /** Number of events whose text is kept. Set -Dsim.tail for more. */
     private static final int TAIL = Integer.getInteger("sim.tail", 400);
 
@@ -21,7 +21,7 @@ final class EventTrace {
     }
 
     /** @param fingerprint the same in every run of the seed */
-    void note(long fingerprint, Supplier<String> what) {
+    public void note(long fingerprint, Supplier<String> what) {
         sum = (sum ^ fingerprint ^ world.nowNanos()) * 0x9E3779B97F4A7C15L;
         sum ^= sum >>> 29;
         tail.add(new Event(world.nowNanos(), what));
@@ -30,15 +30,15 @@ final class EventTrace {
         }
     }
 
-    void note(String what) {
+    public void note(String what) {
         note(what.hashCode(), () -> what);
     }
 
-    long sum() {
+    public long sum() {
         return sum;
     }
 
-    List<String> tail() {
+    public List<String> tail() {
         return tail.stream()
                 .map(event ->
                         "%.6f s  %s".formatted(event.nanos() / 1e9, event.what().get()))

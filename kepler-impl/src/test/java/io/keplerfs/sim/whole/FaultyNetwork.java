@@ -37,14 +37,14 @@ public final class FaultyNetwork {
     /** Time after which a caller notices that a link is cut. */
     private static final long NOTICED_NANOS = Duration.ofSeconds(2).toNanos();
 
-    /** The current faults of the network, which the {@link FaultInjector} changes. */
-    static final class NetworkFaults {
+    /** The current faults of the network, which the {@code FaultInjector} changes. */
+    public static final class NetworkFaults {
         /** Probability that the connection breaks during a request or its answer. */
-        double reset;
+        public double reset;
         /** Probability that a request arrives long after its caller has given up. */
-        double late;
+        public double late;
 
-        double maxDelayMillis = 1;
+        public double maxDelayMillis = 1;
 
         void clear() {
             reset = 0;
@@ -54,12 +54,12 @@ public final class FaultyNetwork {
     }
 
     /** Sees each message that arrives. */
-    interface Watcher {
+    public interface Watcher {
         void arrives(NodeId to, int kind, boolean isAnswer, Message message);
     }
 
     /** Holds up chosen calls before their timeouts begin, like a pause of the caller. */
-    interface Gate {
+    public interface Gate {
         boolean holds(NodeId from, NodeId to, int kind);
     }
 
@@ -78,12 +78,12 @@ public final class FaultyNetwork {
     private final Map<NodeId, NodeTransport> transports = new TreeMap<>();
     private final Map<Link, Long> cutSince = new TreeMap<>();
     private final Map<NodeId, Double> slowMillis = new TreeMap<>();
-    final NetworkFaults networkFaults = new NetworkFaults();
-    Watcher watcher = (to, kind, isAnswer, message) -> {};
-    Gate gate = (from, to, kind) -> false;
-    long messages;
+    public final NetworkFaults networkFaults = new NetworkFaults();
+    public Watcher watcher = (to, kind, isAnswer, message) -> {};
+    public Gate gate = (from, to, kind) -> false;
+    public long messages;
     /** Chunks that an owner has got from another one. */
-    long chunksPassedOn;
+    public long chunksPassedOn;
 
     /** Whether a caller knows at once that its requests are cut off, and never that only the answers are. */
     public boolean noticesCutsAtOnce;
@@ -187,7 +187,7 @@ public final class FaultyNetwork {
     }
 
     /** Whether a request to this machine and its answer are sure to arrive soon. */
-    boolean isCalm(NodeId machine) {
+    public boolean isCalm(NodeId machine) {
         return networkFaults.reset + networkFaults.late + slowMillis.getOrDefault(machine, 0.0) == 0;
     }
 

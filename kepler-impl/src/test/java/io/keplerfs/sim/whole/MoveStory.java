@@ -19,12 +19,12 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
 /** One cluster of whole nodes on {@link TroubledStore}s, its files, and its operator. Nodes are named by their number from 0. */
-final class MoveStory {
-    final ClustersApart world;
+public final class MoveStory {
+    public final ClustersApart world;
     private final List<TroubledStore> stores = new ArrayList<>();
     private final Map<String, String> files = new TreeMap<>();
 
-    MoveStory(int size) {
+    public MoveStory(int size) {
         world = new ClustersApart(1, List.of(size));
         for (WholeNode node : world.nodes) {
             node.crash();
@@ -35,35 +35,35 @@ final class MoveStory {
         world.pass(Duration.ofSeconds(10));
     }
 
-    WholeNode node(int number) {
+    public WholeNode node(int number) {
         return world.nodes.get(number);
     }
 
-    TroubledStore store(int number) {
+    public TroubledStore store(int number) {
         return stores.get(number);
     }
 
     /** Starts one more node, and returns its store before the others have heard of it. */
-    TroubledStore add() {
+    public TroubledStore add() {
         return add(world.newNode(false));
     }
 
-    TroubledStore add(WholeNode node) {
+    public TroubledStore add(WholeNode node) {
         stores.add(TroubledStore.start(world, node));
         return stores.get(stores.size() - 1);
     }
 
-    void restart(int number) {
+    public void restart(int number) {
         node(number).crash();
         stores.set(number, TroubledStore.start(world, node(number)));
     }
 
-    void put(int through, String key, String content) {
+    public void put(int through, String key, String content) {
         world.put(node(through), key, content);
         files.put(key, content);
     }
 
-    void putSmallFiles(int count) {
+    public void putSmallFiles(int count) {
         List<String> keys =
                 IntStream.range(0, count).mapToObj(i -> "small " + i).toList();
         keys.forEach(key -> files.put(key, key.repeat(6)));
@@ -73,32 +73,32 @@ final class MoveStory {
         world.pass(Duration.ofSeconds(5));
     }
 
-    void assertReadable(int through) {
+    public void assertReadable(int through) {
         Map<String, CompletableFuture<String>> reads = new TreeMap<>();
         files.keySet().forEach(key -> reads.put(key, world.readAsync(node(through), key)));
         reads.forEach((key, read) ->
                 assertThat(world.await(read.exceptionally(Throwable::toString))).isEqualTo(files.get(key)));
     }
 
-    ClusterViews views(int through) {
+    public ClusterViews views(int through) {
         return ClusterAdmin.of(node(through).cluster()).views();
     }
 
-    ViewStatus status(int through) {
+    public ViewStatus status(int through) {
         return world.await(views(through).statusAsync());
     }
 
-    NodeHealth health(int of) {
+    public NodeHealth health(int of) {
         return world.await(node(of).cluster().statusAsync()).health();
     }
 
-    void shrinkTo(int... kept) {
+    public void shrinkTo(int... kept) {
         world.await(views(0).drainAllButAsync(
                         IntStream.of(kept).mapToObj(number -> node(number).id()).toList()));
     }
 
     /** Waits until node 0 has a settled view with so many owners and members. */
-    void awaitSettled(int owners, int members) {
+    public void awaitSettled(int owners, int members) {
         within(Duration.ofMinutes(3), () -> {
             var known = node(0).ownership();
             return known != null
@@ -108,7 +108,7 @@ final class MoveStory {
         });
     }
 
-    void within(Duration limit, BooleanSupplier condition) {
+    public void within(Duration limit, BooleanSupplier condition) {
         assertThat(world.loop.runUntil(condition, limit))
                 .as(() -> "after " + limit + ": " + ClusterDescription.of(world.nodes))
                 .isTrue();

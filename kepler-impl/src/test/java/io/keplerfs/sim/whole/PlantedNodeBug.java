@@ -6,7 +6,7 @@ package io.keplerfs.sim.whole;
  * <p>Collecting chunks without asking the other owners is missing here. Reads and pins bring a chunk back from the trash, so all
  * owners would have to make that mistake at the same moment. {@code ChunkLifeCycleTest} tests it.
  */
-enum PlantedNodeBug {
+public enum PlantedNodeBug {
     NONE,
     /** Acknowledges a chunk before its file and its row are durable. */
     CHUNK_ACKED_BEFORE_FSYNC,

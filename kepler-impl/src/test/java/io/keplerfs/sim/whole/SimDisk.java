@@ -31,19 +31,19 @@ import org.jspecify.annotations.Nullable;
  * <p>Like the real store it runs transactions in the order of their calls, and several share one fsync. A chunk exists once its row
  * does, and every read checks its hash.
  */
-final class SimDisk implements Store {
-    /** The current faults of the disk, which the {@link FaultInjector} changes. */
-    static final class DiskFaults {
-        long maxSyncNanos = 2_000_000;
-        boolean full;
+public final class SimDisk implements Store {
+    /** The current faults of the disk, which the {@code FaultInjector} changes. */
+    public static final class DiskFaults {
+        public long maxSyncNanos = 2_000_000;
+        public boolean full;
         /** Whether no call ends until this is over. */
-        boolean hangs;
+        public boolean hangs;
         /** Probability that a commit fails, which ends the store. */
-        double commitError;
+        public double commitError;
         /** Probability that a read or write of a chunk fails. */
-        double ioError;
+        public double ioError;
         /** Probability that a read returns bytes from another place. */
-        double misdirected;
+        public double misdirected;
 
         void stopFaults() {
             maxSyncNanos = 2_000_000;

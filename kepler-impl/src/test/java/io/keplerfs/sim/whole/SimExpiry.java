@@ -21,7 +21,7 @@ public final class SimExpiry {
     }
 
     /** Lets the node walk over the bucket, if it finds a round due. */
-    static CompletableFuture<?> round(SimThreads threads, WholeNode node, String bucket, RuleSource source) {
+    public static CompletableFuture<?> round(SimThreads threads, WholeNode node, String bucket, RuleSource source) {
         KeplerCluster cluster = threads.blocking(node.cluster());
         WriteTimes times = timesOf(threads, node);
         return threads.start(node.life(), () -> {

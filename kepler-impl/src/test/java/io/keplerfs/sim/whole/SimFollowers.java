@@ -28,7 +28,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /** Runs the production {@link BucketFollower} and {@link Lease} on simulated nodes, as {@code TargetFollower} does on real ones. */
-final class SimFollowers {
+public final class SimFollowers {
     private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
     private static final int KEYS_AT_ONCE = 3;
 
@@ -37,22 +37,22 @@ final class SimFollowers {
     private final Consumer<Throwable> bugs;
 
     /** Is added to the time of the cluster, so that the work of each hour or week becomes due. */
-    Duration skipped = Duration.ZERO;
+    public Duration skipped = Duration.ZERO;
 
     /** Of the leases. The known seeds of the planted bugs depend on this value. */
-    Duration ttl = Duration.ofSeconds(12);
+    public Duration ttl = Duration.ofSeconds(12);
 
     /** Ends all followers. */
-    boolean isOver;
+    public boolean isOver;
 
-    SimFollowers(SimThreads threads, String bucket, Consumer<Throwable> bugs) {
+    public SimFollowers(SimThreads threads, String bucket, Consumer<Throwable> bugs) {
         this.threads = threads;
         this.bucket = bucket;
         this.bugs = bugs;
     }
 
     /** Makes a node that has just begun to serve wait for the lease of a target. */
-    void start(WholeNode node, Target target, Delivery.Factory deliveries) {
+    public void start(WholeNode node, Target target, Delivery.Factory deliveries) {
         SimProcess life = node.life();
         KeplerCluster cluster = threads.blocking(node.cluster());
         EmbeddedCluster files = (EmbeddedCluster) node.cluster();
@@ -85,7 +85,7 @@ final class SimFollowers {
                 });
     }
 
-    TargetLink linkOf(SimProcess life, Target target) {
+    public TargetLink linkOf(SimProcess life, Target target) {
         return new TargetLink(target, clockOf(life), Thread::new, life.random());
     }
 

@@ -16,7 +16,7 @@ public record SimLimits(Thresholds thresholds, int smallBytes, int mediumBytes, 
     public static final SimLimits PRODUCTION = new SimLimits(Thresholds.PRODUCTION, 64, 64, Duration.ofDays(100));
 
     /** Lowers each threshold in half of the draws, because a low one can hide what lies behind another. */
-    static SimLimits draw(RandomGenerator random) {
+    public static SimLimits draw(RandomGenerator random) {
         Thresholds thresholds = new Thresholds(
                 lowOrNot(random, 2, 9),
                 lowOrNot(random, 1, 9),

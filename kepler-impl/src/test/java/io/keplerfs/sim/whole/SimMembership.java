@@ -27,10 +27,10 @@ public final class SimMembership {
     private final SplittableRandom random;
     private final Map<NodeId, LocalMembership> memberships = new TreeMap<>();
     /** Probability that one check finds a living node silent. */
-    double mistakes;
+    public double mistakes;
 
     /** Whether processes with one id greet each other. */
-    boolean copiesAreSeeds;
+    public boolean copiesAreSeeds;
 
     /** Whether a node is dead from its crash to its next start, whatever the network does. So a story decides alone who is evicted. */
     public boolean isExact;
@@ -48,7 +48,7 @@ public final class SimMembership {
     }
 
     /** The members that this node knows. */
-    List<MemberInfo> members(NodeId node) {
+    public List<MemberInfo> members(NodeId node) {
         return memberships.containsKey(node) ? memberships.get(node).members() : List.of();
     }
 

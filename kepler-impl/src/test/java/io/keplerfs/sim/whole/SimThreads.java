@@ -73,7 +73,7 @@ public final class SimThreads implements AutoCloseable {
     }
 
     /** Surrounds each call that waits for a node. */
-    interface Gate {
+    public interface Gate {
         /** @param call returns when its result is complete */
         CompletableFuture<?> pass(Callable<CompletableFuture<?>> call) throws Exception;
     }
@@ -142,12 +142,12 @@ public final class SimThreads implements AutoCloseable {
     }
 
     /** The process of the calling thread. */
-    SimProcess life() {
+    public SimProcess life() {
         return Objects.requireNonNull(running).life;
     }
 
     /** Pauses the threads of a process, while its loop goes on. */
-    void stall(SimProcess life, Duration time) {
+    public void stall(SimProcess life, Duration time) {
         stalledUntilNanos.put(life, life.nanoTime() + time.toNanos());
     }
 
@@ -168,11 +168,11 @@ public final class SimThreads implements AutoCloseable {
     }
 
     /** Returns a view of a cluster whose calls wait in virtual time. */
-    KeplerCluster blocking(KeplerCluster cluster) {
+    public KeplerCluster blocking(KeplerCluster cluster) {
         return blocking(cluster, Callable::call);
     }
 
-    KeplerCluster blocking(KeplerCluster cluster, Gate gate) {
+    public KeplerCluster blocking(KeplerCluster cluster, Gate gate) {
         return carried(
                 cluster,
                 (target, method, arguments) ->
@@ -239,7 +239,7 @@ public final class SimThreads implements AutoCloseable {
     }
 
     /** Waits for a call in virtual time. */
-    <T> CompletableFuture<T> ended(CompletableFuture<T> call) {
+    public <T> CompletableFuture<T> ended(CompletableFuture<T> call) {
         CompletableFuture<T> own = call.copy();
         Loop.Timer timer = life().schedule(
                         PATIENCE,

@@ -26,29 +26,29 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Gives the disk of a whole node a size, and registers whose values are damaged. Damage shows only when a row is read. */
-final class TroubledStore extends ForwardingStore {
+public final class TroubledStore extends ForwardingStore {
     /** What one stored byte takes of the disk, so that a few tiny files fill it. */
-    static final long BYTE = 10_000;
+    public static final long BYTE = 10_000;
 
     private final WholeNode node;
     private final Map<RegisterKey, RegisterRow> damaged = new TreeMap<>();
     private final Set<RegisterKey> noticed = new TreeSet<>();
 
-    long totalBytes = 100_000_000_000L;
+    public long totalBytes = 100_000_000_000L;
     /** What another program has taken. */
-    long foreignBytes;
+    public long foreignBytes;
     /** Whether a scan of the registers fails, as with a damaged page of their table. */
-    boolean failsScans;
+    public boolean failsScans;
     /** Whether no copy of another node fits a damaged row. */
-    boolean isBeyondRepair;
+    public boolean isBeyondRepair;
 
-    TroubledStore(WholeNode node, Store disk) {
+    public TroubledStore(WholeNode node, Store disk) {
         super(disk);
         this.node = node;
     }
 
     /** Starts a stopped node. The store ends with this life of the node. */
-    static TroubledStore start(ClustersApart world, WholeNode node) {
+    public static TroubledStore start(ClustersApart world, WholeNode node) {
         TroubledStore[] made = new TroubledStore[1];
         node.storeWrapper = disk -> made[0] = new TroubledStore(node, disk);
         node.start();
@@ -57,7 +57,7 @@ final class TroubledStore extends ForwardingStore {
     }
 
     /** The same disk after a restart of its node. */
-    TroubledStore reopen(Store disk) {
+    public TroubledStore reopen(Store disk) {
         TroubledStore next = new TroubledStore(node, disk);
         next.totalBytes = totalBytes;
         next.damaged.putAll(damaged);
@@ -65,7 +65,7 @@ final class TroubledStore extends ForwardingStore {
     }
 
     /** Damages the value of a file. */
-    void damage(String key) {
+    public void damage(String key) {
         RegisterRow row = rows().stream()
                 .filter(stored -> stored.key().key().equals(key))
                 .findFirst()
@@ -73,16 +73,16 @@ final class TroubledStore extends ForwardingStore {
         damaged.put(row.key(), row);
     }
 
-    boolean isDamaged() {
+    public boolean isDamaged() {
         return !damaged.isEmpty();
     }
 
-    boolean isDamaged(RegisterKey key) {
+    public boolean isDamaged(RegisterKey key) {
         return damaged.containsKey(key);
     }
 
     /** Lets another program take all but so many bytes. */
-    void fillUpTo(long freeBytes) {
+    public void fillUpTo(long freeBytes) {
         foreignBytes += usage().freeBytes() - freeBytes;
     }
 

@@ -53,35 +53,35 @@ public class WholeNode {
     private final int number;
     private final NodeId id;
     private final boolean founds;
-    final DiskContent diskContent = new DiskContent();
+    public final DiskContent diskContent = new DiskContent();
 
-    final SimDisk.DiskFaults diskFaults = new SimDisk.DiskFaults();
+    public final SimDisk.DiskFaults diskFaults = new SimDisk.DiskFaults();
     /** For the next start. */
     public RetentionTimes retention = World.AGES;
     /** For the next start. */
-    Release release = Release.THIS;
+    public Release release = Release.THIS;
     /** Set before the first start. A node without data has only one life. */
-    boolean ownsData = true;
+    public boolean ownsData = true;
     /** For the next start. */
-    boolean compresses;
+    public boolean compresses;
     /** For the next start. */
-    boolean compressesChunks;
+    public boolean compressesChunks;
     /** For the next start. */
-    SimLimits limits = SimLimits.PRODUCTION;
+    public SimLimits limits = SimLimits.PRODUCTION;
 
-    String zone = "";
+    public String zone = "";
 
-    int replication = World.REPLICATION;
+    public int replication = World.REPLICATION;
 
     /** Whether it has the default key for encrypted buckets. For the next start. */
-    boolean hasKeys;
+    public boolean hasKeys;
 
     /** The member whose label it has from the next start on. */
-    WholeNode labelOf = this;
+    public WholeNode labelOf = this;
     /** Whether it goes on after it has found no twin. */
-    BooleanSupplier goesOnAlone = () -> true;
+    public BooleanSupplier goesOnAlone = () -> true;
     /** Whether it looks among its seeds for a copy of itself at the next start, see {@link SimMembership#copiesAreSeeds}. */
-    boolean awaitsSeeds;
+    public boolean awaitsSeeds;
 
     /** Wraps the store at the next start. */
     public UnaryOperator<Store> storeWrapper = UnaryOperator.identity();
@@ -93,9 +93,9 @@ public class WholeNode {
     public long rebalanceBytesPerSecond = 1 << 20;
 
     /** So many of the next starts end before the node listens, as if its port were taken. Each is repeated at once. */
-    int failingStarts;
+    public int failingStarts;
     /** So many starts after those crash when their run has entered the store, and before a member hears of it. */
-    int shortStarts;
+    public int shortStarts;
 
     private SimProcess life;
     private @Nullable SimDisk disk;
@@ -104,7 +104,7 @@ public class WholeNode {
     private Duration skew = Duration.ZERO;
     private int lives;
     /** Whether its disk is gone, so that it never returns. */
-    boolean destroyed;
+    public boolean destroyed;
 
     protected WholeNode(World world, int number, boolean founds) {
         this(world, number, new NodeId(new UUID(0, number + 1)), founds);
@@ -124,7 +124,7 @@ public class WholeNode {
     }
 
     /** A stopped node with a snapshot of this one's disk, on the machine with that number. */
-    WholeNode copyTo(int machine) {
+    public WholeNode copyTo(int machine) {
         WholeNode copy = new WholeNode(world, machine, id, founds);
         copy.diskContent.restore(diskContent);
         copy.release = release;
@@ -132,11 +132,11 @@ public class WholeNode {
         return copy;
     }
 
-    NodeId machine() {
+    public NodeId machine() {
         return FaultyNetwork.machineAt("host" + number);
     }
 
-    boolean isTwin() {
+    public boolean isTwin() {
         return parts != null && parts.isTwin();
     }
 
@@ -144,7 +144,7 @@ public class WholeNode {
         return FaultyNetwork.shortName(id);
     }
 
-    int lives() {
+    public int lives() {
         return lives;
     }
 
@@ -157,16 +157,16 @@ public class WholeNode {
         return isUp() && parts != null;
     }
 
-    boolean isPaused() {
+    public boolean isPaused() {
         return life.isPaused();
     }
 
     /** Whether a process of this release would start on the disk, or would refuse its format level. */
-    boolean opensWith(Release other) {
+    public boolean opensWith(Release other) {
         return other.knows(diskContent.formatLevel);
     }
 
-    boolean hasFailedDisk() {
+    public boolean hasFailedDisk() {
         return disk != null && disk.failed().isPresent();
     }
 
@@ -346,7 +346,7 @@ public class WholeNode {
     }
 
     /** Lets some of the next starts fail or crash, often more than a report of a node has runs. */
-    WholeNode spoilStarts(SplittableRandom random) {
+    public WholeNode spoilStarts(SplittableRandom random) {
         failingStarts = random.nextInt(12);
         shortStarts = random.nextInt(12);
         return this;
@@ -359,7 +359,7 @@ public class WholeNode {
     }
 
     /** Sets its wall clock this far ahead of the true time. */
-    void setSkew(Duration ahead) {
+    public void setSkew(Duration ahead) {
         skew = ahead;
         life.setSkew(ahead.toMillis());
     }
@@ -368,19 +368,19 @@ public class WholeNode {
         return running().cluster();
     }
 
-    Transport.Handler handler() {
+    public Transport.Handler handler() {
         return running().handler();
     }
 
-    LevelAdmin levels() {
+    public LevelAdmin levels() {
         return running().levels();
     }
 
-    Releases releases() {
+    public Releases releases() {
         return running().views().releases();
     }
 
-    FormatLevel level() {
+    public FormatLevel level() {
         return running().views().level();
     }
 
@@ -397,26 +397,26 @@ public class WholeNode {
     }
 
     @Nullable
-    Ownership ownership() {
+    public Ownership ownership() {
         return parts == null ? null : parts.views().ownership().orElse(null);
     }
 
     /** What it knows, or knew when it last ran. */
-    Optional<Ownership> lastOwnership() {
+    public Optional<Ownership> lastOwnership() {
         return Optional.ofNullable(ownership()).or(() -> knownAtCrash);
     }
 
     /** The cluster that it has left last, while it runs. */
-    Optional<UUID> formerCluster() {
+    public Optional<UUID> formerCluster() {
         return parts == null ? Optional.empty() : parts.views().former().latest();
     }
 
     /** Whether it still brings files of its former cluster. */
-    boolean isHandingOver() {
+    public boolean isHandingOver() {
         return parts == null || parts.views().former().isHandingOver();
     }
 
-    <T> T onDisk(java.util.function.Function<Store.Snapshot, T> query) {
+    public <T> T onDisk(java.util.function.Function<Store.Snapshot, T> query) {
         return diskContent.tables.read(query::apply);
     }
 }

@@ -38,7 +38,7 @@ public final class World {
     public static final int REPLICATION = 3;
 
     /** An hour of a real node takes seconds here, and a day two minutes. */
-    static final RetentionTimes AGES = new RetentionTimes(
+    public static final RetentionTimes AGES = new RetentionTimes(
             Duration.ofSeconds(2),
             Duration.ofSeconds(10),
             Duration.ofSeconds(30),
@@ -68,13 +68,13 @@ public final class World {
 
     final PlantedNodeBug bug;
     /** How often each order, fault and outcome has occurred. */
-    final Map<String, Long> counts = new TreeMap<>();
+    public final Map<String, Long> counts = new TreeMap<>();
     /** The orders, faults and violations with their times. */
-    final List<String> story = new ArrayList<>();
+    public final List<String> story = new ArrayList<>();
 
-    final List<String> violations = new ArrayList<>();
+    public final List<String> violations = new ArrayList<>();
     /** Whether a misdirected read may destroy this replica. */
-    BiPredicate<NodeId, ChunkId> mayDamage = (node, chunk) -> false;
+    public BiPredicate<NodeId, ChunkId> mayDamage = (node, chunk) -> false;
 
     private final EventTrace trace;
     private final FaultyNetwork network;
@@ -86,7 +86,7 @@ public final class World {
         this(seed, PlantedNodeBug.NONE);
     }
 
-    World(long seed, PlantedNodeBug bug) {
+    public World(long seed, PlantedNodeBug bug) {
         this(new SimLoop(seed), bug);
     }
 
@@ -100,7 +100,7 @@ public final class World {
     }
 
     /** Makes a world that shares only the time with this one, so that no fault or order reaches its nodes. */
-    World elsewhere() {
+    public World elsewhere() {
         return new World(loop, PlantedNodeBug.NONE);
     }
 
@@ -112,7 +112,7 @@ public final class World {
         return membership;
     }
 
-    EventTrace trace() {
+    public EventTrace trace() {
         return trace;
     }
 
@@ -243,7 +243,7 @@ public final class World {
         trace.note(event);
     }
 
-    static List<String> names(List<WholeNode> some) {
+    public static List<String> names(List<WholeNode> some) {
         return some.stream().map(WholeNode::name).toList();
     }
 

@@ -1,15 +1,10 @@
 /**
- * Runs whole nodes in one thread of virtual time, while their disks, network, clocks and operators fail.
+ * Runs whole nodes in one thread of virtual time, on disks, a network and clocks that can fail. The packages beside it have the tests.
  *
  * <pre>
  * World              WholeNodes on SimDisks, a FaultyNetwork and a SimMembership, for scripted tests and random runs
- * WorldTest, WorldFigures, PairsTest, PlantedWorldBugsTest → Simulation (one run of one Plan)
- *     Workload       one for each Feature that has calls of its own. FileWorkload notes each call in a KeyHistory
- *     PlannedPool    runs the Pool of sim.pool, where all kinds of change meet on the same files
- *     FaultInjector  makes each Fault happen, and tells Losses what it destroys
- *     Operator       gives each Order, and acts on every report at once
- *     Invariants     what must hold during the run and after it
- *     Overlaps       which features, faults and orders were in effect together
+ *     SimThreads     runs blocking code, such as a Workload, SimFollowers and SimExpiry
+ * ClustersApart      founds clusters for a scripted test. MoveStory, ChangingOwners and IdleCluster build on it
  * </pre>
  */
 @NullMarked
