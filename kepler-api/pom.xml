@@ -90,6 +90,7 @@
             <artifactId>maven-javadoc-plugin</artifactId>
             <configuration>
               <sourceFileExcludes>
+                <exclude>io/keplerfs/inner/*.java</exclude>
                 <exclude>io/keplerfs/lock/file/*.java</exclude>
                 <exclude>io/keplerfs/nio/content/*.java</exclude>
                 <exclude>io/keplerfs/nio/memory/*.java</exclude>

@@ -44,6 +44,9 @@ module io.keplerfs {
     exports io.keplerfs;
     exports io.keplerfs.admin;
     exports io.keplerfs.folder;
+    exports io.keplerfs.inner to
+            io.keplerfs.cli,
+            io.keplerfs.impl;
     exports io.keplerfs.junit;
     exports io.keplerfs.jdbc;
     exports io.keplerfs.lock;

@@ -1,8 +1,9 @@
 package io.keplerfs;
 
+import io.keplerfs.inner.FeedSubscription;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.FeedQuery;
-import io.keplerfs.work.FeedSubscription;
 import io.keplerfs.work.IsolatedThreads;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -29,9 +30,6 @@ final class ChangeSubscription implements FeedSubscription {
     /** After so many reads were abandoned in a row, the next one is of all keys. So new prefixes cannot hold up the feed for ever. */
     private static final int MAX_ABANDONED_READS = 3;
 
-    /** After an older node has refused a query, so many pages are asked for with the cursor alone. In a quiet bucket that takes a minute. */
-    private static final int PLAIN_PAGES = 120;
-
     /** Each subscriber has a thread. */
     private static final int MAX_SUBSCRIBERS = 10_000;
 
@@ -45,9 +43,6 @@ final class ChangeSubscription implements FeedSubscription {
     /** Confined to the thread. The least recently changed key is the first. */
     private final Map<String, VersionId> delivered = new LinkedHashMap<>();
 
-    /** Confined to the thread. */
-    private int plainPagesLeft;
-
     // Guarded by this.
     private long demand;
     private boolean cancelled;
@@ -57,7 +52,7 @@ final class ChangeSubscription implements FeedSubscription {
 
     private volatile Optional<String> position = Optional.empty();
 
-    /** A call of {@link Bucket#changePage}, which a node may hold for seconds. */
+    /** A call of {@link InnerBucket#changePageOf}, which a node may hold for seconds. */
     private record Read(Thread thread, FeedQuery query) {}
 
     private ChangeSubscription(Bucket bucket, Flow.Subscriber<? super Change> subscriber) {
@@ -198,7 +193,7 @@ final class ChangeSubscription implements FeedSubscription {
                 return Optional.empty();
             }
             try {
-                ChangePage page = ask(query.get());
+                ChangePage page = InnerBucket.changePageOf(bucket, query.get());
                 if (endRead()) {
                     return Optional.of(page);
                 }
@@ -208,20 +203,6 @@ final class ChangeSubscription implements FeedSubscription {
                 }
             }
         }
-    }
-
-    private ChangePage ask(FeedQuery query) throws KeplerException {
-        if (plainPagesLeft > 0) {
-            plainPagesLeft--;
-        } else if (!query.isPlain()) {
-            try {
-                return bucket.changePage(query.toText());
-            } catch (InvalidRequestException | IllegalArgumentException refused) {
-                // An application's own implementation of Bucket may throw the second. A wrong cursor fails again below.
-                plainPagesLeft = PLAIN_PAGES;
-            }
-        }
-        return bucket.changePage(query.cursor());
     }
 
     private synchronized Optional<FeedQuery> beginRead(Optional<String> cursor, boolean ofAllKeys) {

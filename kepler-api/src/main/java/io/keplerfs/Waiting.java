@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.inner.OwnHandle;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Duration;
@@ -72,10 +73,10 @@ public final class Waiting {
                 interrupted + ". Version " + id + " may still appear. Repeating it is safe", id, interrupt);
     }
 
-    /** Returns the object that a blocking call uses for its async call. */
+    /** Returns the object that a blocking call uses for its async call. It never leads around an application's proxy. */
     @SuppressWarnings("unchecked") // a Direct object returns one of its own type
     public static <A> A withoutCallbackExecutor(A api) {
-        return api instanceof Direct<?> twofold ? (A) twofold.direct() : api;
+        return api instanceof Direct<?> twofold && !OwnHandle.isImitation(api) ? (A) twofold.direct() : api;
     }
 
     /**

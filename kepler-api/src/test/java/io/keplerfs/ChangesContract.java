@@ -4,6 +4,8 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.OldReleases;
 import io.keplerfs.nio.KeplerFileSystems;
 import io.keplerfs.work.FeedQuery;
 import java.io.IOException;
@@ -21,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -168,18 +171,30 @@ public abstract class ChangesContract extends JoinContract {
 
     @Test
     void theOwnersLeaveOutOtherKeysAndAChangeEndsTheWaitOfAnEmptyPage() throws Exception {
-        List<String> inbox = List.of("in ü/");
-        write("other");
-        ChangePage first = bucket.changePage(new FeedQuery(Optional.empty(), inbox, false).toText());
-        assertThat(first.changes()).isEmpty();
-        Optional<String> waits = new FeedQuery(Optional.of(first.cursor()), inbox, true).toText();
+        leavesOutOtherKeysAndWaits(InnerBucket.of(bucket).orElseThrow()::changePageAsync);
+    }
 
-        CompletableFuture<ChangePage> held = bucket.changePageAsync(waits);
+    @Test
+    void anOldClientStillSendsItsPrefixesAndItsWaitInTheCursor() throws Exception {
+        leavesOutOtherKeysAndWaits(query -> bucket.changePageAsync(OldReleases.asCursor(query)));
+    }
+
+    private void leavesOutOtherKeysAndWaits(Function<FeedQuery, CompletableFuture<ChangePage>> feed) throws Exception {
+        List<String> inbox = List.of("in ü/", "a,b");
+        write("other");
+        ChangePage first =
+                feed.apply(new FeedQuery(Optional.empty(), inbox, false)).get(30, SECONDS);
+        assertThat(first.changes()).isEmpty();
+        FeedQuery waits = new FeedQuery(Optional.of(first.cursor()), inbox, true);
+
+        CompletableFuture<ChangePage> held = feed.apply(waits);
         write("in ü/a");
 
         assertThat(held.get(30, SECONDS))
                 .matches(page -> page.more() || !page.changes().isEmpty());
-        assertThat(bucket.changePage(waits).changes()).extracting(Change::key).containsExactly("in ü/a");
+        assertThat(feed.apply(waits).get(30, SECONDS).changes())
+                .extracting(Change::key)
+                .containsExactly("in ü/a");
     }
 
     @Test

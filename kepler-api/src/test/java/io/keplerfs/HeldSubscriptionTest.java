@@ -4,10 +4,13 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.keplerfs.inner.FeedSubscription;
+import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.OldReleases;
+import io.keplerfs.inner.OwnHandle;
 import io.keplerfs.values.VersionId;
-import io.keplerfs.work.FeedSubscription;
+import io.keplerfs.work.FeedQuery;
 import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -25,7 +28,7 @@ class HeldSubscriptionTest {
     private final BlockingQueue<Object> received = new LinkedBlockingQueue<>();
     private final CompletableFuture<FeedSubscription> subscription = new CompletableFuture<>();
 
-    private record Call(Optional<?> text, CompletableFuture<ChangePage> page) {}
+    private record Call(FeedQuery query, CompletableFuture<ChangePage> page) {}
 
     @BeforeEach
     void subscribe() {
@@ -35,12 +38,11 @@ class HeldSubscriptionTest {
             } else if (method.getName().equals("name")) {
                 return "held";
             }
-            Call call = new Call((Optional<?>) given[0], new CompletableFuture<>());
+            Call call = new Call((FeedQuery) given[0], new CompletableFuture<>());
             calls.add(call);
             return call.page();
         };
-        Bucket bucket =
-                (Bucket) Proxy.newProxyInstance(Bucket.class.getClassLoader(), new Class<?>[] {Bucket.class}, node);
+        Bucket bucket = (Bucket) OwnHandle.proxy(node, InnerBucket.class);
         bucket.changes(Optional.of("C1")).subscribe(new Flow.Subscriber<Change>() {
             @Override
             public void onSubscribe(Flow.Subscription given) {
@@ -75,7 +77,7 @@ class HeldSubscriptionTest {
 
     private CompletableFuture<ChangePage> expect(String text) throws InterruptedException {
         Call call = Objects.requireNonNull(calls.poll(30, SECONDS), "no call has come");
-        assertThat(call.text()).isEqualTo(Optional.of(text));
+        assertThat(OldReleases.asCursor(call.query())).isEqualTo(Optional.of(text));
         return call.page();
     }
 
@@ -141,20 +143,8 @@ class HeldSubscriptionTest {
     }
 
     @Test
-    void anOlderNodeGetsTheCursorAloneAndIsAskedAgainLater() throws InterruptedException {
+    void aWrongCursorEndsTheFeed() throws InterruptedException {
         expect("wait.only.YQ.C1").completeExceptionally(new InvalidRequestException("this is no cursor"));
-        for (int page = 0; page <= 120; page++) {
-            expect("C1").complete(pageWith("a1", "C1"));
-        }
-
-        assertThat(expect("wait.only.YQ.C1")).isNotDone();
-        assertThat(received).containsExactly("a1");
-    }
-
-    @Test
-    void aCursorThatIsWrongByItselfEndsTheFeed() throws InterruptedException {
-        expect("wait.only.YQ.C1").completeExceptionally(new InvalidRequestException("this is no cursor"));
-        expect("C1").completeExceptionally(new InvalidRequestException("this is no cursor"));
 
         assertThat(received.poll(30, SECONDS)).isInstanceOf(InvalidRequestException.class);
     }

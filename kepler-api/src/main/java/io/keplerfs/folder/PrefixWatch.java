@@ -5,8 +5,8 @@ import io.keplerfs.Change;
 import io.keplerfs.ChangePage;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
+import io.keplerfs.inner.FeedSubscription;
 import io.keplerfs.work.FeedQuery;
-import io.keplerfs.work.FeedSubscription;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Instant;
@@ -68,7 +68,7 @@ public record PrefixWatch(Bucket bucket, String prefix) {
      */
     public void follow(Optional<String> cursor, Predicate<Change> listener) throws IOException {
         bucket.changePage(cursor);
-        Follower follower = new Follower(prefix, listener, new CompletableFuture<>());
+        Follower follower = new Follower(bucket, prefix, listener, new CompletableFuture<>());
         bucket.changes(cursor).subscribe(follower);
         try {
             follower.end().get();
@@ -86,15 +86,13 @@ public record PrefixWatch(Bucket bucket, String prefix) {
         }
     }
 
-    private record Follower(String prefix, Predicate<Change> listener, CompletableFuture<Boolean> end)
+    private record Follower(Bucket bucket, String prefix, Predicate<Change> listener, CompletableFuture<Boolean> end)
             implements Flow.Subscriber<Change> {
         @Override
         @SuppressWarnings("FutureReturnValueIgnored") // a cancellation cannot fail
         public void onSubscribe(Flow.Subscription subscription) {
             end.whenComplete((done, failure) -> subscription.cancel());
-            if (subscription instanceof FeedSubscription feed) {
-                feed.only(FeedQuery.covering(List.of(prefix)));
-            }
+            FeedSubscription.of(bucket, subscription).ifPresent(feed -> feed.only(FeedQuery.covering(List.of(prefix))));
             subscription.request(Long.MAX_VALUE);
         }
 

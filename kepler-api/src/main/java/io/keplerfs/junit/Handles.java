@@ -7,9 +7,10 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.NodeAdmin;
+import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.OwnHandle;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
@@ -73,7 +74,7 @@ final class Handles {
             }
             return result;
         };
-        return (Bucket) proxy("bucket " + name, handler, Bucket.class);
+        return (Bucket) proxy("bucket " + name, handler, Bucket.class, InnerBucket.class);
     }
 
     private void loseOrDeliver(Object written, CompletableFuture<Object> answer) {
@@ -106,14 +107,15 @@ final class Handles {
     }
 
     private static Object proxy(String description, Handler handler, Class<?>... types) {
-        return Proxy.newProxyInstance(
-                types[0].getClassLoader(), types, (self, method, arguments) -> switch (method.getName()) {
+        return OwnHandle.proxy(
+                (self, method, arguments) -> switch (method.getName()) {
                     case "equals" -> self == arguments[0];
                     case "hashCode" -> System.identityHashCode(self);
                     case "toString" -> description;
                     case "admin" -> self;
                     default -> handler.call(method, arguments);
-                });
+                },
+                types);
     }
 
     private static @Nullable Object forward(Object target, Method method, Object @Nullable [] arguments)

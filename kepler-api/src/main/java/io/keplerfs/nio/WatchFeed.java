@@ -3,13 +3,13 @@ package io.keplerfs.nio;
 import io.keplerfs.Bucket;
 import io.keplerfs.Change;
 import io.keplerfs.ChangePage;
-import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.folder.PrefixWatch;
+import io.keplerfs.inner.FeedSubscription;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.work.FeedQuery;
-import io.keplerfs.work.FeedSubscription;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
@@ -200,11 +200,7 @@ final class WatchFeed {
         }
 
         private static ChangePage pageOfNoKeys(Bucket bucket, String cursor) throws IOException {
-            try {
-                return bucket.changePage(new FeedQuery(Optional.of(cursor), NO_KEYS, false).toText());
-            } catch (InvalidRequestException | IllegalArgumentException olderRelease) {
-                return bucket.changePage(Optional.of(cursor));
-            }
+            return InnerBucket.changePageOf(bucket, new FeedQuery(Optional.of(cursor), NO_KEYS, false));
         }
 
         Position at(String newCursor, Optional<Instant> newTime) {
@@ -223,12 +219,10 @@ final class WatchFeed {
         }
 
         private Optional<FeedSubscription> feed() {
-            return Optional.ofNullable(subscription.getNow(null))
-                    .filter(FeedSubscription.class::isInstance)
-                    .map(FeedSubscription.class::cast);
+            return Optional.ofNullable(subscription.getNow(null)).flatMap(given -> FeedSubscription.of(bucket, given));
         }
 
-        /** A subscription that a wrapper of the bucket has made keeps all keys. */
+        /** The subscription of an application's bucket keeps all keys. */
         void only(List<String> prefixes) {
             feed().ifPresent(feed -> feed.only(prefixes));
         }

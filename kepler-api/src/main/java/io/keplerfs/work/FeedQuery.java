@@ -9,15 +9,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A cursor of the change feed with two requests that make its page cheaper. They stand before the cursor, as {@code skip.} does, so they
- * pass through the HTTP API and every wrapper of a bucket:
- *
- * <pre>
- * [ "wait." ] { "only." prefix in UTF-8 and Base64 for URLs "." } [ cursor ]
- * </pre>
- *
- * <p>A cluster below format level 5 ignores both, so the caller must still check each key and pause between empty pages. A node of
- * release c786ab62 or earlier refuses the text, and the caller then sends the cursor alone.
+ * Asks for a page of the change feed, with two wishes that make it cheaper. A cluster below format level 5 ignores both, and so does a
+ * bucket of an application. So the caller must still check each key, and pause between empty pages.
  *
  * @param cursor empty to begin with every file that exists
  * @param prefixes the page may leave out keys that begin with none of these. Its cursor then lies behind those keys too
@@ -33,17 +26,17 @@ public record FeedQuery(Optional<String> cursor, List<String> prefixes, boolean 
     /** The query must fit into the URLs that proxies allow, which is often 8 KiB. */
     public static final int MAX_PREFIX_BYTES = 2048;
 
-    /** Begins the text of a query that waits. */
-    public static final String WAIT = "wait.";
-
-    private static final String ONLY = "only.";
-
     public FeedQuery {
         prefixes = List.copyOf(prefixes);
         if (prefixes.isEmpty() || !fits(prefixes)) {
             throw new IllegalArgumentException("a query of the change feed has 1 to " + MAX_PREFIXES
                     + " prefixes, with at most " + MAX_PREFIX_BYTES + " bytes together");
         }
+    }
+
+    /** Asks for all keys, and does not wait. */
+    public static FeedQuery plain(Optional<String> cursor) {
+        return new FeedQuery(cursor, ALL, false);
     }
 
     private static boolean fits(List<String> prefixes) {
@@ -89,42 +82,29 @@ public record FeedQuery(Optional<String> cursor, List<String> prefixes, boolean 
         return prefixes.stream().anyMatch(key::startsWith);
     }
 
-    /** Whether every release understands the text of this query. */
+    /** Whether the cursor alone says the same. */
     public boolean isPlain() {
         return !waits && prefixes.equals(ALL);
     }
 
-    /** The argument for {@link io.keplerfs.Bucket#changePage}. */
-    public Optional<String> toText() {
-        if (isPlain() || cursor.filter(String::isEmpty).isPresent()) { // an empty text must not become "no cursor"
-            return cursor;
-        }
-        StringBuilder text = new StringBuilder(waits ? WAIT : "");
-        for (String prefix : prefixes.equals(ALL) ? List.<String>of() : prefixes) {
-            text.append(ONLY)
-                    .append(Base64.getUrlEncoder().withoutPadding().encodeToString(prefix.getBytes(UTF_8)))
-                    .append('.');
-        }
-        return Optional.of(text.append(cursor.orElse("")).toString());
+    /** The prefixes in UTF-8 and Base64 for URLs, or none for all keys. Percent signs could triple the length of a URL. */
+    public List<String> encodedPrefixes() {
+        return prefixes.contains("")
+                ? List.of()
+                : prefixes.stream()
+                        .map(prefix -> Base64.getUrlEncoder().withoutPadding().encodeToString(prefix.getBytes(UTF_8)))
+                        .toList();
     }
 
     /**
-     * Reads what {@link #toText} wrote. It does not check the cursor.
+     * Makes a query from {@link #encodedPrefixes}.
      *
      * @throws IllegalArgumentException if the prefixes are malformed or too many
      */
-    public static FeedQuery parse(Optional<String> given) {
-        String text = given.orElse("");
-        boolean waits = text.startsWith(WAIT);
-        int at = waits ? WAIT.length() : 0;
-        List<String> prefixes = new ArrayList<>();
-        while (text.startsWith(ONLY, at) && text.indexOf('.', at + ONLY.length()) >= 0) {
-            int end = text.indexOf('.', at + ONLY.length());
-            prefixes.add(new String(Base64.getUrlDecoder().decode(text.substring(at + ONLY.length(), end)), UTF_8));
-            at = end + 1;
-        }
-        Optional<String> cursor =
-                at == 0 ? given : Optional.of(text.substring(at)).filter(rest -> !rest.isEmpty());
+    public static FeedQuery decode(Optional<String> cursor, List<String> encodedPrefixes, boolean waits) {
+        List<String> prefixes = encodedPrefixes.stream()
+                .map(prefix -> new String(Base64.getUrlDecoder().decode(prefix), UTF_8))
+                .toList();
         return new FeedQuery(cursor, prefixes.isEmpty() ? ALL : prefixes, waits);
     }
 }

@@ -3,6 +3,8 @@ package io.keplerfs.work;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.inner.OldReleases;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -11,23 +13,23 @@ import org.junit.jupiter.api.Test;
 
 class FeedQueryTest {
     @Test
-    void theTextKeepsEveryPart() {
+    void theTextKeepsEveryPart() throws InvalidRequestException {
         for (Optional<String> cursor :
                 List.of(Optional.<String>empty(), Optional.of("AbC-_"), Optional.of("skip.AbC"))) {
             for (List<String> prefixes : List.of(FeedQuery.ALL, List.of("a.b/", "only.", "ü ?&\n😀"))) {
                 for (boolean waits : List.of(true, false)) {
                     FeedQuery query = new FeedQuery(cursor, prefixes, waits);
-                    assertThat(FeedQuery.parse(query.toText())).isEqualTo(query);
+                    assertThat(OldReleases.queryIn(OldReleases.asCursor(query))).isEqualTo(query);
                 }
             }
         }
-        assertThat(new FeedQuery(Optional.of("C"), List.of("in/"), true).toText())
+        assertThat(OldReleases.asCursor(new FeedQuery(Optional.of("C"), List.of("in/"), true)))
                 .contains("wait.only.aW4v.C");
     }
 
     @Test
-    void anEmptyTextStaysAWrongCursor() {
-        assertThat(FeedQuery.parse(new FeedQuery(Optional.of(""), List.of("in/"), true).toText())
+    void anEmptyTextStaysAWrongCursor() throws InvalidRequestException {
+        assertThat(OldReleases.queryIn(OldReleases.asCursor(new FeedQuery(Optional.of(""), List.of("in/"), true)))
                         .cursor())
                 .contains("");
     }
@@ -35,7 +37,8 @@ class FeedQueryTest {
     @Test
     void wrongOrTooManyPrefixesAreRefused() {
         for (String wrong : List.of("only.§.C", "only.YQ.".repeat(65), "only." + "YWFh".repeat(700) + ".")) {
-            assertThatThrownBy(() -> FeedQuery.parse(Optional.of(wrong))).isInstanceOf(IllegalArgumentException.class);
+            assertThatThrownBy(() -> OldReleases.queryIn(Optional.of(wrong)))
+                    .isInstanceOf(InvalidRequestException.class);
         }
     }
 
@@ -74,7 +77,8 @@ class FeedQueryTest {
                     .toList();
 
             FeedQuery sent = new FeedQuery(Optional.empty(), FeedQuery.covering(wanted), true);
-            List<String> read = FeedQuery.parse(sent.toText()).prefixes();
+            List<String> read = FeedQuery.decode(sent.cursor(), sent.encodedPrefixes(), true)
+                    .prefixes();
 
             assertThat(keys).allMatch(key -> FeedQuery.matches(read, key));
         }

@@ -35,6 +35,9 @@ import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
 import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.expiry.ExpiryDryRun;
+import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.OldReleases;
+import io.keplerfs.inner.OwnHandle;
 import io.keplerfs.json.FileJson;
 import io.keplerfs.text.FileKinds;
 import io.keplerfs.work.Batches;
@@ -48,24 +51,46 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import okhttp3.HttpUrl;
+import org.jspecify.annotations.Nullable;
 
 /** Reads and writes the files of one bucket over HTTP. Thread-safe. */
-record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
-        implements Bucket, Waiting.Direct<Bucket> {
+final class RemoteBucket extends OwnHandle implements Bucket, InnerBucket, Waiting.Direct<Bucket> {
     /** Sending a smaller file again costs less than the round trips of parts. */
     private static final long PARTS_ABOVE_BYTES = 64 << 20;
 
     /** A shorter append is read first. It then needs no consent of the gateway, and can go to another one. */
     private static final int STREAMED_APPEND_BYTES = UploadBody.SLICE_BYTES + 1;
 
+    private final String name;
+    private final RequestFactory requests;
+    private final GatewayClient client;
+    private final OldReleases.FeedFallback feed;
+
+    RemoteBucket(String name, RequestFactory requests, GatewayClient client) {
+        this(name, requests, client, new OldReleases.FeedFallback());
+    }
+
+    private RemoteBucket(String name, RequestFactory requests, GatewayClient client, OldReleases.FeedFallback feed) {
+        this.name = name;
+        this.requests = requests;
+        this.client = client;
+        this.feed = feed;
+    }
+
+    @Override
+    public String name() {
+        return name;
+    }
+
     @Override
     public Bucket direct() {
-        return new RemoteBucket(name, requests, client.direct());
+        return new RemoteBucket(name, requests, client.direct(), feed);
     }
 
     @Override
@@ -83,7 +108,7 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
                     : send(key, new FileBody(source, options.progress()), typed);
         }
         // A pipe or a file of the kernel has no length, so it is read to its end.
-        return Bucket.super.put(key, source, options);
+        return InnerBucket.super.put(key, source, options);
     }
 
     @Override
@@ -133,8 +158,8 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
                     client.deadline(options.timeout()),
                     as(UNFILTERED.file()));
         } catch (UnavailableException failure) {
-            if (failure.getCause() instanceof UnsupportedOperationException && body.canSendAgain()) {
-                return Bucket.super.append(key, all, options);
+            if (OldReleases.lacksRoute(failure) && body.canSendAgain()) {
+                return InnerBucket.super.append(key, all, options);
             }
             throw failure;
         }
@@ -165,7 +190,7 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
     }
 
     private CompletableFuture<List<CopyResult>> copyEach(List<Copy> batch) {
-        return Bucket.super.copyBatchAsync(batch);
+        return InnerBucket.super.copyBatchAsync(batch);
     }
 
     /** @param to names the part, if the target is one */
@@ -279,7 +304,7 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
     }
 
     private CompletableFuture<List<DeleteResult>> deleteEach(List<Deletion> batch) {
-        return Bucket.super.deleteBatchAsync(batch);
+        return InnerBucket.super.deleteBatchAsync(batch);
     }
 
     @Override
@@ -289,10 +314,16 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
 
     @Override
     public CompletableFuture<ChangePage> changePageAsync(Optional<String> cursor) {
-        Callable<GatewayRequest> request = () -> requests.changes(name, cursor);
-        return cursor.filter(text -> text.startsWith(FeedQuery.WAIT)).isPresent()
-                ? client.fetchHeld(request, as(FileJson.CHANGES))
-                : client.fetch(request, as(FileJson.CHANGES));
+        return client.fetch(() -> requests.changes(name, FeedQuery.plain(cursor)), as(FileJson.CHANGES));
+    }
+
+    @Override
+    public CompletableFuture<ChangePage> changePageAsync(FeedQuery query) {
+        return feed.ask(
+                query,
+                sent -> query.waits()
+                        ? client.fetchHeld(() -> requests.changes(name, sent), as(FileJson.CHANGES))
+                        : client.fetch(() -> requests.changes(name, sent), as(FileJson.CHANGES)));
     }
 
     @Override
@@ -303,6 +334,19 @@ record RemoteBucket(String name, RequestFactory requests, GatewayClient client)
     @Override
     public Conflicts conflicts() {
         return new RemoteConflicts(this, requests, client.ordinary());
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof RemoteBucket that
+                && name.equals(that.name)
+                && requests.equals(that.requests)
+                && client.equals(that.client);
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(name, requests, client);
     }
 
     @Override

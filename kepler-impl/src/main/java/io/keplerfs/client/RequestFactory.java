@@ -23,6 +23,7 @@ import io.keplerfs.json.UsageJson;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.RepairJob;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.FeedQuery;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -249,10 +250,17 @@ final class RequestFactory {
                         page(ApiUrls.ofBucket("v1/conflicts/", bucket), options).build()));
     }
 
-    GatewayRequest changes(String bucket, Optional<String> cursor) throws InvalidRequestException {
+    GatewayRequest changes(String bucket, FeedQuery query) throws InvalidRequestException {
         return harmless("changes of " + bucket, () -> {
             HttpUrl.Builder url = ApiUrls.ofBucket("v1/changes/", bucket).newBuilder();
-            cursor.ifPresent(text -> parameter(url, "cursor", text));
+            query.cursor().ifPresent(text -> parameter(url, "cursor", text));
+            List<String> prefixes = query.encodedPrefixes();
+            if (!prefixes.isEmpty()) {
+                parameter(url, "prefixes", String.join(",", prefixes));
+            }
+            if (query.waits()) {
+                parameter(url, "wait", "true");
+            }
             return url.build();
         });
     }

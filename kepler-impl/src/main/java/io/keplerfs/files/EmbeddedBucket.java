@@ -22,6 +22,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
 import io.keplerfs.base.async.AsyncAppends;
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.expiry.ExpiryDryRun;
 import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.context.AsyncCalls;
@@ -31,18 +32,37 @@ import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.lookup.ChangeFeed;
 import io.keplerfs.files.write.FileJoiner;
 import io.keplerfs.files.write.FilePut;
+import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.OldReleases;
+import io.keplerfs.inner.OwnHandle;
 import io.keplerfs.work.Batches;
+import io.keplerfs.work.FeedQuery;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** Serves a bucket from this node. Thread-safe. */
-record EmbeddedBucket(String name, FileServices services, AsyncCalls async)
-        implements Bucket, AsyncAppends, Waiting.Direct<Bucket> {
+final class EmbeddedBucket extends OwnHandle implements Bucket, InnerBucket, AsyncAppends, Waiting.Direct<Bucket> {
+    private final String name;
+    private final FileServices services;
+    private final AsyncCalls async;
+
+    EmbeddedBucket(String name, FileServices services, AsyncCalls async) {
+        this.name = name;
+        this.services = services;
+        this.async = async;
+    }
+
+    @Override
+    public String name() {
+        return name;
+    }
 
     @Override
     public Bucket direct() {
@@ -120,7 +140,7 @@ record EmbeddedBucket(String name, FileServices services, AsyncCalls async)
     }
 
     private CompletableFuture<List<CopyResult>> copyEach(List<Copy> batch) {
-        return Bucket.super.copyBatchAsync(batch);
+        return InnerBucket.super.copyBatchAsync(batch);
     }
 
     @Override
@@ -161,16 +181,25 @@ record EmbeddedBucket(String name, FileServices services, AsyncCalls async)
     }
 
     private CompletableFuture<List<DeleteResult>> deleteEach(List<Deletion> batch) {
-        return Bucket.super.deleteBatchAsync(batch);
+        return InnerBucket.super.deleteBatchAsync(batch);
     }
 
     @Override
     public CompletableFuture<ChangePage> changePageAsync(Optional<String> cursor) {
+        return poll(() -> services.changes.poll(name, OldReleases.queryIn(cursor)));
+    }
+
+    @Override
+    public CompletableFuture<ChangePage> changePageAsync(FeedQuery query) {
+        return poll(() -> services.changes.poll(name, query));
+    }
+
+    private CompletableFuture<ChangePage> poll(Futures.Checked<ChangeFeed.Poll> feed) {
         return async.readAndWait(
                 Demand.of(Demand.Kind.CHANGES, PutOptions.DEFAULT_TIMEOUT),
                 () -> {
                     NameRules.checkBucket(name);
-                    return services.changes.poll(name, cursor);
+                    return feed.start();
                 },
                 ChangeFeed.Poll::hold);
     }
@@ -192,6 +221,19 @@ record EmbeddedBucket(String name, FileServices services, AsyncCalls async)
             NameRules.checkListing(options);
             return services.lister.list(name, options);
         });
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof EmbeddedBucket that
+                && name.equals(that.name)
+                && services.equals(that.services)
+                && async.equals(that.async);
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(name, services, async);
     }
 
     @Override

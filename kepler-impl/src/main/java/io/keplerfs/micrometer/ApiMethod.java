@@ -40,7 +40,7 @@ record ApiMethod(Kind kind, String operation, Class<?> result) {
 
     private static ApiMethod read(Method method) {
         Class<?> owner = method.getDeclaringClass();
-        String handle = owner == Bucket.class || owner == KeplerCluster.class
+        String handle = Bucket.class.isAssignableFrom(owner) || owner == KeplerCluster.class
                 ? ""
                 : CaseFormat.UPPER_CAMEL.to(CaseFormat.LOWER_CAMEL, owner.getSimpleName()) + ".";
         String operation = handle + method.getName().replaceFirst("Async$", "");

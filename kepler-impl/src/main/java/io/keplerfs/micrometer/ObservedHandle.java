@@ -5,6 +5,8 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.Waiting;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.NodeMaintenance;
+import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.OwnHandle;
 import io.keplerfs.text.ContentHeaders;
 import io.keplerfs.work.EmbeddedUpload;
 import io.keplerfs.work.FleetingSnapshot;
@@ -36,11 +38,13 @@ record ObservedHandle(Class<?> type, Object target, Spans spans, Subject subject
                         KeplerCluster.class,
                         ClusterAdmin.class,
                         NodeMaintenance.class,
+                        InnerBucket.class,
                         Waiting.Direct.class,
                         FleetingSnapshot.class,
                         EmbeddedUpload.class,
                         ContentHeaders.Holder.class)
                 .filter(candidate -> candidate.isInstance(target))
+                .filter(candidate -> candidate != InnerBucket.class || !OwnHandle.isImitation(target))
                 .distinct()
                 .toList();
         return TransparentProxy.of(interfaces, new ObservedHandle(type, target, spans, subject));
@@ -73,7 +77,7 @@ record ObservedHandle(Class<?> type, Object target, Spans spans, Subject subject
 
     /** Runs the default method on a proxy, so that each page is a span. The JDK does that only for a proxy of its own. */
     private @Nullable Object runDefault(Method listing, @Nullable Object[] arguments) throws Throwable {
-        Object pages = Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type, Waiting.Direct.class}, this);
+        Object pages = OwnHandle.proxy(this, type, Waiting.Direct.class);
         return InvocationHandler.invokeDefault(pages, listing, arguments);
     }
 

@@ -1,5 +1,6 @@
 package io.keplerfs.micrometer;
 
+import io.keplerfs.inner.OwnHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.InvocationHandler;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link ProxyClassFile} writes one subclass for each list of interfaces.
  */
-abstract class TransparentProxy {
+abstract class TransparentProxy extends OwnHandle {
 
     private static final Map<List<Class<?>>, Subclass> SUBCLASSES = new ConcurrentHashMap<>();
     private static final AtomicInteger LAST_NUMBER = new AtomicInteger();
@@ -79,7 +80,7 @@ abstract class TransparentProxy {
 
     /** Null if the object is no such proxy. */
     static @Nullable InvocationHandler handlerOf(Object object) {
-        return object instanceof TransparentProxy proxy ? proxy.handler : null;
+        return object instanceof TransparentProxy proxy && !isImitation(proxy) ? proxy.handler : null;
     }
 
     /** Each method of a subclass calls this one, with its own position in the list. */

@@ -8,6 +8,7 @@ import io.keplerfs.Change;
 import io.keplerfs.ChangePage;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.PutOptions;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.sim.SeedReplay;
 import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.SimNetwork.Weather;
@@ -89,7 +90,7 @@ class ChangeFeedSeedsTest {
         assertThat(mirrored).isNotEmpty().isEqualTo(files);
 
         do {
-            page = cluster.await(anyBucket().changePageAsync(new FeedQuery(cursorOfSome, SOME, false).toText()));
+            page = cluster.await(((InnerBucket) anyBucket()).changePageAsync(new FeedQuery(cursorOfSome, SOME, false)));
             takeSome(page);
         } while (page.more());
         assertThat(Maps.transformValues(Maps.filterValues(someKeys, change -> !change.deleted()), Change::version))
@@ -99,8 +100,8 @@ class ChangeFeedSeedsTest {
 
     private void waitForSome() {
         if (waiting.isDone()) {
-            waiting = anyBucket()
-                    .changePageAsync(new FeedQuery(cursorOfSome, SOME, true).toText())
+            waiting = ((InnerBucket) anyBucket())
+                    .changePageAsync(new FeedQuery(cursorOfSome, SOME, true))
                     .thenAccept(this::takeSome);
         }
     }

@@ -14,6 +14,7 @@ import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.ChangeCursor;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.sim.SimNetwork.Courier;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.RegisterKey;
@@ -51,7 +52,7 @@ class FilteredFeedTest {
     }
 
     private CompletableFuture<ChangePage> ask(int node, boolean waits) {
-        return cluster.node(node).bucket().changePageAsync(new FeedQuery(cursor, INBOX, waits).toText());
+        return ((InnerBucket) cluster.node(node).bucket()).changePageAsync(new FeedQuery(cursor, INBOX, waits));
     }
 
     /** Reads all that is waiting. */
@@ -102,7 +103,8 @@ class FilteredFeedTest {
 
     /** Asks as a subscription does, for ever. */
     private void watch(Bucket bucket, Optional<String> from, List<Change> seen) {
-        var unused = bucket.changePageAsync(new FeedQuery(from, INBOX, true).toText())
+        var unused = ((InnerBucket) bucket)
+                .changePageAsync(new FeedQuery(from, INBOX, true))
                 .thenAccept(page -> {
                     seen.addAll(page.changes());
                     cluster.loop.after(25_000_000, () -> watch(bucket, Optional.of(page.cursor()), seen));
@@ -255,7 +257,8 @@ class FilteredFeedTest {
             String outer = i + "/";
             List<String> prefixes =
                     IntStream.range(0, 64).mapToObj(inner -> outer + inner).toList();
-            var unused = cluster.node(2).bucket().changePageAsync(new FeedQuery(cursor, prefixes, true).toText());
+            var unused =
+                    ((InnerBucket) cluster.node(2).bucket()).changePageAsync(new FeedQuery(cursor, prefixes, true));
             cluster.pass(Duration.ofMillis(5));
         }
 

@@ -44,6 +44,7 @@ class LayersTest {
     /** The packages of kepler-api that each of them may use. All but {@code values} may also use the root package. */
     private static final Map<String, List<String>> API_LAYERS = Map.ofEntries(
             entry("work", List.of()),
+            entry("inner", List.of("values")),
             entry("text", List.of()),
             entry("values", List.of()),
             entry("spi", List.of("values")),
@@ -166,12 +167,13 @@ class LayersTest {
         return API_LAYERS.getOrDefault(layer, ENTRY_POINTS.contains(layer) ? List.of("values", "admin") : API);
     }
 
-    /** Every layer may use the readers in {@code text}, and the retries in {@code work}. */
+    /** Every layer may use the readers in {@code text}, the retries in {@code work}, and the requests in {@code inner}. */
     private static ArchRule mayUseOnly(String layer, List<String> allowed) {
         String[] forbidden = Stream.concat(LAYERS.keySet().stream(), Stream.of("node"))
                 .filter(name -> !name.equals(layer)
                         && !name.equals("text")
                         && !name.equals("work")
+                        && !name.equals("inner")
                         && !allowed.contains(name)
                         && !apiOf(layer).contains(name))
                 .map(name -> "io.keplerfs." + name + "..")
@@ -286,12 +288,12 @@ class LayersTest {
                 .check(MAIN);
     }
 
-    /** The root package of the API is one of them. */
+    /** The root package of the API is one of them, together with {@code inner}, which is its hidden half. */
     private static final SliceAssignment EACH_PACKAGE = new SliceAssignment() {
         @Override
         public SliceIdentifier getIdentifierOf(JavaClass type) {
             return type.getPackageName().startsWith("io.keplerfs")
-                    ? SliceIdentifier.of(type.getPackageName())
+                    ? SliceIdentifier.of(type.getPackageName().replace("io.keplerfs.inner", "io.keplerfs"))
                     : SliceIdentifier.ignore();
         }
 

@@ -3,9 +3,10 @@ package io.keplerfs.nio;
 import io.keplerfs.Bucket;
 import io.keplerfs.PartUpload;
 import io.keplerfs.Versions;
+import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.OwnHandle;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -24,13 +25,21 @@ public interface Intercepted {
     /** @param name such as {@code put}, or {@code PartUpload.put} */
     Object around(String name, Object[] arguments, Call call) throws Throwable;
 
+    /** Stands for the network, so the requests of {@link InnerBucket} pass through it too. */
+    default Bucket wrapInner(Bucket real) {
+        return InnerBucket.of(real)
+                .<Bucket>map(inner -> proxy(InnerBucket.class, "", inner))
+                .orElseGet(() -> wrap(real));
+    }
+
+    /** Stands for a wrapper of an application, which gets only public calls. */
     default Bucket wrap(Bucket real) {
         return proxy(Bucket.class, "", real);
     }
 
     private <T> T proxy(Class<T> type, String prefix, T real) {
-        return type.cast(Proxy.newProxyInstance(
-                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, given) -> {
+        return type.cast(OwnHandle.proxy(
+                (proxy, method, given) -> {
                     Object[] arguments = given == null ? new Object[0] : given;
                     Call call = () -> {
                         try {
@@ -55,6 +64,7 @@ public interface Intercepted {
                     return result instanceof PartUpload upload
                             ? proxy(PartUpload.class, "PartUpload.", upload)
                             : result;
-                }));
+                },
+                type));
     }
 }

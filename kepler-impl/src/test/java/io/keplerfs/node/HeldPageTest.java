@@ -10,6 +10,7 @@ import io.keplerfs.ChangePage;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.cluster.register.FeedWakeups;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.work.FeedQuery;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 class HeldPageTest {
     private KeplerNode node;
     private KeplerCluster remote;
-    private Optional<String> waits;
+    private FeedQuery waits;
     private CompletableFuture<ChangePage> held;
 
     @BeforeEach
@@ -39,8 +40,8 @@ class HeldPageTest {
         remote = KeplerCluster.connect(node.httpUri().orElseThrow().toString());
         Bucket bucket = remote.createBucket("quiet");
         String cursor = bucket.changePage(Optional.empty()).cursor();
-        waits = new FeedQuery(Optional.of(cursor), FeedQuery.ALL, true).toText();
-        held = bucket.changePageAsync(waits);
+        waits = new FeedQuery(Optional.of(cursor), FeedQuery.ALL, true);
+        held = ((InnerBucket) bucket).changePageAsync(waits);
         await().until(() -> metrics().contains("kepler_http_requests_in_flight 2"));
     }
 
@@ -60,19 +61,20 @@ class HeldPageTest {
     /** A node cuts off the calls that do not end while it closes. */
     @Test
     void aNodeThatClosesAnswersItsHeldCalls() throws Exception {
-        CompletableFuture<ChangePage> embedded = node.cluster().bucket("quiet").changePageAsync(waits);
+        CompletableFuture<ChangePage> embedded = ((InnerBucket) node.cluster().bucket("quiet")).changePageAsync(waits);
         node.close();
 
         assertThat(held.get(30, SECONDS).changes()).isEmpty();
         assertThat(embedded.get(30, SECONDS).changes()).isEmpty();
     }
 
-    /** The subscribers of a bucket that the application has wrapped make async calls. A client has 64 threads for all other such calls. */
+    /** A client has 64 threads for all other async calls. */
     @Test
     void heldCallsLeaveTheThreadsOfAClientToOtherCalls() {
         Bucket bucket = remote.bucket("quiet");
-        List<CompletableFuture<ChangePage>> many =
-                Stream.generate(() -> bucket.changePageAsync(waits)).limit(70).toList();
+        List<CompletableFuture<ChangePage>> many = Stream.generate(() -> ((InnerBucket) bucket).changePageAsync(waits))
+                .limit(70)
+                .toList();
 
         await().atMost(30, SECONDS).until(() -> metrics().contains("kepler_http_requests_in_flight 72"));
         many.forEach(call -> call.cancel(false));

@@ -67,8 +67,7 @@ public record ChangeFeed(
     }
 
     /** The caller must call {@link Poll#hold} on the result. */
-    public CompletableFuture<Poll> poll(String bucket, Optional<String> asked) throws InvalidRequestException {
-        FeedQuery query = parse(asked);
+    public CompletableFuture<Poll> poll(String bucket, FeedQuery query) throws InvalidRequestException {
         Optional<String> text = query.cursor();
         boolean skips = text.filter(given -> given.startsWith(ChangePage.SKIP)).isPresent();
         Optional<ChangeCursor> cursor = text.isEmpty()
@@ -84,15 +83,6 @@ public record ChangeFeed(
                                         .isPresent()
                                 ? expired(bucket, Reason.DELETED_BUCKET)
                                 : poll(bucket, record, cursor, skips, filterOf(query, skips)));
-    }
-
-    private static FeedQuery parse(Optional<String> text) throws InvalidRequestException {
-        try {
-            return FeedQuery.parse(text);
-        } catch (IllegalArgumentException malformed) {
-            throw new InvalidRequestException(
-                    "the prefixes before the cursor are invalid: " + malformed.getMessage(), malformed);
-        }
     }
 
     private Optional<FeedFilter> filterOf(FeedQuery query, boolean skips) {

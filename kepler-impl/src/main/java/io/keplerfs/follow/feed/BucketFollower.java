@@ -20,6 +20,7 @@ import io.keplerfs.cluster.register.ExpiredCursorException;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.text.Excerpt;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.FeedQuery;
@@ -387,7 +388,7 @@ public final class BucketFollower implements AutoCloseable {
         private Batch fromFeed(Delivery open) throws IOException {
             ChangePage page;
             try {
-                page = feed.changePage(new FeedQuery(state.cursor, open.prefixes(), false).toText());
+                page = InnerBucket.changePageOf(feed, new FeedQuery(state.cursor, open.prefixes(), false));
             } catch (PreconditionFailedException | InvalidRequestException expired) {
                 return afterExpiry(open, expired);
             }

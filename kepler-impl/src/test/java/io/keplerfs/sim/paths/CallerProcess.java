@@ -67,7 +67,7 @@ final class CallerProcess extends VirtualEnvironment implements Intercepted {
         this.site = site;
         this.connection = connection;
         this.real = connection.cluster().bucket(bucket);
-        this.bucket = wrap(real);
+        this.bucket = wrapInner(real);
         this.random = random;
         this.rates = rates;
     }

@@ -119,8 +119,8 @@ class PathRoundTripsTest {
                 return Instant.ofEpochMilli(node.life().wallMillis());
             }
         };
-        return time.fileSystem(
-                        parallel.wrap(world.threads.blocking(node.cluster()).bucket(World.BUCKET)))
+        return time.fileSystem(parallel.wrapInner(
+                        world.threads.blocking(node.cluster()).bucket(World.BUCKET)))
                 .getPath("/");
     }
 

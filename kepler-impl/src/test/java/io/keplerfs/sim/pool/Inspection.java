@@ -197,15 +197,8 @@ final class Inspection {
         if (!watcher.isWatching()) {
             world.violation("a watch key has become invalid, although its directory exists");
         }
-        boolean mayBeBlind = watcher.isWrapped && KnownFault.WRAPPER_SEES_NO_EVENTS.isSkipped();
-        world.becomesTrue(() -> gaps(watcher, last).findAny().isEmpty(), Duration.ofSeconds(mayBeBlind ? 1 : 30));
-        gaps(watcher, last).findFirst().ifPresent(gap -> {
-            if (watcher.isWrapped) {
-                KnownFault.WRAPPER_SEES_NO_EVENTS.met(world, gap);
-            } else {
-                world.violation(gap);
-            }
-        });
+        world.becomesTrue(() -> gaps(watcher, last).findAny().isEmpty(), Duration.ofSeconds(30));
+        gaps(watcher, last).findFirst().ifPresent(world::violation);
         watcher.stop();
     }
 

@@ -11,8 +11,6 @@ enum KnownFault {
     APPEND_IGNORES_CLAIM,
     /** A slow caller's change that must win a race by etag never ends beside a restless appender. The appender rests for it. */
     STARVED_BY_APPENDS,
-    /** From format level 5 on, a watch through a wrapper that changes keys gets no events. */
-    WRAPPER_SEES_NO_EVENTS,
     /** A delete, a move or an append through a {@code Path} fails on an interrupted thread. On a disk it works. */
     INTERRUPT_FAILS_PATH,
     /** A change of notes succeeds, but the version that another writer makes at the same time lacks it. */

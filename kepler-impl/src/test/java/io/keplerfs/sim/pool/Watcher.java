@@ -5,10 +5,11 @@ import static java.nio.file.StandardWatchEventKinds.ENTRY_DELETE;
 import static java.nio.file.StandardWatchEventKinds.ENTRY_MODIFY;
 import static java.nio.file.StandardWatchEventKinds.OVERFLOW;
 
-import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
 import io.keplerfs.Change;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.OwnHandle;
 import io.keplerfs.nio.Intercepted.Killed;
 import io.keplerfs.sim.pool.Call.Seen;
 import io.keplerfs.sim.whole.World;
@@ -144,7 +145,7 @@ final class Watcher {
     }
 
     private Bucket relay(Thread own) {
-        return Reflection.newProxy(Bucket.class, (self, method, arguments) -> {
+        InvocationHandler relay = (self, method, arguments) -> {
             if (method.getName().equals("name")) {
                 return bucket;
             } else if (method.getName().equals("changes")) {
@@ -161,7 +162,8 @@ final class Watcher {
             } catch (InterruptedException cancelled) {
                 throw new UnavailableException("the watch has ended", cancelled);
             }
-        });
+        };
+        return (Bucket) OwnHandle.proxy(relay, isWrapped ? Bucket.class : InnerBucket.class);
     }
 
     /** Like a remote client, it goes on at another node. */

@@ -17,6 +17,8 @@ import io.keplerfs.admin.Mirrors;
 import io.keplerfs.admin.Quotas;
 import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.OwnHandle;
 import io.keplerfs.sim.SimProcess;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -26,7 +28,6 @@ import java.io.SequenceInputStream;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -50,6 +51,7 @@ public final class SimThreads implements AutoCloseable {
     private static final List<Class<?>> API = List.of(
             KeplerCluster.class,
             Bucket.class,
+            InnerBucket.class,
             FileSnapshot.class,
             Versions.class,
             PartUploads.class,
@@ -187,10 +189,7 @@ public final class SimThreads implements AutoCloseable {
         Class<?>[] types = API.stream().filter(type -> type.isInstance(real)).toArray(Class<?>[]::new);
         return real == null || types.length == 0
                 ? real
-                : Proxy.newProxyInstance(
-                        types[0].getClassLoader(),
-                        types,
-                        (view, method, arguments) -> call(real, view, method, arguments, carrier));
+                : OwnHandle.proxy((view, method, arguments) -> call(real, view, method, arguments, carrier), types);
     }
 
     private @Nullable Object call(Object real, Object view, Method method, Object[] arguments, Carrier carrier)

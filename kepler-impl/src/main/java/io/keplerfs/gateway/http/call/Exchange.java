@@ -18,7 +18,6 @@ import io.keplerfs.gateway.web.message.Reply;
 import io.keplerfs.gateway.web.message.RequestText;
 import io.keplerfs.gateway.web.message.RequestValidator;
 import io.keplerfs.json.FileJson;
-import io.keplerfs.work.FeedQuery;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpRequest;
@@ -180,7 +179,7 @@ public final class Exchange extends WebExchange {
 
     @Override
     protected boolean mayWait() {
-        return request().uri().contains("?cursor=" + FeedQuery.WAIT);
+        return request().uri().contains("/v1/changes/");
     }
 
     /** The cluster for a request that waits. The wait also ends when the server closes, which would otherwise wait for the request. */

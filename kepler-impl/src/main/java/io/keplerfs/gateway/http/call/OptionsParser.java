@@ -14,6 +14,7 @@ import io.keplerfs.gateway.web.message.RequestText;
 import io.keplerfs.text.EntityTag;
 import io.keplerfs.text.Words;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.FeedQuery;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -144,6 +145,16 @@ public final class OptionsParser {
         ListOptions options =
                 ListOptions.prefix(query.text("prefix").orElse("")).withPageSize(limit(query));
         return query.text("after").map(options::withAfter).orElse(options);
+    }
+
+    public static FeedQuery feed(QueryParameters query) throws RefusedRequestException {
+        query.allowOnly("cursor", "prefixes", "wait");
+        Optional<String> cursor = query.text("cursor");
+        boolean waits = query.value("wait", false, Words::truth);
+        return query.value(
+                "prefixes",
+                new FeedQuery(cursor, FeedQuery.ALL, waits),
+                text -> FeedQuery.decode(cursor, List.of(text.split(",", -1)), waits));
     }
 
     public static int limit(QueryParameters query) throws RefusedRequestException {

@@ -1,5 +1,6 @@
 package io.keplerfs.gateway.http.routes;
 
+import io.keplerfs.Bucket;
 import io.keplerfs.Consistency;
 import io.keplerfs.ListOptions;
 import io.keplerfs.gateway.http.call.Exchange;
@@ -8,8 +9,10 @@ import io.keplerfs.gateway.http.call.QueryParameters;
 import io.keplerfs.gateway.http.call.RequestTarget;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.gateway.web.message.Reply;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.json.FileJson;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.FeedQuery;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Optional;
 
@@ -40,11 +43,14 @@ record FileRoutes(VersionRoutes versions) {
     }
 
     void changes(Exchange exchange, RequestTarget target) throws RefusedRequestException {
-        target.query().allowOnly("cursor");
+        FeedQuery query = OptionsParser.feed(target.query());
+        Bucket bucket = exchange.clusterUntilClosing().bucket(target.bucket());
+        // The query of an old client looks plain. The public method finds its prefixes and its wait in the cursor.
         exchange.answer(
-                exchange.clusterUntilClosing()
-                        .bucket(target.bucket())
-                        .changePageAsync(target.query().text("cursor")),
+                InnerBucket.of(bucket)
+                        .filter(inner -> !query.isPlain())
+                        .map(inner -> inner.changePageAsync(query))
+                        .orElseGet(() -> bucket.changePageAsync(query.cursor())),
                 FileJson.CHANGES);
     }
 

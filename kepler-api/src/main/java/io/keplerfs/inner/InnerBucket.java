@@ -1,0 +1,45 @@
+package io.keplerfs.inner;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.ChangePage;
+import io.keplerfs.KeplerException;
+import io.keplerfs.Waiting;
+import io.keplerfs.work.FeedQuery;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A bucket that also takes the requests which the public API lacks. The embedded and the remote bucket implement it, and the wrappers of
+ * KeplerFS pass it on. Each of them is an {@link OwnHandle}. Thread-safe.
+ *
+ * <p>Any other bucket is an application's, and may change keys, check rights or count calls. It gets only the documented calls of {@link
+ * Bucket}, with their documented meaning. So each caller of this interface has a second way, which may be slower.
+ */
+public interface InnerBucket extends Bucket {
+    /** Empty for a bucket of an application, even if that has this interface. So never ask with {@code instanceof}. */
+    static Optional<InnerBucket> of(Bucket bucket) {
+        return bucket instanceof InnerBucket inner && !OwnHandle.isImitation(bucket)
+                ? Optional.of(inner)
+                : Optional.empty();
+    }
+
+    /** Reads a page of any bucket. That of an application gets the cursor alone. */
+    static ChangePage changePageOf(Bucket bucket, FeedQuery query) throws KeplerException {
+        Optional<InnerBucket> inner = of(bucket);
+        return inner.isPresent() ? inner.get().changePage(query) : bucket.changePage(query.cursor());
+    }
+
+    /** As {@link Bucket#changePage}, but the node may leave out other keys, and may wait for a change. */
+    default ChangePage changePage(FeedQuery query) throws KeplerException {
+        CompletableFuture<ChangePage> page =
+                Waiting.withoutCallbackExecutor(this).changePageAsync(query);
+        try {
+            return Waiting.forResult(page);
+        } finally {
+            page.cancel(false); // after an interrupt, the node need not hold the page any longer
+        }
+    }
+
+    /** Async twin of {@link #changePage(FeedQuery)}. Cancelling the future ends the wait of the node. */
+    CompletableFuture<ChangePage> changePageAsync(FeedQuery query);
+}
