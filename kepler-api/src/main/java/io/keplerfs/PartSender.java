@@ -1,6 +1,7 @@
 package io.keplerfs;
 
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.Interrupts;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.io.InputStream;
@@ -48,8 +49,10 @@ final class PartSender {
 
         private static boolean sleep(Duration pause) {
             try {
-                Thread.sleep(pause.toMillis());
-                return true;
+                return Interrupts.await(() -> {
+                    Thread.sleep(pause.toMillis());
+                    return true;
+                });
             } catch (InterruptedException interrupt) {
                 Thread.currentThread().interrupt();
                 return false;

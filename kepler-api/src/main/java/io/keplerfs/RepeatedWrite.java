@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Backoff;
+import io.keplerfs.work.Interrupts;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -88,7 +89,7 @@ final class RepeatedWrite<T> {
 
     private static <T> CompletableFuture<T> call(Callable<T> attempt) {
         try {
-            return completedFuture(attempt.call());
+            return completedFuture(Interrupts.repeated(UnavailableException.class, attempt::call));
         } catch (Exception failure) {
             return failedFuture(failure);
         }

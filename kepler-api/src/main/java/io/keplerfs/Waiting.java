@@ -2,6 +2,7 @@ package io.keplerfs;
 
 import io.keplerfs.inner.OwnHandle;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.Interrupts;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -88,7 +89,7 @@ public final class Waiting {
      */
     public static <T> T forResult(CompletableFuture<T> future) throws KeplerException {
         try {
-            return future.get();
+            return Interrupts.<T, ExecutionException>await(future::get);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             if (future instanceof Write<T> write) {

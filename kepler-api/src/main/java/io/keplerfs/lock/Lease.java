@@ -8,6 +8,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.Subscription;
 import io.keplerfs.lock.file.LeaseFile;
 import io.keplerfs.lock.file.LeaseRecord;
+import io.keplerfs.work.Interrupts;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
@@ -207,13 +208,18 @@ public final class Lease implements AutoCloseable {
     }
 
     /**
-     * Ends the lease, so that another process can acquire it at once. Releasing it twice is harmless.
+     * Ends the lease, so that another process can acquire it at once. Releasing it twice is harmless. It also works on an
+     * interrupted thread, which stays interrupted. Only a further interrupt ends the wait for the cluster.
      *
      * @return whether this process still held it
      * @throws io.keplerfs.UnavailableException if too few nodes answer. Try again, or let the lease end after its ttl
      * @throws IndeterminateException if the release may have succeeded. Try again, or let the lease end after its ttl
      */
     public boolean release() throws KeplerException {
+        return Interrupts.deferred(() -> Interrupts.allowed(this::releaseIfHeld));
+    }
+
+    private boolean releaseIfHeld() throws KeplerException {
         end(renewals.getAndSet(null));
         changing.lock();
         try {

@@ -2,8 +2,11 @@ package io.keplerfs.nio;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerException;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.nio.content.Draft;
+import io.keplerfs.work.Interrupts;
+import io.keplerfs.work.Interrupts.Step;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -69,8 +72,9 @@ final class AppendingFile extends OpenFile {
     /** The draft cannot express a shorter file, so that is stored at once. */
     @Override
     void cut(long newSize) throws IOException {
-        if (newSize < size()) {
+        if (newSize < size() || newSize < currentSize() + draft().sizeBytes()) {
             discardOnFailure(() -> {
+                boolean stores = state().hasChanges();
                 store();
                 if (!state().isLinked()) {
                     // Nobody can read the bytes any more, so only their number matters.
@@ -83,6 +87,8 @@ final class AppendingFile extends OpenFile {
                         shorter.truncate(newSize);
                         goOnFrom(nextVersion(state()).storeIfSeen(FileTree.findFileToChange(path()), shorter));
                     }
+                } else if (!stores) {
+                    throw nextVersion(state()).conflict(new PreconditionFailedException(path() + " has grown"));
                 }
             });
         }
@@ -113,11 +119,11 @@ final class AppendingFile extends OpenFile {
         return true;
     }
 
-    /** Ignores an earlier interrupt, because a log that many threads write must lose no line. */
+    /** Ignores interrupts, because a log that many threads write must lose no line. */
     @Override
     void translated(OpenFileState changes, Step step) throws IOException {
         try {
-            uninterrupted(step);
+            Interrupts.runDeferred(step);
         } catch (KeplerException failure) {
             throw FileTree.translate(failure, path(), false);
         }

@@ -1,5 +1,6 @@
 package io.keplerfs.nio;
 
+import io.keplerfs.work.Interrupts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -31,9 +32,7 @@ final class AsyncWriters {
     static BucketPath stored(Path given) throws IOException {
         BucketPath path = BucketPath.of(given);
         for (OpenFile writer : path.getFileSystem().asyncWriters().of(path)) {
-            if (!Thread.currentThread().isInterrupted()) { // an interrupted store would discard the changes
-                var unused = writer.storeIfCurrent();
-            }
+            Interrupts.deferred(writer::storeIfCurrent);
         }
         return path;
     }

@@ -6,6 +6,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.nio.protocol.FileNotes;
+import io.keplerfs.work.Interrupts;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
@@ -112,7 +113,7 @@ record AttributeView(BucketPath path, String name) implements PosixFileAttribute
 
     private boolean store(Map<String, String> notes) throws IOException {
         BucketFileSystem files = path.getFileSystem();
-        return files.change(() -> files.repeats().untilWon(path, () -> trySet(notes)));
+        return Interrupts.deferred(() -> files.change(() -> files.repeats().untilWon(path, () -> trySet(notes))));
     }
 
     /** Tells whether the path exists. Empty if somebody else has changed it meanwhile. */

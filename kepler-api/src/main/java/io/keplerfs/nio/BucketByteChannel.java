@@ -1,11 +1,13 @@
 package io.keplerfs.nio;
 
+import io.keplerfs.work.Interrupts;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SeekableByteChannel;
 import java.util.List;
 
-/** The channel of {@code Files.newByteChannel} and of an output stream. A write that fails closes it. Thread-safe. */
+/** The channel of {@code Files.newByteChannel} and of an output stream. A write that fails closes it.
+ * Its reads ignore interrupts, because {@code Files.readAllBytes} and input streams use it too. Thread-safe. */
 final class BucketByteChannel implements SeekableByteChannel {
     private final OpenFile file;
 
@@ -15,7 +17,7 @@ final class BucketByteChannel implements SeekableByteChannel {
 
     @Override
     public int read(ByteBuffer target) throws IOException {
-        return file.read(target);
+        return Interrupts.deferred(() -> file.read(target));
     }
 
     @Override

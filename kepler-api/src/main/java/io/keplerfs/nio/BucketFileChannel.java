@@ -234,6 +234,9 @@ class BucketFileChannel extends FileChannel {
 
     /** An appender stores what it has taken. Any other writer leaves the old file. */
     private IOException closedBy(IOException interrupt) {
+        if (!file.request().appends()) {
+            file.discard(new ClosedByInterruptException());
+        }
         try {
             close();
         } catch (IOException notStored) {

@@ -2,6 +2,7 @@ package io.keplerfs.nio;
 
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.nio.protocol.FileLocks;
+import io.keplerfs.work.Interrupts;
 import java.io.IOException;
 import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.FileChannel;
@@ -38,8 +39,12 @@ final class BucketFileLock extends FileLock {
         return file.path().getFileSystem().locks().reserve(file.path().key(), position(), length);
     }
 
-    /** Empty if another process has a lock. */
+    /** Empty if another process has a lock. As in the JDK, an interrupt ends only a call that waits. */
     Optional<FileLock> take(boolean waits) throws IOException {
+        return waits ? acquire(true) : Interrupts.deferred(() -> acquire(false));
+    }
+
+    private Optional<FileLock> acquire(boolean waits) throws IOException {
         boolean isHeld = false;
         try {
             file.requireOpen();

@@ -3,6 +3,7 @@ package io.keplerfs.nio;
 import io.keplerfs.Bucket;
 import io.keplerfs.ListOptions;
 import io.keplerfs.Waiting;
+import io.keplerfs.work.Interrupts;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
@@ -221,7 +222,7 @@ final class BucketPath implements Path {
     /** As on a disk, the URI of a directory ends with a slash. A class loader takes any other URL for that of a jar. */
     @Override
     public URI toUri() {
-        return fileSystem.uriOf("/" + (isKnownAsDirectory() ? prefix() : key()));
+        return fileSystem.uriOf("/" + (Interrupts.deferred(this::isKnownAsDirectory) ? prefix() : key()));
     }
 
     /** False if the cluster does not tell soon, because a URI is also made for messages, and must never fail. */
@@ -243,7 +244,7 @@ final class BucketPath implements Path {
                             .isEmpty();
         } catch (InterruptedException interrupt) {
             Thread.currentThread().interrupt();
-            return false;
+            return !Interrupts.mustStop() && isKnownAsDirectory();
         } catch (ExecutionException | TimeoutException | IllegalStateException unknown) {
             return false;
         }
@@ -262,7 +263,7 @@ final class BucketPath implements Path {
 
     @Override
     public Path toRealPath(LinkOption... options) throws IOException {
-        FileTree.require(this);
+        Interrupts.deferred(() -> FileTree.require(this));
         return toAbsolutePath().normalize();
     }
 

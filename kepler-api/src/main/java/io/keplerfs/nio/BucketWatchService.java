@@ -5,6 +5,7 @@ import static java.nio.file.StandardWatchEventKinds.ENTRY_DELETE;
 import static java.nio.file.StandardWatchEventKinds.ENTRY_MODIFY;
 import static java.nio.file.StandardWatchEventKinds.OVERFLOW;
 
+import io.keplerfs.work.Interrupts;
 import java.io.IOException;
 import java.nio.file.ClosedWatchServiceException;
 import java.nio.file.NotDirectoryException;
@@ -59,7 +60,7 @@ final class BucketWatchService implements WatchService {
                         + ". To watch a tree, register each of its directories");
             }
         }
-        return service.register(directory, checked(kinds));
+        return Interrupts.deferred(() -> service.register(directory, checked(kinds)));
     }
 
     private static Set<WatchEvent.Kind<?>> checked(WatchEvent.Kind<?>[] given) {

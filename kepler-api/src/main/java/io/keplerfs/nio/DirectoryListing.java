@@ -6,6 +6,7 @@ import io.keplerfs.ListPage;
 import io.keplerfs.nio.protocol.MoveClaim;
 import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.Interrupts;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
@@ -36,7 +37,7 @@ final class DirectoryListing implements DirectoryStream<Path> {
     /** The JDK tells a provider in no other way that a listing is part of a walk. */
     private static final String WALKER = "java.nio.file.FileTreeWalker";
 
-    private static final int FRAMES_TO_WALKER = 6;
+    private static final int FRAMES_TO_WALKER = 8;
 
     private final BucketPath directory;
     private final BucketFileSystem fileSystem;
@@ -102,9 +103,9 @@ final class DirectoryListing implements DirectoryStream<Path> {
     static Entry attributesOf(BucketPath path) throws IOException {
         Optional<Listed> listed = trusted(path);
         Optional<Entry> known = listed.isPresent() && listed.get().file.isEmpty()
-                ? FileTree.findDirectory(path)
+                ? Interrupts.deferred(() -> FileTree.findDirectory(path))
                 : listed.flatMap(Listed::file).map(file -> Entry.file(path, file));
-        return known.isPresent() ? known.get() : FileTree.require(path);
+        return known.isPresent() ? known.get() : Interrupts.deferred(() -> FileTree.require(path));
     }
 
     private static Optional<Listed> trusted(BucketPath path) {
@@ -196,7 +197,7 @@ final class DirectoryListing implements DirectoryStream<Path> {
             while (accepted == null && open && (!entries.isEmpty() || nextPage.isPresent())) {
                 Listed entry = entries.poll();
                 if (entry == null) {
-                    read(options.withAfter(nextPage.orElseThrow()));
+                    Interrupts.deferred(() -> read(options.withAfter(nextPage.orElseThrow())));
                 } else if (filter.accept(entry.path)) {
                     accepted = entry;
                 }

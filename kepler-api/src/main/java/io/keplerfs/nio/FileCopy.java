@@ -16,12 +16,14 @@ import io.keplerfs.Notes;
 import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.lock.file.Takeover;
 import io.keplerfs.nio.protocol.AtomicMoves;
 import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.nio.protocol.MoveClaim;
 import io.keplerfs.nio.protocol.Repeats;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.Interrupts;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.nio.file.AtomicMoveNotSupportedException;
@@ -279,7 +281,7 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
             copy = target.bucket().join(target.key(), List.of(Piece.of(version)), described);
         } catch (NotFoundException | ForbiddenException outOfReach) {
             // The source is in another cluster, needs another access key, or has changed since the lookup.
-            return copyBytes(options);
+            return Interrupts.repeated(UnavailableException.class, () -> copyBytes(options));
         }
         if (!inherits && own.isEmpty()) {
             correctAttributes(copy, version);

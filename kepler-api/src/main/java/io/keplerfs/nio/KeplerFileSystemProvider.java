@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.keplerfs.work.Interrupts;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;
@@ -39,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Serves the scheme {@code kepler}. The JDK finds this class as a service. Applications call {@link KeplerFileSystems}.
  *
- * <p>It has no state, so all instances serve the same file systems.
+ * <p>It has no state, so all instances serve the same file systems. As on a disk, its calls ignore interrupts.
  *
  * <p>Internal: it is public only for the JDK, and is not for applications.
  *
@@ -123,12 +124,14 @@ public final class KeplerFileSystemProvider extends FileSystemProvider {
     @Override
     public DirectoryStream<Path> newDirectoryStream(Path directory, DirectoryStream.Filter<? super Path> filter)
             throws IOException {
-        return DirectoryListing.open(BucketPath.of(directory), Objects.requireNonNull(filter, "filter"));
+        return Interrupts.deferred(
+                () -> DirectoryListing.open(BucketPath.of(directory), Objects.requireNonNull(filter, "filter")));
     }
 
     @Override
     public void createDirectory(Path directory, FileAttribute<?>... attributes) throws IOException {
-        FileTree.createDirectory(BucketPath.of(directory), AttributeNames.ofNewEntry(attributes));
+        Interrupts.runDeferred(
+                () -> FileTree.createDirectory(BucketPath.of(directory), AttributeNames.ofNewEntry(attributes)));
     }
 
     @Override
@@ -153,17 +156,19 @@ public final class KeplerFileSystemProvider extends FileSystemProvider {
 
     @Override
     public void delete(Path path) throws IOException {
-        FileTree.delete(AsyncWriters.stored(path));
+        Interrupts.runDeferred(() -> FileTree.delete(AsyncWriters.stored(path)));
     }
 
     @Override
     public void copy(Path source, Path target, CopyOption... options) throws IOException {
-        FileCopy.copy(AsyncWriters.stored(source), AsyncWriters.stored(target), List.of(options));
+        Interrupts.runDeferred(
+                () -> FileCopy.copy(AsyncWriters.stored(source), AsyncWriters.stored(target), List.of(options)));
     }
 
     @Override
     public void move(Path source, Path target, CopyOption... options) throws IOException {
-        FileCopy.move(AsyncWriters.stored(source), AsyncWriters.stored(target), List.of(options));
+        Interrupts.runDeferred(
+                () -> FileCopy.move(AsyncWriters.stored(source), AsyncWriters.stored(target), List.of(options)));
     }
 
     @Override
@@ -222,6 +227,6 @@ public final class KeplerFileSystemProvider extends FileSystemProvider {
     }
 
     private static Entry entry(Path path) throws IOException {
-        return FileTree.require(BucketPath.of(path));
+        return Interrupts.deferred(() -> FileTree.require(BucketPath.of(path)));
     }
 }

@@ -142,33 +142,44 @@ final class NewFile {
      * Runs the first store of a plain writer that neither truncates nor has {@code CREATE_NEW}. If somebody else has created the file since
      * the open, the draft overwrites the start of that file, as on a disk.
      *
+     * @param keptBytes the size to which the writer has truncated the file
      * @param after the store that follows a version
      */
-    static FileInfo storeShared(BucketPath path, Draft draft, Function<Optional<FileInfo>, NextVersion> after)
+    static FileInfo storeShared(
+            BucketPath path, Draft draft, long keptBytes, Function<Optional<FileInfo>, NextVersion> after)
             throws IOException {
         if (draft.sizeBytes() > MOST_REPEATED_BYTES) {
-            Optional<FileInfo> covered =
-                    FileTree.findFileToChange(path).filter(file -> file.sizeBytes() <= draft.sizeBytes());
+            Optional<FileInfo> covered = FileTree.findFileToChange(path)
+                    .filter(file -> Math.min(file.sizeBytes(), keptBytes) <= draft.sizeBytes());
             return after.apply(covered).storeIfSeen(covered, draft);
         }
-        Optional<FileInfo> first = tryStoreOver(path, Optional.empty(), draft, after);
+        Optional<FileInfo> first = tryStoreOver(path, Optional.empty(), draft, keptBytes, after);
         return first.isPresent()
                 ? first.get()
                 : path.getFileSystem()
                         .repeats()
-                        .untilWon(path, () -> tryStoreOver(path, FileTree.findFileToChange(path), draft, after));
+                        .untilWon(
+                                path,
+                                () -> tryStoreOver(path, FileTree.findFileToChange(path), draft, keptBytes, after));
     }
 
     private static Optional<FileInfo> tryStoreOver(
-            BucketPath path, Optional<FileInfo> current, Draft draft, Function<Optional<FileInfo>, NextVersion> after)
+            BucketPath path,
+            Optional<FileInfo> current,
+            Draft draft,
+            long keptBytes,
+            Function<Optional<FileInfo>, NextVersion> after)
             throws IOException {
         try {
             if (current.isEmpty()) {
                 return Optional.of(after.apply(current).storeIfSeen(current, draft));
-            } else if (draft.sizeBytes() == 0) {
+            } else if (draft.sizeBytes() == 0 && current.get().sizeBytes() <= keptBytes) {
                 return current;
             }
             try (Draft both = Draft.of(path.bucket(), path.getFileSystem().repeats(), current.get())) {
+                if (keptBytes < both.sizeBytes()) {
+                    both.truncate(keptBytes);
+                }
                 ByteBuffer block = ByteBuffer.allocate(COPY_BYTES);
                 for (long at = 0; draft.read(block.clear(), at) > 0; at += COPY_BYTES) {
                     both.write(block.flip(), at);

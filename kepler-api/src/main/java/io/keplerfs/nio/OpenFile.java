@@ -14,6 +14,8 @@ import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.nio.protocol.Repeats;
 import io.keplerfs.nio.protocol.Reservations.Reservation;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.Interrupts;
+import io.keplerfs.work.Interrupts.Step;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.AsynchronousCloseException;
@@ -133,10 +135,6 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
 
     /** Tells of each change of state. The caller holds the monitor. */
     void onState(OpenFileState next) {}
-
-    interface Step {
-        void run() throws IOException;
-    }
 
     final OpenRequest request() {
         return request;
@@ -267,6 +265,15 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         synchronized (this) {
             cut(newSize);
         }
+    }
+
+    /** The size of the current version, which another writer may have stored. It is 0 if the channel has no stored file. */
+    final long currentSize() throws IOException {
+        return state.isLinked()
+                ? Interrupts.deferred(() -> FileTree.findFileToChange(path))
+                        .map(FileInfo::sizeBytes)
+                        .orElse(0L)
+                : 0;
     }
 
     /** Returns when all changes are durable. */
@@ -483,7 +490,7 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     /** @param last the state in which the channel was open */
     private void end(OpenFileState last) throws IOException {
         counted.close();
-        uninterrupted(() -> {
+        Interrupts.runDeferred(() -> {
             try {
                 draft.close();
                 if (request.deletesOnClose() && last.isLinked()) {
@@ -505,17 +512,6 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
             FileTree.deleteVersion(path, seen.get().version());
         } else {
             new AtomicMoves(bucket, repeats()).deleteUnclaimed(seen.get());
-        }
-    }
-
-    static void uninterrupted(Step step) throws IOException {
-        boolean interrupted = Thread.interrupted();
-        try {
-            step.run();
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
         }
     }
 

@@ -22,6 +22,7 @@ import io.keplerfs.nio.content.VersionReader;
 import io.keplerfs.nio.memory.ChannelMemory;
 import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.nio.protocol.MoveClaim;
+import io.keplerfs.work.Interrupts;
 import java.io.IOException;
 import java.nio.channels.NonReadableChannelException;
 import java.nio.channels.NonWritableChannelException;
@@ -146,7 +147,12 @@ record OpenRequest(BucketPath path, Set<? extends OpenOption> options, Kind kind
             description = writes() ? AttributeNames.add(description, attribute) : description;
         }
         memory().requireRoomForChannel(path);
-        return path.getFileSystem().track(writes() ? openToWrite(description) : openToRead());
+        PutOptions described = description;
+        OpenFile file = Interrupts.deferred(() -> writes() ? openToWrite(described) : openToRead());
+        if (file instanceof SeekableFile seekable && Interrupts.mustStop()) {
+            seekable.ignoreInterrupt();
+        }
+        return path.getFileSystem().track(file);
     }
 
     private OpenFile openToRead() throws IOException {

@@ -3,6 +3,7 @@ package io.keplerfs.nio;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.keplerfs.FileInfo;
+import io.keplerfs.work.Interrupts;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -41,7 +42,8 @@ final class PathUrlConnection extends URLConnection {
     private Entry entry() throws IOException {
         if (entry == null) {
             try {
-                entry = FileTree.require(BucketPath.of(RegisteredNode.find(uri(), false)));
+                BucketPath path = BucketPath.of(RegisteredNode.find(uri(), false));
+                entry = Interrupts.deferred(() -> FileTree.require(path));
             } catch (NoSuchFileException
                     | FileSystemNotFoundException
                     | ClosedFileSystemException

@@ -10,6 +10,8 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.nio.content.Draft;
 import io.keplerfs.nio.content.VersionReader;
+import io.keplerfs.work.Interrupts;
+import io.keplerfs.work.Interrupts.Step;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
@@ -22,6 +24,11 @@ final class SeekableFile extends OpenFile {
     private final Optional<FileInfo> opened;
 
     private long position;
+
+    /** The smallest size to which the channel has truncated the file. */
+    private long keptBytes = Long.MAX_VALUE;
+
+    private volatile boolean ignoresInterrupt;
 
     private SeekableFile(
             OpenRequest request, Optional<FileInfo> found, PutOptions description, OpenFileState state, Draft draft) {
@@ -147,7 +154,11 @@ final class SeekableFile extends OpenFile {
     void cut(long newSize) throws IOException {
         if (newSize < size()) {
             change(newSize, () -> draft().truncate(newSize));
+        } else if (!state().hasChanges() && newSize < currentSize()) {
+            // Another writer has made the file longer. The next store treats that like any other race.
+            change(newSize, () -> {});
         }
+        keptBytes = Math.min(keptBytes, newSize);
         position = Math.min(position, newSize);
     }
 
@@ -159,7 +170,7 @@ final class SeekableFile extends OpenFile {
                 && opened.isEmpty()
                 && !request().truncates()
                 && !request().options().contains(CREATE_NEW)) {
-            return NewFile.storeShared(path(), draft(), last -> nextVersion(changes, last));
+            return NewFile.storeShared(path(), draft(), keptBytes, last -> nextVersion(changes, last));
         }
         Optional<FileInfo> current = isPlain ? opened : FileTree.findFileToChange(path());
         return changes == OpenFileState.REPLACING
@@ -172,13 +183,24 @@ final class SeekableFile extends OpenFile {
         return nextVersion(state()).follows(FileTree.findFileToChange(path()));
     }
 
+    /** Tells that the thread was interrupted before it got this file. It is cleaning up, so it writes the whole content. */
+    void ignoreInterrupt() {
+        ignoresInterrupt = true;
+    }
+
+    /** An interrupt between the open and the close discards the draft, because its writer may have stopped halfway. */
     @Override
     void translated(OpenFileState changes, Step step) throws IOException {
-        if (Thread.currentThread().isInterrupted()) {
+        boolean isInterrupted = Interrupts.mustStop();
+        if (isInterrupted && !ignoresInterrupt) {
             throw new ClosedByInterruptException();
         }
         try {
-            step.run();
+            if (isInterrupted || !isOpen()) {
+                Interrupts.runDeferred(step);
+            } else {
+                step.run();
+            }
         } catch (KeplerException failure) {
             boolean lacksItsVersion = VersionReader.isGone(failure) && seen().isPresent() && !changes.isTruncated();
             throw lacksItsVersion ? nextVersion(changes).conflict(failure) : FileTree.translate(failure, path(), false);

@@ -5,6 +5,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.work.Interrupts;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -14,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends one request to further gateways while the earlier ones have not answered, and takes the first answer. Confined to the calling
@@ -68,8 +70,9 @@ final class HedgedCall<T> {
     T run() throws KeplerException {
         try {
             while (!running.isEmpty() || hasUntriedGateway()) {
-                long waitNanos = nanosUntilNextAttempt();
-                Sent<T> sent = ended.poll(waitNanos, TimeUnit.NANOSECONDS);
+
+                Sent<T> sent = Interrupts.<@Nullable Sent<T>, RuntimeException>await(
+                        () -> ended.poll(nanosUntilNextAttempt(), TimeUnit.NANOSECONDS));
                 if (sent == null) {
                     sendNext();
                 } else if (sent.outcome().isCompletedExceptionally()) {

@@ -5,6 +5,7 @@ import io.keplerfs.nio.memory.BlockCache;
 import io.keplerfs.nio.memory.ChannelMemory;
 import io.keplerfs.nio.memory.LocalBlocks;
 import io.keplerfs.work.FleetingSnapshot;
+import io.keplerfs.work.Interrupts;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -87,7 +88,10 @@ final class BlockCursor implements Closeable {
         lock.lock();
         try {
             leaveIdle();
-            fetch(start, end);
+            Interrupts.repeated(IOException.class, () -> {
+                fetch(start, end);
+                return true;
+            });
             if (blockEnd == rangeEnd) {
                 endRange();
                 return;

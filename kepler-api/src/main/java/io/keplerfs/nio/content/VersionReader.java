@@ -8,6 +8,7 @@ import io.keplerfs.nio.memory.BlockCache;
 import io.keplerfs.nio.memory.ChannelMemory;
 import io.keplerfs.nio.memory.LocalBlocks;
 import io.keplerfs.work.FleetingSnapshot;
+import io.keplerfs.work.Interrupts;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -78,7 +79,7 @@ public final class VersionReader implements Closeable {
             throws IOException {
         // The snapshot of a file of one block may hold its content, outside the budget.
         return version.info().sizeBytes() <= Math.max(mostCopiedBytes, BLOCK_BYTES)
-                ? new VersionReader(version, Copy.of(version, memory))
+                ? new VersionReader(version, Interrupts.repeated(IOException.class, () -> Copy.of(version, memory)))
                 : new VersionReader(version, memory);
     }
 

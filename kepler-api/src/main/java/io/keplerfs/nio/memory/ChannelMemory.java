@@ -1,5 +1,6 @@
 package io.keplerfs.nio.memory;
 
+import io.keplerfs.work.Interrupts;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.ref.Reference;
@@ -148,7 +149,10 @@ public final class ChannelMemory {
         int permits = bytes <= LocalBlocks.BLOCK_BYTES ? 0 : Math.min(mostLentBlocks, bytes / LocalBlocks.BLOCK_BYTES);
         try {
             if (permits > 0) {
-                loans.acquire(permits);
+                Interrupts.await(() -> {
+                    loans.acquire(permits);
+                    return true;
+                });
             }
         } catch (InterruptedException interrupt) {
             Thread.currentThread().interrupt();

@@ -8,6 +8,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.Subscription;
 import io.keplerfs.lock.file.LeaseRecord;
+import io.keplerfs.work.Interrupts;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.util.List;
@@ -152,18 +153,16 @@ final class HeldLease {
             running.close();
         }
         // An interrupt is a common reason to release a lock, and must not keep the others waiting.
-        boolean interrupted = Thread.interrupted();
         try {
-            onOwnVersion(this::delete);
-            removeOldVersions();
+            Interrupts.runDeferred(() -> {
+                onOwnVersion(this::delete);
+                removeOldVersions();
+            });
             return true;
         } catch (IOException endsByItself) {
             return false;
         } finally {
             isLost = true;
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
         }
     }
 

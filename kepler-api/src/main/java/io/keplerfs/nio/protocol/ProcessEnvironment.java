@@ -1,6 +1,7 @@
 package io.keplerfs.nio.protocol;
 
 import io.keplerfs.Subscription;
+import io.keplerfs.work.Interrupts;
 import io.keplerfs.work.IsolatedThreads;
 import java.time.Duration;
 import java.time.Instant;
@@ -68,7 +69,11 @@ final class ProcessEnvironment implements Environment {
 
     @Override
     public void pause(Duration time) throws InterruptedException {
-        TimeUnit.NANOSECONDS.sleep(time.toNanos());
+        long endNanos = nanoTime() + time.toNanos();
+        Interrupts.await(() -> {
+            TimeUnit.NANOSECONDS.sleep(endNanos - nanoTime());
+            return true;
+        });
     }
 
     @Override

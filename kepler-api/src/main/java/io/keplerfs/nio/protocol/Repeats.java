@@ -7,6 +7,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Backoff;
+import io.keplerfs.work.Interrupts;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.time.Duration;
@@ -83,6 +84,6 @@ public record Repeats(Environment environment) {
         } catch (InterruptedException interrupt) {
             Thread.currentThread().interrupt();
         }
-        return !Thread.currentThread().isInterrupted();
+        return !Interrupts.mustStop();
     }
 }

@@ -12,6 +12,7 @@ import io.keplerfs.base.async.OutOfMemory;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.admission.NodeBudget;
+import io.keplerfs.work.Interrupts;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -292,7 +293,8 @@ public final class ApplicationCalls {
             throw closed();
         }
         try {
-            return work.run();
+            // Closing the node ends the work with an interrupt.
+            return Interrupts.allowed(work::run);
         } catch (IOException | RuntimeException failure) {
             Throwable outcome = call.interrupted && !hasEnded() ? closed() : outcome(failure, why -> why);
             if (outcome instanceof IOException ended) {

@@ -8,6 +8,7 @@ import io.keplerfs.base.async.Patience;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.files.admission.Demand;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.Interrupts;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -117,8 +118,7 @@ public record AsyncCalls(
 
     /** Starts a put, which takes its turns and begins its commit itself. That of an interrupted thread never starts. */
     public <T> CompletableFuture<T> put(Demand demand, PutContent content, Stages<T> put) {
-        boolean isInterrupted =
-                content.caller() != null && Thread.currentThread().isInterrupted();
+        boolean isInterrupted = content.caller() != null && Interrupts.mustStop();
         return unlessRefused(demand, call -> isInterrupted ? call.newWrite() : track(call.newWrite(), call, put));
     }
 

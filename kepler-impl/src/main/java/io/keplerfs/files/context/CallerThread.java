@@ -3,6 +3,7 @@ package io.keplerfs.files.context;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.KeplerException;
 import io.keplerfs.Waiting;
+import io.keplerfs.work.Interrupts;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -33,7 +34,7 @@ public final class CallerThread implements Executor {
             CompletableFuture<@Nullable Throwable> ended = put.handle((result, failure) -> failure);
             ended.thenRun(() -> tasks.add(() -> {}));
             while (!ended.isDone()) {
-                tasks.take().run();
+                Interrupts.await(tasks::take).run();
             }
             Throwable failure = ended.join();
             if (failure instanceof IOException thrown && (endedAtOnce || !(failure instanceof KeplerException))) {

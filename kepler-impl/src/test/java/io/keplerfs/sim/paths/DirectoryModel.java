@@ -243,7 +243,9 @@ final class DirectoryModel {
         File now = state.file(open.name);
         String edited = edit.apply(now == null ? "" : now.content());
         List<Next> stored = put(state, open.name, new File(call.number, edited));
-        if (seen != null && edit.apply(seen.content()).equals(seen.content())) {
+        if (seen != null
+                && edit.apply(seen.content()).equals(seen.content())
+                && (now == null || edited.equals(now.content()))) {
             return end(state, OK);
         } else if (isCurrent(state, open)) {
             boolean mayMeetClaim = anyBeside(

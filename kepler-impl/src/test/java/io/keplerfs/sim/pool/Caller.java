@@ -172,9 +172,10 @@ abstract class Caller {
         world.count("pool " + call.kind + " " + outcome);
         world.trace(pair + " #" + call.number + " " + call.kind + " " + outcome);
         boolean worksOnDisk = way == Way.PATH
-                && Stream.of(Kind.DELETE, Kind.MOVE, Kind.APPEND).anyMatch(call.kind::equals);
+                && Stream.of(Kind.DELETE, Kind.MOVE, Kind.APPEND, Kind.PUT, Kind.CONDITIONAL_PUT, Kind.COPY, Kind.NOTES)
+                        .anyMatch(call.kind::equals);
         if (wasInterrupted && worksOnDisk && pool.isHealthy() && outcome != Outcome.DONE && call.isTroubled) {
-            KnownFault.INTERRUPT_FAILS_PATH.met(world, "an interrupt fails a call that works on a disk: " + call);
+            world.violation("an interrupt fails a call that works on a disk: " + call);
         }
         if (call.kind.isFast() && call.mayHaveChanged()) {
             awaitDelivery(call, Objects.requireNonNull(call.version));

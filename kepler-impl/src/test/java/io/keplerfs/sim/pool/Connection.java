@@ -22,6 +22,7 @@ import io.keplerfs.sim.whole.SimThreads;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.Interrupts;
 import java.io.ByteArrayInputStream;
 import java.lang.reflect.Method;
 import java.time.Duration;
@@ -72,6 +73,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
     private int requestsBeforeTrouble;
     private LongSupplier callsSince = () -> 0;
     private boolean isDead;
+    private boolean wasInterrupted;
     private boolean hasWritten;
     private boolean hasFailed;
     private boolean hasRepeatedPlainWrite;
@@ -115,7 +117,12 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
     /** Returns whether the thread was interrupted. */
     boolean endCall() {
         trouble = Trouble.NONE;
-        return Thread.interrupted();
+        boolean isInterrupted = Thread.interrupted();
+        if (wasInterrupted && !isInterrupted) {
+            world.violation("a call has swallowed the interrupt of its thread");
+        }
+        wasInterrupted = false;
+        return isInterrupted;
     }
 
     /** Whether the present call has sent a write. */
@@ -158,7 +165,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         }
         hasWritten |= !READS.matcher(method.getName()).matches();
         CompletableFuture<?> answer;
-        if (Thread.currentThread().isInterrupted()) {
+        if (Interrupts.mustStop()) {
             answer = interrupted((CompletableFuture<?>) method.invoke(target, arguments));
         } else if (failsOver && target instanceof Bucket bucket) {
             answer = repeat(bucket.name(), method, arguments, () -> 0);
@@ -197,6 +204,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
 
     private void interrupt() {
         world.count("interrupt of a caller");
+        wasInterrupted = true;
         Thread.currentThread().interrupt();
     }
 

@@ -11,8 +11,6 @@ enum KnownFault {
     APPEND_IGNORES_CLAIM,
     /** A slow caller's change that must win a race by etag never ends beside a restless appender. The appender rests for it. */
     STARVED_BY_APPENDS,
-    /** A delete, a move or an append through a {@code Path} fails on an interrupted thread. On a disk it works. */
-    INTERRUPT_FAILS_PATH,
     /** A change of notes succeeds, but the version that another writer makes at the same time lacks it. */
     NOTES_MISS_CURRENT_VERSION,
     /** The second arrival of a delete says that the file was missing, and that of a copy that its source is gone. The first answer counts. */
