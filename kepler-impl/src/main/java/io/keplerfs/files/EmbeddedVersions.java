@@ -8,12 +8,11 @@ import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.FileVersion;
-import io.keplerfs.ForbiddenException;
 import io.keplerfs.GetOptions;
 import io.keplerfs.InvalidRequestException;
-import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.Notes;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.VersionPage;
 import io.keplerfs.Versions;
@@ -21,39 +20,28 @@ import io.keplerfs.Waiting;
 import io.keplerfs.base.encryption.FileKey;
 import io.keplerfs.base.expiry.TimedVersions;
 import io.keplerfs.cluster.register.Terms;
-import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.admission.Demand;
-import io.keplerfs.files.commit.HistoryEdit;
-import io.keplerfs.files.commit.Holds;
+import io.keplerfs.files.commit.FileChange;
 import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.context.AsyncCalls;
-import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.History;
-import io.keplerfs.files.format.HistoryPage;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.VersionLister;
 import io.keplerfs.spi.RegisterKey;
-import io.keplerfs.text.MoveNote;
-import io.keplerfs.text.S3Notes;
+import io.keplerfs.text.Escapes;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
-import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /** Serves the versions of a bucket from this node. Thread-safe. */
 record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
         implements Versions, Waiting.Direct<Versions> {
     private static final Duration TIMEOUT = PutOptions.DEFAULT_TIMEOUT;
-
-    /** Without this note, nobody can read an encrypted file. */
-    private static final String CONTENT_KEY = S3Notes.ENCRYPTION;
 
     @Override
     public Versions direct() {
@@ -121,24 +109,12 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
             }
             return requireWithDate(call.left()).thenCompose(record -> {
                 RegisterKey register = record.registerOf(bucket, key);
-                Removal removal = new Removal(
-                        record,
-                        new Holds(services.loop, services.date, register),
-                        version,
-                        options,
-                        page -> services.historyWriter.rescue(register, page, call.left()));
-                return services.quotas
-                        .noted(register, commit(register, write, removal, Terms.of(options, call, call.left())))
-                        .thenApply(done -> removal.removed);
+                var removal = new FileChange.Removal(version, WriteCondition.of(options), options.overridesHold());
+                return services.quotas.noted(
+                        register,
+                        services.edits.remove(register, write, removal, Terms.of(options, call, call.left())));
             });
         });
-    }
-
-    /** An edit names a version, which may be a pending fast write, or be replaced by one. */
-    private CompletableFuture<?> commit(RegisterKey key, VersionId write, HistoryEdit edit, Terms terms) {
-        return services.deliverFirst(key, terms.timeout())
-                .thenCompose(left ->
-                        services.historyWriter.commitInTurn(key, write, edit, terms.then(false, terms.route(), left)));
     }
 
     /** Finds the bucket for a change that a retention may forbid. Its end depends on the date. */
@@ -148,100 +124,6 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
                 .thenCompose(record -> record.settings().holds()
                         ? services.date.refresh().thenApply(agreed -> record)
                         : completedFuture(record));
-    }
-
-    /** Removes a version, or a page of older versions that no node has any more. */
-    private static final class Removal implements HistoryEdit {
-        private final BucketRecord bucket;
-        private final Holds holds;
-        private final VersionId name;
-        private final DeleteOptions options;
-        private final Function<HistoryPage, CompletableFuture<Boolean>> rescue;
-        private volatile boolean isPageLost;
-        private volatile Optional<FileVersion> removed = Optional.empty();
-
-        Removal(
-                BucketRecord bucket,
-                Holds holds,
-                VersionId name,
-                DeleteOptions options,
-                Function<HistoryPage, CompletableFuture<Boolean>> rescue) {
-            this.bucket = bucket;
-            this.holds = holds;
-            this.name = name;
-            this.options = options;
-            this.rescue = rescue;
-        }
-
-        @Override
-        public List<VersionId> targets(History history) {
-            return isPageLost ? List.of() : List.of(name);
-        }
-
-        @Override
-        public Optional<Supplier<CompletableFuture<?>>> preparation(History history) {
-            return history.findPage(name)
-                    .filter(page -> !isPageLost)
-                    .map(page -> () -> rescue.apply(page).thenAccept(isRescued -> isPageLost = !isRescued));
-        }
-
-        /** A version that is still there was not removed. But another one may have become the unversioned one. */
-        @Override
-        public Optional<History> applyInDoubt(RegisterValue current, History history) throws KeplerException {
-            if (name.equals(VersionId.NONE) && history.hasUnversioned()) {
-                return Optional.empty();
-            }
-            boolean isThere =
-                    history.find(name).isPresent() || history.findPage(name).isPresent();
-            return Optional.of(isThere ? apply(current, history) : history);
-        }
-
-        @Override
-        public OptionalLong token() {
-            return options.fencingToken();
-        }
-
-        @Override
-        public History apply(RegisterValue current, History history) throws KeplerException {
-            WriteCondition.of(options).check(holds.key(), current, history.newest());
-            Optional<HistoryPage> lost = history.findPage(name);
-            if (lost.isPresent()) {
-                return without(lost.get(), history);
-            }
-            Optional<StoredVersion> found = history.find(name);
-            removed = found.map(version -> describe(holds.key(), history, version));
-            if (found.isEmpty()) {
-                return history;
-            }
-            holds.checkRemoval(found.get(), options.overridesHold());
-            History rest = history.replace(found.get(), List.of());
-            return found.equals(history.newest()) ? withoutClaim(rest) : rest;
-        }
-
-        private History without(HistoryPage lost, History history) throws ForbiddenException {
-            if (bucket.settings().holds() && !options.overridesHold()) {
-                throw new ForbiddenException("the lost versions of " + ManifestCommitter.name(holds.key())
-                        + " may have had holds. To give them up, override the hold (kepler rm --override-hold)");
-            }
-            removed = Optional.of(new StoredVersion(lost.id(), true, lost.manifest()).describe(holds.key(), false));
-            return history.replace(lost, List.of());
-        }
-
-        /** A version that becomes current again may be the source of a finished move. A file system would move or delete it again. */
-        private History withoutClaim(History rest) {
-            if (rest.items().isEmpty() || !(rest.items().get(0) instanceof StoredVersion back)) {
-                return rest;
-            }
-            FileInfo file = back.info(holds.key());
-            Notes notes = file.notes();
-            if (MoveNote.in(notes.pairs())
-                    .filter(note -> note.hasSource(file.key(), file.etag()))
-                    .isEmpty()) {
-                return rest;
-            }
-            Notes free = notes.without(MoveNote.NAME).withTag(MoveNote.isTagOfClaim(notes.tag()) ? "" : notes.tag());
-            return rest.replace(back, List.of(back.withNotes(free)));
-        }
     }
 
     @Override
@@ -256,64 +138,32 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
 
     private CompletableFuture<FileInfo> replaceNotes(
             FileInfo seen, Notes notes, boolean overrideHold, boolean rewraps) {
-        return calls.write(Demand.of(Demand.Kind.WRITE, TIMEOUT).named("", bucket, seen.key()), (write, call) -> {
-            NameRules.checkFile(bucket, seen.key());
-            NameRules.checkNotes(notes);
-            return requireWithDate(call.left())
-                    .thenCompose(record -> {
-                        RegisterKey key = record.registerOf(bucket, seen.key());
-                        Annotation edit = new Annotation(
-                                record,
-                                new Holds(services.loop, services.date, key),
-                                seen,
-                                notes,
-                                overrideHold,
-                                rewraps);
-                        return commit(key, write, edit, Terms.quorum(call, call.left()));
-                    })
-                    .thenApply(done -> seen.withNotes(notes));
-        });
+        FileChange.NotesEdit edit = present -> ifUnchanged(present, seen.notes(), notes);
+        return change(
+                seen.key(),
+                notes,
+                new FileChange.NewNotes(Optional.of(seen.version()), edit, overrideHold, rewraps),
+                changed -> seen.withNotes(notes));
     }
 
-    private record Annotation(
-            BucketRecord bucket, Holds holds, FileInfo seen, Notes notes, boolean overrideHold, boolean rewraps)
-            implements HistoryEdit {
-        @Override
-        public List<VersionId> targets(History history) {
-            return List.of(seen.version());
+    private static Notes ifUnchanged(FileInfo present, Notes seen, Notes next) throws PreconditionFailedException {
+        if (!present.notes().equals(seen)) {
+            throw new PreconditionFailedException(present.bucket() + "/" + Escapes.visible(present.key()) + ": version "
+                    + present.version() + " has other notes by now");
         }
+        return next;
+    }
 
-        @Override
-        public Optional<History> applyInDoubt(RegisterValue current, History history) throws KeplerException {
-            return history.find(seen.version())
-                    .filter(found -> found.manifest().notes().equals(notes))
-                    .map(done -> history);
-        }
-
-        @Override
-        public History apply(RegisterValue current, History history) throws KeplerException {
-            Holds.requireAllowed(bucket, notes);
-            StoredVersion version = history.find(seen.version())
-                    .filter(found ->
-                            !found.isMarker() && found.manifest().notes().equals(seen.notes()))
-                    .orElseThrow(() -> ManifestCommitter.refusal(
-                            holds.key(), "version " + seen.version() + " is gone, or has other notes by now", current));
-            if (!rewraps
-                    && !Objects.equals(
-                            seen.notes().pairs().get(CONTENT_KEY), notes.pairs().get(CONTENT_KEY))) {
-                throw new InvalidRequestException("the note " + CONTENT_KEY
-                        + " has the key of the content, so it cannot change. Keep the notes that you do not know");
-            }
-            if (seen.isEncrypted()
-                    && seen.notes().pairs().containsKey(S3Notes.MULTIPART)
-                            != notes.pairs().containsKey(S3Notes.MULTIPART)) {
-                throw new InvalidRequestException(
-                        "the note " + S3Notes.MULTIPART
-                                + " tells how the content is encrypted, so it cannot change. Keep the notes that you do not know");
-            }
-            holds.checkChange(version, notes.hold(), overrideHold);
-            return notes.equals(seen.notes()) ? history : history.replace(version, List.of(version.withNotes(notes)));
-        }
+    private CompletableFuture<FileInfo> change(
+            String key, Notes notes, FileChange.NewNotes change, UnaryOperator<FileInfo> answer) {
+        return calls.write(Demand.of(Demand.Kind.WRITE, TIMEOUT).named("", bucket, key), (write, call) -> {
+            NameRules.checkFile(bucket, key);
+            NameRules.checkNotes(notes);
+            return requireWithDate(call.left())
+                    .thenCompose(
+                            record -> services.edits.changeNotes(record.registerOf(bucket, key), write, change, call))
+                    .thenApply(answer);
+        });
     }
 
     @Override

@@ -12,6 +12,8 @@ import io.keplerfs.files.commit.BucketChanges;
 import io.keplerfs.files.commit.BucketRecordCopies;
 import io.keplerfs.files.commit.BucketRemoval;
 import io.keplerfs.files.commit.FileCommit;
+import io.keplerfs.files.commit.FileEdits;
+import io.keplerfs.files.commit.FileQueues;
 import io.keplerfs.files.commit.HistoryWriter;
 import io.keplerfs.files.commit.WriteForwarder;
 import io.keplerfs.files.content.FileEncryption;
@@ -91,6 +93,8 @@ public final class FileServices {
     final FilePut put;
     final FileJoiner joiner;
     final SetAsideContents setAsideContents;
+    final FileQueues queues;
+    final FileEdits edits;
     final FileAppender appender;
     final Lister lister;
     final ChangeFeed changes;
@@ -180,7 +184,10 @@ public final class FileServices {
         InlineCompression compression = new InlineCompression(limits.compressFromBytes(), views::level, hashing);
         put = new FilePut(node, inline, compression, room, chunked, files, quotas, encryption);
         joiner = new FileJoiner(node, versions, buckets, put, partLists);
-        appender = new FileAppender(put, joiner);
+        queues = new FileQueues(loop, forwarder);
+        edits = new FileEdits(buckets, historyWriter, versions, queues);
+        appender = new FileAppender(
+                put, joiner, queues, (register, file, call) -> CompletableFuture.completedFuture(file));
         setAsideContents = new SetAsideContents(node, registerReader, historyReader, new PrefixCheck(joiner));
         partUploads = new PartUploadRecords(
                 loop, registers, registerReader, limits.longestUpload(), versions, buckets, committer);

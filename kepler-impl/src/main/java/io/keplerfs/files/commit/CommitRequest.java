@@ -9,10 +9,21 @@ import io.keplerfs.values.VersionId;
  * A put or a delete that is to become the newest version of its file.
  *
  * @param manifest of a marker for a delete
+ * @param mayBeRepeated whether a client may have chosen the id, so that a proxy can send the request twice
  */
 public record CommitRequest(
-        RegisterKey key, VersionId version, Manifest manifest, WriteCondition condition, Terms terms) {
+        RegisterKey key,
+        VersionId version,
+        Manifest manifest,
+        WriteCondition condition,
+        FileChange.Origin origin,
+        boolean mayBeRepeated,
+        Terms terms) {
     public CommitRequest with(Terms other) {
-        return new CommitRequest(key, version, manifest, condition, other);
+        return new CommitRequest(key, version, manifest, condition, origin, mayBeRepeated, other);
+    }
+
+    public FileChange.Write change() {
+        return new FileChange.Write(version, manifest, condition, origin);
     }
 }

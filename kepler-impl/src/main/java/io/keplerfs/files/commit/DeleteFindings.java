@@ -31,8 +31,6 @@ final class DeleteFindings {
             later = base.id();
         }
         boolean isFirst = later.equals(delete) && current.ancestors().size() < RegisterValue.MAX_ANCESTORS;
-        return isFirst
-                ? Optional.ofNullable(byBase.get(RegisterValue.NONE.id()))
-                : existed.filter(last -> !triedElsewhere);
+        return isFirst ? Optional.of(false) : existed.filter(last -> !triedElsewhere);
     }
 }

@@ -15,6 +15,7 @@ import io.keplerfs.files.commit.CommitOutcome.Forward;
 import io.keplerfs.files.commit.CommitOutcome.Returned;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.lookup.BucketCatalog;
+import io.keplerfs.text.MoveNote;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -33,7 +34,7 @@ public final class FileCommit {
         this.buckets = buckets;
         this.history = history;
         this.request = request;
-        this.edit = new NewVersion(buckets, history.loop, history.date, request);
+        this.edit = new NewVersion(buckets, history, request);
         this.deadline = Deadline.after(history.loop, request.terms().timeout());
         this.hasMoved = history.committer.watchCluster();
     }
@@ -55,12 +56,21 @@ public final class FileCommit {
 
     private CompletableFuture<CommitOutcome> hereUnlessBetterElsewhere(WriteForwarder forwarder) {
         Terms terms = request.terms();
-        if (!history.level.get().has(FormatLevel.TWO)) {
+        if (!history.level.get().has(FormatLevel.TWO) || !isUnderstoodByOwners()) {
             return here(terms, false);
         }
         return forwarder.isBetterElsewhere(request.key()) || isCheaperAtOwner(forwarder)
                 ? completedFuture(new Forward(WriteRoute.HERE))
                 : here(terms.then(false, new WriteRoute(Optional.of(forwarder), false), terms.timeout()), false);
+    }
+
+    /** A forwarded write does not tell its origin, and an owner of an older release does not find all tags. */
+    private boolean isUnderstoodByOwners() {
+        WriteCondition condition = request.condition();
+        return request.origin() != FileChange.Origin.PATCH
+                && !condition.ifNotTag().equals(Optional.of(MoveNote.IN_MOVE_TAG))
+                && (!condition.namesState()
+                        || history.committer.views().releases().allKnowSharedUploads());
     }
 
     /** The promises would bring all recent versions to a node that is no owner. An owner has them, and sends only the new one. */

@@ -85,6 +85,8 @@ final class ForwardMessages {
                             in.bool(),
                             in.optional(WireReader::text),
                             in.optional(WireReader::text)),
+                    FileChange.Origin.CALLER,
+                    true,
                     readTerms(in, patience.apply(ticket)));
             in.end();
             return new Request(ticket, ballotTime, write);

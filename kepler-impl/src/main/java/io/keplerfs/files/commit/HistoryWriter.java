@@ -21,6 +21,8 @@ import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.HistoryPage;
 import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.files.format.WriteTime;
+import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.lookup.HistoryReader;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
@@ -66,6 +68,13 @@ public final class HistoryWriter {
         this.reader = reader;
         this.uploads = uploads;
         this.turns = new WriteTurns(loop);
+    }
+
+    /** What {@link FileRules} must know to decide a change of this value now. */
+    public FileRules.State stateOf(RegisterKey key, RegisterValue value, History history, BucketCatalog buckets) {
+        WriteTime now = new WriteTime(date.millis(), loop.time().millis(), false);
+        return new FileRules.State(
+                key, value, history, buckets.known(key.bucket()).settings(), now);
     }
 
     /** Commits at once. Fails with the public exception type of the outcome. */

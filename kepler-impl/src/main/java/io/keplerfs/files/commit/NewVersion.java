@@ -8,7 +8,6 @@ import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.Manifest;
-import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.text.MoveNote;
@@ -19,20 +18,12 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/**
- * The edit of a put or a delete. What becomes of the current version depends on the versioning of the bucket, as this node knows it
- * when it makes the ballot.
- *
- * <pre>
- *          OFF                     ON                SUSPENDED
- * put      replaces the version    adds a version    replaces the version that is not versioned
- * delete   leaves a tombstone      adds a marker     replaces that version by a marker
- * </pre>
- */
+/** Applies {@link FileRules} to a put or a delete, with the settings that this node knows when it makes the ballot. */
 final class NewVersion implements HistoryEdit {
     private final BucketCatalog buckets;
     private final Loop loop;
-    private final Holds holds;
+    private final HistoryWriter writer;
+    private final CommitRequest request;
     final RegisterKey key;
     final VersionId id;
     private final Manifest manifest;
@@ -46,15 +37,16 @@ final class NewVersion implements HistoryEdit {
     private final VersionFindings kept;
     private final DeleteFindings findings = new DeleteFindings();
 
-    NewVersion(BucketCatalog buckets, Loop loop, AgreedDate date, CommitRequest request) {
+    NewVersion(BucketCatalog buckets, HistoryWriter writer, CommitRequest request) {
         this.buckets = buckets;
-        this.loop = loop;
+        this.loop = writer.loop;
         this.excusedUntilNanos = loop.nanoTime();
         this.key = request.key();
         this.id = request.version();
         this.manifest = request.manifest();
         this.condition = request.condition();
-        this.holds = new Holds(loop, date, key);
+        this.writer = writer;
+        this.request = request;
         this.kept = new VersionFindings(id);
     }
 
@@ -119,36 +111,18 @@ final class NewVersion implements HistoryEdit {
         return condition.token();
     }
 
-    /** A delete writes even if there is no file, because a fast write of it may not have been delivered yet. */
     @Override
     public History apply(RegisterValue current, History history) throws KeplerException {
         if (firstBaseTime.isEmpty()) {
             firstBaseTime = OptionalLong.of(current.time());
         }
-        Holds.requireAllowed(buckets.known(key.bucket()), manifest.notes());
-        Versioning versioning = versioning(history);
-        if (history.find(id).isPresent()) {
-            return history;
+        FileRules.State state = writer.stateOf(key, current, history, buckets);
+        History next = FileRules.apply(state, request.change());
+        if (history.find(id).isEmpty() && !current.names(id)) {
+            kept.attempted(FileRules.versioning(state.bucket(), history) == Versioning.ON);
+            findings.attempted(current, state.file().isPresent());
         }
-        Optional<StoredVersion> file = history.newest().filter(newest -> !newest.isMarker());
-        condition.check(key, current, file);
-        boolean versioned = versioning == Versioning.ON;
-        kept.attempted(versioned);
-        if (isDelete()) {
-            findings.attempted(current, file.isPresent());
-        }
-        // A full key still takes the marker that deletes it.
-        if (versioned && !(isDelete() && file.isPresent()) && new HistoryPaging(history).isFull()) {
-            throw HistoryPaging.tooManyVersions();
-        }
-        Optional<StoredVersion> replaced = versioned ? Optional.empty() : history.find(VersionId.NONE);
-        if (replaced.isPresent()) {
-            holds.checkRemoval(replaced.get(), false);
-        }
-        OptionalLong token = WriteCondition.highest(Manifest.tokenOf(current), condition.token());
-        return isDelete() && versioning == Versioning.OFF
-                ? new History(List.of())
-                : history.with(new StoredVersion(id, versioned, manifest.withToken(token)));
+        return next;
     }
 
     @Override
@@ -163,10 +137,8 @@ final class NewVersion implements HistoryEdit {
         return tells ? Optional.of(apply(current, history)) : Optional.empty();
     }
 
-    /** The history can prove that this node's record of the bucket is outdated. */
     private Versioning versioning(History history) {
-        Versioning known = buckets.known(key.bucket()).settings().versioning();
-        return known == Versioning.OFF && history.provesVersioning() ? Versioning.ON : known;
+        return FileRules.versioning(buckets.known(key.bucket()).settings(), history);
     }
 
     private boolean isOn() {

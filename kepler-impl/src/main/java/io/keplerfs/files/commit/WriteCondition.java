@@ -38,7 +38,7 @@ public record WriteCondition(
 
     /**
      * The tag that a version has for as long as it keeps its upload and its notes. Its id alone does not tell, because a restore or a merge
-     * brings an id back under another upload. A node up to c786ab62 finds this tag on no version.
+     * brings an id back under another upload. A node that does not know shared uploads finds this tag on no version.
      */
     public static String stateTag(Manifest manifest) {
         WireWriter state = new WireWriter()
@@ -96,6 +96,10 @@ public record WriteCondition(
         return ifMatch.isPresent() || onlyIfAbsent || onlyIfPresent || ifNotTag.isPresent();
     }
 
+    boolean namesState() {
+        return ifTag.filter(tag -> tag.startsWith(STATE)).isPresent();
+    }
+
     public boolean isNone() {
         return !isAboutVersion() && token.isEmpty();
     }
@@ -133,6 +137,7 @@ public record WriteCondition(
     /** A version also has a tag that tells whether a file system has claimed it for a move. */
     private static boolean hasTag(FileInfo file, String tag) {
         return file.hasTag(tag)
+                || MoveNote.refusesAppend(Optional.of(tag), file.notes().pairs())
                 || tag.equals(
                         MoveNote.tagOf(file.key(), file.etag(), file.notes().pairs()));
     }

@@ -20,6 +20,8 @@ import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.register.value.ReadResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.commit.FileChange;
+import io.keplerfs.files.commit.FileRules;
 import io.keplerfs.files.content.ReleaseTask;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.context.NodeContext;
@@ -606,19 +608,21 @@ public final class FastWrites {
 
     private ChangeFunction.Decision decide(Attempt attempt, Set<VersionId> kept, RegisterValue current) {
         RegisterValue written = attempt.value();
-        if (StoredVersion.idOf(current).equals(written.id()) || current.id().equals(written.id())) {
-            return new ChangeFunction.Keep();
-        } else if (History.of(current).provesVersioning()) {
-            return new ChangeFunction.Refuse("the key keeps versions");
-        }
-        ChangeFunction.Decision decision = attempt.former()
+        ChangeFunction.Decision byOrder = attempt.former()
                 .map(rules -> rules.decide(written, current))
                 .orElseGet(() -> decide(written, attempt.since(), current));
-        return decision instanceof ChangeFunction.Write
-                        && !kept.contains(StoredVersion.idOf(current))
-                        && wouldLose(attempt, current)
-                ? ChangeFunction.Refuse.forNow("the current version must be kept as a conflict first")
-                : decision;
+        boolean losesCurrent = byOrder instanceof ChangeFunction.Write
+                && !kept.contains(StoredVersion.idOf(current))
+                && wouldLose(attempt, current);
+        FileRules.Verdict verdict = FileRules.decide(
+                histories.writer().stateOf(attempt.pending().key(), current, History.of(current), histories.buckets()),
+                new FileChange.Delivery(written.id(), byOrder instanceof ChangeFunction.Refuse, losesCurrent));
+        return switch ((FileRules.Plain) verdict) {
+            case UNCHANGED -> new ChangeFunction.Keep();
+            case JOINS_HISTORY -> new ChangeFunction.Refuse("the key keeps versions");
+            case CONFLICT_FIRST -> ChangeFunction.Refuse.forNow("the current version must be kept as a conflict first");
+            case ADMITTED, SUPERSEDED -> byOrder;
+        };
     }
 
     private ChangeFunction.Decision decide(RegisterValue written, Optional<Long> since, RegisterValue current) {

@@ -20,15 +20,17 @@ import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.async.Times;
 import io.keplerfs.base.encryption.DataKey;
 import io.keplerfs.base.encryption.Keystream;
 import io.keplerfs.base.wire.BucketNames;
-import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.SeenWrites;
-import io.keplerfs.cluster.register.value.WriteFateResult;
 import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.cluster.replication.UploadReleasedException;
+import io.keplerfs.files.commit.FileChange;
+import io.keplerfs.files.commit.FileRules;
+import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.content.Upload;
 import io.keplerfs.files.content.UploadCommit;
@@ -37,10 +39,12 @@ import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.context.UploadSource;
+import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.text.MoveNote;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
@@ -71,6 +75,12 @@ final class Append {
     /** A file with more parts is encrypted anew, because a mirror or a restore can send only {@link PartUpload#MAX_PARTS}. */
     private static final int MOST_PARTS = PartUpload.MAX_PARTS - 2 * KeyedJoin.MOST_NEW_PARTS;
 
+    /** A living mover needs a few round trips. */
+    private static final Duration SLOWEST_MOVE = Duration.ofSeconds(4);
+
+    private static final Duration BETWEEN_LOOKS = Duration.ofMillis(50);
+
+    private final FileAppender appender;
     private final FilePut put;
     private final FileJoiner joiner;
     private final NodeContext node;
@@ -101,14 +111,20 @@ final class Append {
      */
     private boolean mayExtend;
 
+    /** False once an owner that has gone back to an older release may have refused {@link WriteCondition#stateTag}. */
+    private boolean namesState = true;
+
+    private Optional<MoveNote> passedMove = Optional.empty();
+
     private record Staged(Upload upload, KeyedJoin.Source content) {}
 
     /** @param pinned the staged chunks that it has. So a large append that has lost a race repeats no more than a small one */
     private record Extended(UploadCommit commit, Set<ChunkRef> pinned) {}
 
-    Append(FilePut put, FileJoiner joiner, PutTarget target, AsyncAppends.Guard guard, RepetitionCheck repetitions) {
-        this.put = put;
-        this.joiner = joiner;
+    Append(FileAppender appender, PutTarget target, AsyncAppends.Guard guard, RepetitionCheck repetitions) {
+        this.appender = appender;
+        this.put = appender.put();
+        this.joiner = appender.joiner();
         this.node = put.node();
         this.chunked = put.chunked();
         this.target = target;
@@ -121,33 +137,28 @@ final class Append {
         this.mayExtend = node.views().releases().allKnowSharedUploads();
     }
 
-    /** Runs the attempts of an append when no other one of this node does so for the same file. */
-    interface Turn {
-        CompletableFuture<FileInfo> take(Function<SeenWrites, CompletableFuture<FileInfo>> attempts);
-    }
-
     /**
      * @param whole all bytes of the source, if they fit into a manifest
      * @param inDoubt whether another request with the same id may have happened before this one arrived
      */
-    CompletableFuture<FileInfo> run(UploadSource source, Optional<byte[]> whole, boolean inDoubt, Turn turn) {
+    CompletableFuture<FileInfo> run(UploadSource source, Optional<byte[]> whole, boolean inDoubt) {
         return earlierAttempt(inDoubt).thenCompose(earlier -> {
             if (earlier.isPresent()) {
                 return completedFuture(earlier.get());
             } else if (whole.isPresent()) {
                 small = whole.get();
-                return commit(turn);
+                return commit();
             }
-            return read().thenCompose(current -> unlessRepeated(current, () -> stageAndCommit(current, source, turn)));
+            return read().thenCompose(current -> unlessRepeated(current, () -> stageAndCommit(current, source)));
         });
     }
 
-    private CompletableFuture<FileInfo> stageAndCommit(RegisterValue current, UploadSource source, Turn turn) {
+    private CompletableFuture<FileInfo> stageAndCommit(RegisterValue current, UploadSource source) {
         return chunked.uploads()
                 .begin(register, Parts.plain(target.options()))
                 .thenCompose(staging -> completedFuture(staging.upload())
                         .thenCompose(upload -> stage(upload, source, current))
-                        .thenCompose(stored -> commit(turn))
+                        .thenCompose(stored -> commit())
                         .whenComplete((file, failure) -> staging.end()));
     }
 
@@ -163,7 +174,7 @@ final class Append {
         }
         VersionId id = target.options().version().orElseThrow();
         if (current.names(id)) {
-            return find(id, current).thenApply(found -> found.orElseGet(() -> replaced(id, current)));
+            return put.committer().resultOf(register, id, current);
         }
         return repetitions
                 .look(register, current, seen, call.left())
@@ -181,41 +192,12 @@ final class Append {
 
     /** Completes with the result of an earlier attempt, or empty if none has happened. Fails if the owners cannot tell. */
     private CompletableFuture<Optional<FileInfo>> resolve(VersionId id) {
-        IndeterminateException unknown = new IndeterminateException(
-                "an earlier attempt may have appended version " + id + " to " + target.name()
-                        + ". Read the file to see what it holds",
-                id);
-        return node.registers()
-                .resolve(register, id, BallotWindow.ANY, call.left())
-                .exceptionallyCompose(Futures.translate(UnavailableException.class, tooFew -> unknown))
-                .thenCompose(resolved -> find(id, resolved.current()).thenCompose(found -> {
-                    if (found.isPresent() || resolved.fate() == WriteFateResult.Fate.NEVER) {
-                        repetitions.notIn(resolved.current());
-                        return completedFuture(found);
-                    }
-                    return resolved.fate() == WriteFateResult.Fate.PERHAPS
-                            ? failedFuture(unknown)
-                            : completedFuture(Optional.of(replaced(id, resolved.current())));
-                }));
-    }
-
-    private CompletableFuture<Optional<FileInfo>> find(VersionId id, RegisterValue current) {
-        return chunked.versions()
-                .find(register, current, Optional.of(id))
-                .thenApply(found -> found.map(version -> version.info(register)));
-    }
-
-    /** Nothing is left of a version that has happened but its id. */
-    private FileInfo replaced(VersionId id, RegisterValue current) {
-        return StoredVersion.current(current)
-                .map(StoredVersion::manifest)
-                .orElseGet(() -> Manifest.marker(id, Manifest.writtenOf(current)))
-                .info(register, id, false);
+        return put.committer().earlierAttempt(register, id, call.left(), repetitions::notIn);
     }
 
     /** Stores the stream as the last part of the present version would be stored. */
     private CompletableFuture<?> stage(Upload upload, UploadSource source, RegisterValue current) {
-        return checked(current).thenCompose(base -> {
+        return checked(current, decide(current)).thenCompose(base -> {
             PutOptions options = AppendOptions.describe(upload.options(), base, register.key(), target.options());
             source.checkBeforeEachChunk(readBytes -> put.quotas().checkEarly(target, sizeOf(base) + readBytes));
             return keyOf(base)
@@ -239,13 +221,13 @@ final class Append {
         });
     }
 
-    private CompletableFuture<FileInfo> commit(Turn turn) {
+    private CompletableFuture<FileInfo> commit() {
         PutOptions asked = target.options();
         call.deadline.restart();
         CompletableFuture<FileInfo> written = (asked.notesAtEnd().isEmpty()
                         ? completedFuture(asked)
                         : chunked.withLastNotesOnWorker(asked))
-                .thenCompose(noted -> turn.take(ofQueue -> {
+                .thenCompose(noted -> appender.queues().inTurn(register, ofQueue -> {
                     seen = ofQueue;
                     return node.registers()
                             .chosenOrNewVersion(asked.version())
@@ -266,7 +248,13 @@ final class Append {
     }
 
     private CompletableFuture<FileInfo> race(RegisterValue current, PutOptions asked, Optional<Deadline> races) {
-        return checked(current)
+        FileRules.Verdict verdict = decide(current);
+        if (verdict instanceof FileRules.MoveFirst first) {
+            Deadline patience = Deadline.after(
+                    node.loop(), Times.min(SLOWEST_MOVE, call.left().dividedBy(2)));
+            return after(first, patience).thenCompose(now -> untilWon(now, asked, races));
+        }
+        return checked(current, verdict)
                 .thenCompose(base -> Futures.start(() -> attempt(base, asked)).exceptionallyCompose(failure -> {
                     if (!mayBeLostRace(CompletionFailures.unwrap(failure))) {
                         return failedFuture(failure);
@@ -280,11 +268,37 @@ final class Append {
                 }));
     }
 
+    /**
+     * Ends a move, and completes with the value after it. The append passes a claim that stays although the cluster answers, for example
+     * because the quota has no room for the copy. Otherwise that claim would block the file for good.
+     */
+    private CompletableFuture<RegisterValue> after(FileRules.MoveFirst first, Deadline patience) {
+        CompletableFuture<Boolean> answered = appender.moves()
+                .settle(register, first.file(), call)
+                .handle((ended, thrown) -> CompletionFailures.unwrap(thrown))
+                .thenApply(failure ->
+                        !(failure instanceof UnavailableException || failure instanceof IndeterminateException));
+        if (!first.isSource()) {
+            passedMove = Optional.of(first.move());
+            return node.loop().awaitAtMost(patience.left(), answered).thenCompose(over -> read());
+        }
+        return answered.thenCompose(isAnswered -> read().thenCompose(now -> {
+            if (!decide(now).equals(first) || call.isOver()) {
+                return completedFuture(now);
+            } else if (isAnswered && patience.isOver()) {
+                passedMove = Optional.of(first.move());
+                return completedFuture(now);
+            }
+            return node.loop().elapsed(BETWEEN_LOOKS).thenCompose(later -> after(first, patience));
+        }));
+    }
+
     private boolean stopsExtending(Throwable failure) {
         boolean stops = mayExtend
                 && (CompletionFailures.unwrap(failure) instanceof PreconditionFailedException
                         || Throwables.getRootCause(failure) instanceof UploadReleasedException);
         mayExtend &= !stops;
+        namesState &= !(stops && CompletionFailures.unwrap(failure) instanceof PreconditionFailedException);
         return stops;
     }
 
@@ -300,10 +314,23 @@ final class Append {
         return chunked.versions().newest(register, call.left());
     }
 
+    /** The older versions do not matter yet, so they are not decoded. */
+    private FileRules.Verdict decide(RegisterValue current) {
+        History newest =
+                new History(List.copyOf(StoredVersion.newest(current).stream().toList()));
+        return FileRules.decide(
+                put.committer()
+                        .history()
+                        .stateOf(register, current, newest, put.committer().buckets()),
+                new FileChange.Extension(WriteCondition.of(target.options()), passedMove));
+    }
+
     /** Completes with the version to extend, if the caller may and wants to do that. */
-    private CompletableFuture<Optional<StoredVersion>> checked(RegisterValue current) {
+    private CompletableFuture<Optional<StoredVersion>> checked(RegisterValue current, FileRules.Verdict verdict) {
         return Futures.start(() -> {
-            AppendOptions.check(target, current);
+            if (verdict instanceof FileRules.Refusal refusal) {
+                throw refusal.error();
+            }
             Optional<StoredVersion> base = StoredVersion.current(current);
             if (base.isPresent()) {
                 guard.check(base.get().info(register));
@@ -314,7 +341,7 @@ final class Append {
 
     private CompletableFuture<FileInfo> attempt(Optional<StoredVersion> base, PutOptions asked)
             throws InvalidRequestException {
-        PutOptions options = AppendOptions.after(base, register.key(), asked, mayExtend);
+        PutOptions options = AppendOptions.after(base, register.key(), asked, namesState);
         NameRules.checkDescription(options);
         if (staged == null && put.inline().fits(bucket, sizeOf(base) + small.length, options)) {
             // A file without parts has no salt, so it needs a new data key.

@@ -2,13 +2,9 @@ package io.keplerfs.files.write;
 
 import com.google.common.collect.Maps;
 import io.keplerfs.FileInfo;
-import io.keplerfs.KeplerException;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
-import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.commit.WriteCondition;
-import io.keplerfs.files.context.ManifestCommitter;
-import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.text.AttributeNotes;
@@ -24,23 +20,11 @@ import java.util.stream.Stream;
 final class AppendOptions {
     private AppendOptions() {}
 
-    /** Throws the outcome of the append if the condition of its caller does not hold. */
-    static void check(PutTarget asked, RegisterValue current) throws KeplerException {
-        Optional<StoredVersion> file = StoredVersion.current(current);
-        WriteCondition.of(asked.options()).check(asked.register(), current, file);
-        if (file.isPresent()) {
-            FileInfo info = file.get().info(asked.register());
-            if (MoveNote.refusesAppend(asked.options().ifNotTag(), info.notes().pairs())) {
-                throw ManifestCommitter.refusal(asked.register(), "it is the source or the target of a move", current);
-            }
-        }
-    }
-
     /**
      * The options of one attempt.
      *
      * @param asked with the id of the write, and with its last notes
-     * @param knowsStates whether all members know {@link WriteCondition#stateTag}
+     * @param knowsStates whether the commit may use {@link WriteCondition#stateTag}
      */
     static PutOptions after(Optional<StoredVersion> base, String key, PutOptions asked, boolean knowsStates) {
         VersionId id = asked.version().orElseThrow();

@@ -7,9 +7,11 @@ import io.keplerfs.Consistency;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.Receipt;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.cluster.register.Terms;
@@ -17,6 +19,7 @@ import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.WriteFateResult;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.Views;
@@ -24,7 +27,9 @@ import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.commit.BucketRemoval;
 import io.keplerfs.files.commit.CommitOutcome;
 import io.keplerfs.files.commit.CommitRequest;
+import io.keplerfs.files.commit.FileChange;
 import io.keplerfs.files.commit.FileCommit;
+import io.keplerfs.files.commit.FileRules;
 import io.keplerfs.files.commit.HistoryWriter;
 import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.commit.WriteForwarder;
@@ -36,12 +41,14 @@ import io.keplerfs.files.fast.FastWrites;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.NameRules;
+import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.lookup.CurrentVersionReader;
 import io.keplerfs.files.usage.QuotaGuard;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.text.MoveNote;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
@@ -50,6 +57,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -95,15 +103,10 @@ public record FileCommitter(
                         : completedFuture(record));
     }
 
-    /**
-     * Decides what a commit does to the pending fast writes of this node. A write that replaces any version overwrites them, so they do
-     * not become conflicts. Every other write lets them go first, and discards none.
-     *
-     * @param hasSources whether the content comes from stored files, among which may be the file itself
-     */
-    private CompletableFuture<CommitOutcome.Committed> commit(CommitRequest request, boolean hasSources) {
+    /** The pending fast writes of this node go first, or are overwritten. Either way, they become no conflicts. */
+    private CompletableFuture<CommitOutcome.Committed> commit(CommitRequest request) {
         RegisterKey key = request.key();
-        if (hasSources || request.condition().isAboutVersion()) {
+        if (FileRules.awaitsPendingWrites(request.change())) {
             Terms terms = request.terms();
             return fastWrites
                     .deliverFirst(key, terms.timeout())
@@ -126,9 +129,60 @@ public record FileCommitter(
     CompletableFuture<CommitOutcome.Committed> commit(
             PutTarget put, VersionId version, Manifest manifest, BallotWindow ballots) {
         Terms terms = Terms.of(put.options(), ballots, put.call(), put.call().left());
-        return commit(
-                new CommitRequest(put.register(), version, manifest, WriteCondition.of(put.options()), terms),
-                put.call().demand.kind() == Demand.Kind.JOIN);
+        WriteCondition condition = WriteCondition.of(put.options());
+        boolean hasOwnId = put.options().version().isPresent();
+        return commit(new CommitRequest(
+                put.register(), version, manifest, condition, originOf(put, condition), hasOwnId, terms));
+    }
+
+    /** Only a file system inherits from a version on the condition that no move has claimed it. The copy of a move is no patch. */
+    private static FileChange.Origin originOf(PutTarget put, WriteCondition condition) {
+        if (put.options().inherits()
+                && condition.ifMatch().isPresent()
+                && condition.ifNotTag().equals(condition.ifMatch().map(MoveNote::claimedTag))
+                && !put.options().notes().pairs().containsKey(MoveNote.NAME)) {
+            return FileChange.Origin.PATCH;
+        }
+        return put.call().demand.kind() == Demand.Kind.JOIN ? FileChange.Origin.STORED_FILES : FileChange.Origin.CALLER;
+    }
+
+    /**
+     * Finds out what an earlier request with this id has done, for a write that cannot simply be committed again.
+     *
+     * @param ifNew is told a value that the write has not led to
+     * @return fails as indeterminate if the owners cannot tell
+     */
+    CompletableFuture<Optional<FileInfo>> earlierAttempt(
+            RegisterKey register, VersionId id, Duration timeout, Consumer<RegisterValue> ifNew) {
+        IndeterminateException unknown = new IndeterminateException(
+                "an earlier attempt may have written version " + id + " of " + ManifestCommitter.name(register)
+                        + ". Read the file to see what it holds",
+                id);
+        return versions.registers()
+                .resolve(register, id, BallotWindow.ANY, timeout)
+                .exceptionallyCompose(Futures.translate(UnavailableException.class, tooFew -> unknown))
+                .thenCompose(resolved -> versions.find(register, resolved.current(), Optional.of(id))
+                        .thenCompose(found -> {
+                            if (found.isEmpty() && resolved.fate() == WriteFateResult.Fate.NEVER) {
+                                ifNew.accept(resolved.current());
+                                return completedFuture(Optional.empty());
+                            }
+                            return found.isEmpty() && resolved.fate() == WriteFateResult.Fate.PERHAPS
+                                    ? failedFuture(unknown)
+                                    : resultOf(register, id, resolved.current()).thenApply(Optional::of);
+                        }));
+    }
+
+    /** Describes a write that has led to this value. If its version was replaced, only the id is its own. */
+    CompletableFuture<FileInfo> resultOf(RegisterKey register, VersionId id, RegisterValue current) {
+        return versions.find(register, current, Optional.of(id))
+                .thenApply(found -> found.or(() -> StoredVersion.current(current))
+                        .map(StoredVersion::manifest)
+                        .orElseGet(() -> Manifest.marker(id, Manifest.writtenOf(current)))
+                        .info(
+                                register,
+                                id,
+                                found.filter(StoredVersion::versioned).isPresent()));
     }
 
     /** @param chunks null for a file that is stored within its manifest */
@@ -212,12 +266,16 @@ public record FileCommitter(
                             .thenCompose(current -> confirmFast(register, patience)
                                     .thenCompose(waits -> deleteFast(register, version, current, options.isRetry()))));
         }
+        return delete(register, WriteCondition.of(options), version, Terms.of(options, patience, left));
+    }
+
+    /** Deletes the version that is current at the commit. A repetition that cannot tell whether there was a file says that there was. */
+    CompletableFuture<Boolean> delete(RegisterKey register, WriteCondition condition, VersionId version, Terms terms) {
         Manifest marker = Manifest.marker(version, WriteTime.now(loop));
-        Terms terms = Terms.of(options, patience, left);
-        return quotas.noted(
-                        register,
-                        commit(new CommitRequest(register, version, marker, WriteCondition.of(options), terms), false))
-                .thenApply(delete -> delete.existed().orElse(options.isRetry()));
+        CommitRequest request =
+                new CommitRequest(register, version, marker, condition, FileChange.Origin.CALLER, true, terms);
+        return quotas.noted(register, commit(request))
+                .thenApply(delete -> delete.existed().orElse(true));
     }
 
     /** Makes a tombstone durable on this node only. Completes with whether the current value is a file. */

@@ -10,8 +10,8 @@ import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.Hold;
-import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.Piece;
@@ -24,8 +24,7 @@ import io.keplerfs.base.encryption.Keystream;
 import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.base.rules.CopyGrants;
 import io.keplerfs.base.wire.BucketNames;
-import io.keplerfs.cluster.register.value.BallotWindow;
-import io.keplerfs.cluster.register.value.WriteFateResult.Fate;
+import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.files.admission.AsyncSemaphore;
 import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.content.FileEncryption;
@@ -98,11 +97,12 @@ public final class FileJoiner {
                                 ForbiddenException.class,
                                 refused -> failedFuture(explained(refused, bucket, key, pieces.get(0)))))
                 : joinAll(bucket, key, pieces, options, call);
-        return !options.isRetry()
-                ? written
-                : written.thenCompose(file -> asStored(file, call.left()))
-                        .exceptionallyCompose(Futures.recover(
-                                NotFoundException.class, gone -> earlierAttempt(bucket, key, options, call, gone)));
+        return (options.isRetry() ? written.thenCompose(file -> asStored(file, call.left())) : written)
+                .exceptionallyCompose(Futures.recover(
+                        KeplerException.class,
+                        failure -> failure instanceof NotFoundException || failure instanceof InvalidRequestException
+                                ? earlierAttempt(bucket, key, options, call, failure)
+                                : failedFuture(failure)));
     }
 
     /**
@@ -347,22 +347,19 @@ public final class FileJoiner {
                 .exceptionally(replaced -> file);
     }
 
-    /** The source of a repeated join is gone. The first attempt may have found it, and may even have replaced it. */
+    /** A source is gone, or too short. An earlier request with the same id may have found it, and may even have replaced it. */
     private CompletableFuture<FileInfo> earlierAttempt(
-            String bucket, String key, PutOptions options, CallContext call, NotFoundException gone) {
-        VersionId version = options.version().orElseThrow();
-        IndeterminateException unknown = new IndeterminateException(
-                gone.getMessage() + ", but an earlier attempt may have written version " + version
-                        + ". Read the target to see what it holds",
-                version);
+            String bucket, String key, PutOptions options, CallContext call, KeplerException gone) {
+        VersionId id = options.version().orElseThrow();
         return buckets.registerOf(bucket, key, call.left())
-                .thenCompose(register -> node.registers()
-                        .resolve(register, version, BallotWindow.ANY, call.left())
-                        .exceptionallyCompose(Futures.translate(UnavailableException.class, tooFew -> unknown))
-                        .thenCompose(resolved -> versions.find(register, resolved.current(), Optional.of(version))
-                                .thenCompose(found -> found.isPresent()
-                                        ? completedFuture(found.get().info(register))
-                                        : failedFuture(resolved.fate() == Fate.NEVER ? gone : unknown))));
+                .thenCompose(register -> (options.isRetry()
+                                ? completedFuture(Registers.Recollection.REMEMBERED)
+                                : node.registers().recall(register, id, call.left()))
+                        .thenCompose(known -> known == Registers.Recollection.REMEMBERED
+                                ? put.committer().earlierAttempt(register, id, call.left(), current -> {})
+                                : completedFuture(Optional.<FileInfo>empty())))
+                .thenCompose(earlier ->
+                        earlier.map(CompletableFuture::completedFuture).orElseGet(() -> failedFuture(gone)));
     }
 
     /** Reads the version that a piece names. */

@@ -201,6 +201,7 @@ public final class PartCompletion {
                 .withMetadata(open.metadata())
                 .withNotes(given.notes().equals(Notes.NONE) ? open.notes() : given.notes());
         VersionId own = given.version().orElseThrow();
+        options = given.inherits() ? options.withInheritance() : options;
         PutOptions asked = given.notesAtEnd().map(options::withNotesAtEnd).orElse(options);
         PutOptions noted = parts.put()
                 .encryption()

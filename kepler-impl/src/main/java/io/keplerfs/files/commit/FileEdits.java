@@ -1,0 +1,132 @@
+package io.keplerfs.files.commit;
+
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileVersion;
+import io.keplerfs.KeplerException;
+import io.keplerfs.base.async.Deadline;
+import io.keplerfs.cluster.register.Terms;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.context.CallContext;
+import io.keplerfs.files.format.History;
+import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.files.lookup.BucketCatalog;
+import io.keplerfs.files.lookup.CurrentVersionReader;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.VersionId;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** Commits the changes of a file that make no new version. Thread-safe. */
+public record FileEdits(
+        BucketCatalog buckets, HistoryWriter history, CurrentVersionReader versions, FileQueues queues) {
+    /** Completes with the changed version. A change of the current version waits in the queue of the file, as an append does. */
+    public CompletableFuture<FileInfo> changeNotes(
+            RegisterKey key, VersionId write, FileChange.NewNotes change, CallContext call) {
+        Annotation edit = new Annotation(key, change);
+        Supplier<CompletableFuture<FileInfo>> commit = () ->
+                commit(key, write, edit, Terms.quorum(call, call.left())).thenApply(done -> edit.changed.orElseThrow());
+        return change.version().isPresent() ? commit.get() : queues.inTurn(key, seen -> commit.get());
+    }
+
+    /** Completes with the removed version, if this request has found it. */
+    public CompletableFuture<Optional<FileVersion>> remove(
+            RegisterKey key, VersionId write, FileChange.Removal change, Terms terms) {
+        VersionRemoval edit = new VersionRemoval(key, change, Deadline.after(history.loop, terms.timeout()));
+        return commit(key, write, edit, terms).thenApply(done -> edit.removed);
+    }
+
+    /** The version may be a pending fast write, or be replaced by one. */
+    private CompletableFuture<?> commit(RegisterKey key, VersionId write, HistoryEdit edit, Terms terms) {
+        return versions.pending()
+                .deliverFirst(key, terms.timeout())
+                .thenCompose(left -> history.commitInTurn(key, write, edit, terms.then(false, terms.route(), left)));
+    }
+
+    private final class Annotation implements HistoryEdit {
+        private final RegisterKey key;
+        private final FileChange.NewNotes change;
+        private volatile Optional<FileInfo> changed = Optional.empty();
+
+        Annotation(RegisterKey key, FileChange.NewNotes change) {
+            this.key = key;
+            this.change = change;
+        }
+
+        @Override
+        public List<VersionId> targets(History before) {
+            return change.version().stream().toList();
+        }
+
+        @Override
+        public Optional<History> applyInDoubt(RegisterValue current, History before) {
+            return changed.flatMap(made -> before.find(made.version())
+                            .filter(found -> found.manifest().notes().equals(made.notes())))
+                    .map(done -> before);
+        }
+
+        @Override
+        public History apply(RegisterValue current, History before) throws KeplerException {
+            History next = FileRules.apply(history.stateOf(key, current, before, buckets), change);
+            changed = change.version().map(next::find).orElseGet(next::newest).map(version -> version.info(key));
+            return next;
+        }
+    }
+
+    private final class VersionRemoval implements HistoryEdit {
+        private final RegisterKey key;
+        private final FileChange.Removal change;
+        private final Deadline deadline;
+        private volatile boolean isPageLost;
+        private volatile Optional<FileVersion> removed = Optional.empty();
+
+        VersionRemoval(RegisterKey key, FileChange.Removal change, Deadline deadline) {
+            this.key = key;
+            this.change = change;
+            this.deadline = deadline;
+        }
+
+        @Override
+        public List<VersionId> targets(History before) {
+            return isPageLost ? List.of() : List.of(change.name());
+        }
+
+        @Override
+        public Optional<Supplier<CompletableFuture<?>>> preparation(History before) {
+            return before.findPage(change.name())
+                    .filter(page -> !isPageLost)
+                    .map(page -> () -> history.rescue(key, page, deadline.left())
+                            .thenAccept(isRescued -> isPageLost = !isRescued));
+        }
+
+        /** A version that is still there was not removed. But another one may have become the unversioned one. */
+        @Override
+        public Optional<History> applyInDoubt(RegisterValue current, History before) throws KeplerException {
+            return change.name().equals(VersionId.NONE) && before.hasUnversioned()
+                    ? Optional.empty()
+                    : Optional.of(find(before).isPresent() ? apply(current, before) : before);
+        }
+
+        @Override
+        public OptionalLong token() {
+            return change.condition().token();
+        }
+
+        @Override
+        public History apply(RegisterValue current, History before) throws KeplerException {
+            History next = FileRules.apply(history.stateOf(key, current, before, buckets), change);
+            removed = find(before)
+                    .map(version ->
+                            version.describe(key, before.items().get(0).id().equals(version.id())));
+            return next;
+        }
+
+        private Optional<StoredVersion> find(History before) {
+            return before.findPage(change.name())
+                    .map(lost -> new StoredVersion(lost.id(), true, lost.manifest()))
+                    .or(() -> before.find(change.name()));
+        }
+    }
+}

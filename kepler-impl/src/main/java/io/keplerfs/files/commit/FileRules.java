@@ -1,0 +1,268 @@
+package io.keplerfs.files.commit;
+
+import com.google.common.collect.Maps;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.FileInfo;
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.context.ManifestCommitter;
+import io.keplerfs.files.format.History;
+import io.keplerfs.files.format.HistoryPage;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.NameRules;
+import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.files.format.WriteTime;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.text.AttributeNotes;
+import io.keplerfs.text.MoveNote;
+import io.keplerfs.text.S3Notes;
+import io.keplerfs.values.VersionId;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * Decides every change of a file: a state and a change go in, and a verdict comes out. It has no disk, clock or thread. The commit calls
+ * it on the value that the owners have promised. See docs/internals/protocol.md#the-rules-of-a-change.
+ */
+public final class FileRules {
+    private FileRules() {}
+
+    /**
+     * A file at the moment of a change.
+     *
+     * @param history that of the value. The version that a change names must be in no page
+     * @param now the date that most members have reached, and the time of the cluster
+     */
+    public record State(RegisterKey key, RegisterValue value, History history, BucketSettings bucket, WriteTime now) {
+        Optional<StoredVersion> file() {
+            return history.newest().filter(newest -> !newest.isMarker());
+        }
+
+        private Holds holds() {
+            return new Holds(key, now);
+        }
+    }
+
+    /** What becomes of a change. */
+    public sealed interface Verdict {}
+
+    /** The file gets this history. An empty one makes a tombstone. */
+    public record Next(History history) implements Verdict {}
+
+    /** The change fails with this error. */
+    public record Refusal(KeplerException error) implements Verdict {}
+
+    /** The move must end first. The current version is its source, or else its copy. */
+    public record MoveFirst(FileInfo file, MoveNote move, boolean isSource) implements Verdict {}
+
+    /** The verdicts that need no details. */
+    public enum Plain implements Verdict {
+        /** An earlier attempt has happened, or the file is already as the caller wants it. */
+        UNCHANGED,
+        /** The append may build on the current version, or the fast write replaces it. */
+        ADMITTED,
+        /** The current version must be kept as a conflict before the fast write replaces it. */
+        CONFLICT_FIRST,
+        /** The fast write has lost, and may become a conflict. */
+        SUPERSEDED,
+        /** The fast write replaces nothing, and takes its place among the versions. */
+        JOINS_HISTORY
+    }
+
+    /**
+     * Whether the pending fast writes of the caller's node are delivered before a change. Only a write that replaces any version
+     * overwrites them instead. The node asks this before the commit, because the owners do not know its pending writes.
+     */
+    public static boolean awaitsPendingWrites(FileChange change) {
+        return change instanceof FileChange.Write write
+                ? write.origin() != FileChange.Origin.CALLER
+                        || write.condition().isAboutVersion()
+                : !(change instanceof FileChange.Delivery);
+    }
+
+    public static Verdict decide(State state, FileChange change) {
+        try {
+            if (change instanceof FileChange.Write write) {
+                return write(state, write);
+            } else if (change instanceof FileChange.Extension append) {
+                return extend(state, append);
+            } else if (change instanceof FileChange.NewNotes notes) {
+                return annotate(state, notes);
+            } else if (change instanceof FileChange.Removal removal) {
+                return remove(state, removal);
+            }
+            return deliver(state, (FileChange.Delivery) change);
+        } catch (KeplerException error) {
+            return new Refusal(error);
+        }
+    }
+
+    /** As {@link #decide}, in the form that {@link HistoryEdit#apply} returns. */
+    static History apply(State state, FileChange change) throws KeplerException {
+        Verdict verdict = decide(state, change);
+        if (verdict instanceof Refusal refusal) {
+            throw refusal.error;
+        }
+        return verdict instanceof Next next ? next.history : state.history;
+    }
+
+    /** The history can prove that this node's record of the bucket is outdated. */
+    static Versioning versioning(BucketSettings bucket, History history) {
+        return bucket.versioning() == Versioning.OFF && history.provesVersioning()
+                ? Versioning.ON
+                : bucket.versioning();
+    }
+
+    /**
+     * A delete writes even if there is no file, because a fast write of it may not have been delivered yet.
+     *
+     * <pre>
+     *          OFF                     ON                SUSPENDED
+     * put      replaces the version    adds a version    replaces the version that is not versioned
+     * delete   leaves a tombstone      adds a marker     replaces that version by a marker
+     * </pre>
+     */
+    private static Verdict write(State state, FileChange.Write write) throws KeplerException {
+        History history = state.history;
+        Holds.requireAllowed(state.bucket, write.manifest().notes());
+        if (history.find(write.id()).isPresent() || state.value.names(write.id())) {
+            return Plain.UNCHANGED;
+        }
+        Optional<StoredVersion> file = state.file();
+        write.condition().check(state.key, state.value, file);
+        Versioning versioning = versioning(state.bucket, history);
+        boolean versioned = versioning == Versioning.ON;
+        // A full key still takes the marker that deletes it.
+        if (versioned && !(write.isDelete() && file.isPresent()) && new HistoryPaging(history).isFull()) {
+            throw HistoryPaging.tooManyVersions();
+        }
+        Optional<StoredVersion> replaced = versioned ? Optional.empty() : history.find(VersionId.NONE);
+        if (replaced.isPresent()) {
+            state.holds().checkRemoval(replaced.get(), false);
+        }
+        if (write.isDelete() && versioning == Versioning.OFF) {
+            return new Next(new History(List.of()));
+        }
+        Manifest manifest = write.manifest()
+                .withToken(WriteCondition.highest(
+                        Manifest.tokenOf(state.value), write.condition().token()));
+        if (write.origin() == FileChange.Origin.PATCH) {
+            manifest =
+                    manifest.withNotes(afterPatch(file.orElseThrow().manifest().notes(), manifest.notes()));
+        }
+        return new Next(history.with(new StoredVersion(write.id(), versioned, manifest)));
+    }
+
+    /** The notes may have changed since the file system has read them. It sets only attributes and the notes of the new content. */
+    private static Notes afterPatch(Notes present, Notes sent) throws InvalidRequestException {
+        Predicate<String> isKept = name -> AttributeNotes.outlivesChange(name) && !name.equals(S3Notes.ENCRYPTION);
+        Map<String, String> pairs = new HashMap<>(Maps.filterKeys(present.pairs(), isKept::test));
+        pairs.putAll(Maps.filterKeys(sent.pairs(), name -> !isKept.test(name) || AttributeNotes.isOfFileSystem(name)));
+        Notes notes = new Notes(sent.tag(), pairs, sent.hold());
+        NameRules.checkNotes(notes);
+        return notes;
+    }
+
+    /** An append to the source of a move would leave the old content in two files. One to the copy would hide that it was made. */
+    private static Verdict extend(State state, FileChange.Extension append) throws KeplerException {
+        append.condition().check(state.key, state.value, state.file());
+        return state.file()
+                .map(version -> version.info(state.key))
+                .<Verdict>flatMap(file -> MoveNote.in(file.notes().pairs())
+                        .filter(move -> move.isOpen() && !append.passed().equals(Optional.of(move)))
+                        .map(move -> new MoveFirst(file, move, isSource(file, move)))
+                        .filter(first -> first.isSource || first.move.id().equals(file.etag())))
+                .orElse(Plain.ADMITTED);
+    }
+
+    /** Only the version tells, because a wrapper of the bucket may have changed the keys. */
+    private static boolean isSource(FileInfo file, MoveNote move) {
+        return move.source().equals(file.etag());
+    }
+
+    private static Verdict annotate(State state, FileChange.NewNotes change) throws KeplerException {
+        StoredVersion version = change.version()
+                .map(state.history::find)
+                .orElseGet(state.history::newest)
+                .filter(found -> !found.isMarker())
+                .orElseThrow(() -> change.version().isPresent()
+                        ? ManifestCommitter.refusal(
+                                state.key, "version " + change.version().get() + " is gone", state.value)
+                        : new NotFoundException(ManifestCommitter.name(state.key) + " does not exist"));
+        FileInfo file = version.info(state.key);
+        Map<String, String> old = file.notes().pairs();
+        Notes notes = change.edit().apply(file);
+        NameRules.checkNotes(notes);
+        Holds.requireAllowed(state.bucket, notes);
+        if (!change.rewraps()
+                && !Objects.equals(old.get(S3Notes.ENCRYPTION), notes.pairs().get(S3Notes.ENCRYPTION))) {
+            throw fixedNote(S3Notes.ENCRYPTION + " has the key of the content");
+        } else if (file.isEncrypted()
+                && old.containsKey(S3Notes.MULTIPART) != notes.pairs().containsKey(S3Notes.MULTIPART)) {
+            throw fixedNote(S3Notes.MULTIPART + " tells how the content is encrypted");
+        }
+        state.holds().checkChange(version, notes.hold(), change.overridesHold());
+        return notes.equals(file.notes())
+                ? Plain.UNCHANGED
+                : new Next(state.history.replace(version, List.of(version.withNotes(notes))));
+    }
+
+    private static InvalidRequestException fixedNote(String why) {
+        return new InvalidRequestException(
+                "the note " + why + ", so it cannot change. Keep the notes that you do not know");
+    }
+
+    private static Verdict remove(State state, FileChange.Removal removal) throws KeplerException {
+        History history = state.history;
+        removal.condition().check(state.key, state.value, history.newest());
+        Optional<HistoryPage> lost = history.findPage(removal.name());
+        Optional<StoredVersion> found = history.find(removal.name());
+        if (lost.isPresent() && state.bucket.holds() && !removal.overridesHold()) {
+            throw new ForbiddenException("the lost versions of " + ManifestCommitter.name(state.key)
+                    + " may have had holds. To give them up, override the hold (kepler rm --override-hold)");
+        } else if (lost.isPresent()) {
+            return new Next(history.replace(lost.get(), List.of()));
+        } else if (found.isEmpty()) {
+            return Plain.UNCHANGED;
+        }
+        state.holds().checkRemoval(found.get(), removal.overridesHold());
+        History rest = history.replace(found.get(), List.of());
+        return new Next(found.equals(history.newest()) ? withoutClaim(state.key, rest) : rest);
+    }
+
+    /** A version that becomes current again may be the source of a finished move. A file system would move or delete it again. */
+    private static History withoutClaim(RegisterKey key, History rest) {
+        if (rest.items().isEmpty() || !(rest.items().get(0) instanceof StoredVersion back)) {
+            return rest;
+        }
+        Notes notes = back.manifest().notes();
+        if (MoveNote.in(notes.pairs())
+                .filter(move -> isSource(back.info(key), move))
+                .isEmpty()) {
+            return rest;
+        }
+        Notes free = notes.without(MoveNote.NAME).withTag(MoveNote.isTagOfClaim(notes.tag()) ? "" : notes.tag());
+        return rest.replace(back, List.of(back.withNotes(free)));
+    }
+
+    private static Verdict deliver(State state, FileChange.Delivery fast) {
+        if (StoredVersion.idOf(state.value).equals(fast.id())
+                || state.value.id().equals(fast.id())) {
+            return Plain.UNCHANGED;
+        } else if (state.history.provesVersioning()) {
+            return Plain.JOINS_HISTORY;
+        } else if (fast.isSuperseded()) {
+            return Plain.SUPERSEDED;
+        }
+        return fast.losesCurrent() ? Plain.CONFLICT_FIRST : Plain.ADMITTED;
+    }
+}
