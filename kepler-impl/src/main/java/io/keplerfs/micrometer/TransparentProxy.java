@@ -1,5 +1,6 @@
 package io.keplerfs.micrometer;
 
+import io.keplerfs.work.ClassFileWriter;
 import io.keplerfs.inner.OwnHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * exception that the method does not declare, and the functions of Kotlin and Lombok throw those through {@code Bucket.write} and its like.
  * Thread-safe.
  *
- * <p>{@link ProxyClassFile} writes one subclass for each list of interfaces.
+ * <p>Each list of interfaces has a subclass, whose methods are {@code return (Result) dispatch(number, new Object[] {arguments})}.
  */
 abstract class TransparentProxy extends OwnHandle {
 
@@ -50,9 +51,11 @@ abstract class TransparentProxy extends OwnHandle {
         List<Method> methods = methodsOf(interfaces);
         String name = TransparentProxy.class.getName() + "$" + interfaces.get(0).getSimpleName()
                 + LAST_NUMBER.incrementAndGet();
+ClassFileWriter file = new ClassFileWriter(name, TransparentProxy.class, interfaces, List.of(InvocationHandler.class, List.class));
+for (int number = 0; number < methods.size(); number++) { file.override(methods.get(number)).push(number).pushArgumentArray().call("dispatch", int.class, Object[].class); }
         try {
             return new Subclass(
-                    MethodHandles.lookup().defineClass(ProxyClassFile.of(name, interfaces, methods)), methods);
+                    MethodHandles.lookup().defineClass(file.toBytes()), methods);
         } catch (IllegalAccessException bug) {
             throw new IllegalStateException("a class may define others in its own package", bug);
         }
