@@ -51,6 +51,8 @@ module io.keplerfs {
     exports io.keplerfs.jdbc;
     exports io.keplerfs.lock;
     exports io.keplerfs.nio;
+    exports io.keplerfs.nio.memory to
+            io.keplerfs.impl;
     exports io.keplerfs.profile;
     exports io.keplerfs.restore to
             io.keplerfs.cli,

@@ -62,7 +62,7 @@ record RemoteFile(
             this.text = text;
         }
 
-        /** Until the version is gone, requests name it by its id. They are shorter, and nodes of c786ab62 serve them too. */
+        /** Until the version is gone, requests name it by its id. They are shorter, and older nodes serve them too. */
         boolean isNeeded() {
             return isNeeded;
         }
@@ -71,9 +71,9 @@ record RemoteFile(
             isNeeded = true;
         }
 
-        JsonObject toBody() {
+        JsonObject toBody(Optional<String> range) {
             JsonObject body = new JsonObject();
-            body.addProperty(SnapshotJson.HANDLE, text);
+            body.addProperty(SnapshotJson.HANDLE, text); range.ifPresent(bytes -> body.addProperty(SnapshotJson.RANGE, bytes));
             return body;
         }
     }
@@ -120,11 +120,11 @@ record RemoteFile(
         try {
             found = show("snapshot", deadline, as(SNAPSHOT));
         } catch (InvalidRequestException olderNode) {
-            // Nodes up to c786ab62 give no handles. A request that is invalid for another reason is refused again.
+            // Nodes from before format level 5 give no handles. A request that is invalid for another reason is refused again.
             return head(deadline);
         }
         RemoteFile source = ordinary().at(found.file().version()).withHandle(found.handle());
-        return new RemoteFileSnapshot(found.file(), found.headers(), found.encrypted(), source, found.content());
+        return new RemoteFileSnapshot(found.file(), found.headers(), found.encrypted(), source, found.content().flatMap(KeptBytes::of));
     }
 
     private RemoteFile ordinary() {
@@ -208,20 +208,21 @@ record RemoteFile(
     <T> T range(long first, long last, GatewayClient.ResponseReader<T> reader) throws IOException {
         return read(
                 UnaryOperator.identity(),
-                request -> request.header("Range", "bytes=" + first + "-" + last),
+                Optional.of("bytes=" + first + "-" + last),
                 request -> client.open(request, reader));
     }
 
     private <T> T show(String what, Deadline deadline, GatewayClient.ResponseReader<T> reader) throws IOException {
         return read(
                 url -> url.newBuilder().addQueryParameter("show", what).build(),
-                Request.Builder::get,
+                Optional.empty(),
                 request -> client.send(request, deadline, reader));
     }
 
     /** Asks at the location, or with the handle once the version is gone from there. */
-    private <T> T read(UnaryOperator<HttpUrl> query, UnaryOperator<Request.Builder> finish, Sender<T> sender)
-            throws IOException {
+    private <T> T read(UnaryOperator<HttpUrl> query, Optional<String> range, Sender<T> sender) throws IOException {
+// A proxy may drop the header from a POST, and an older node ignores the range in the body. So a POST has both.
+UnaryOperator<Request.Builder> finish = request -> range.map(bytes -> request.header("Range", bytes)).orElse(request);
         if (handle.filter(Handle::isNeeded).isEmpty()) {
             try {
                 return sender.send(request(() -> query.apply(location.get()), finish));
@@ -229,7 +230,7 @@ record RemoteFile(
                 handle.orElseThrow(() -> gone).versionIsGone();
             }
         }
-        RequestBody body = RequestFactory.body(handle.orElseThrow().toBody());
+        RequestBody body = RequestFactory.body(handle.orElseThrow().toBody(range));
         return sender.send(request(
                 () -> query.apply(ApiUrls.snapshot(bucket, key)),
                 request -> finish.apply(request).post(body)));

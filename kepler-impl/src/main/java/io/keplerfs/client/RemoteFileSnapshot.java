@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Reads one version of a file over HTTP.
  *
- * <p>It has the content of a small file, and a {@link RemoteFile.Handle} for any other. A node of c786ab62 gives neither. Its streams then
+ * <p>It has the content of a small file, and a {@link RemoteFile.Handle} for any other. A node from before format level 5 gives neither. Its streams then
  * throw UnavailableException if they request more bytes once the bucket no longer has the version.
  */
 record RemoteFileSnapshot(
@@ -23,7 +23,7 @@ record RemoteFileSnapshot(
         Map<String, String> contentHeaders,
         boolean isEncrypted,
         RemoteFile source,
-        Optional<byte[]> content)
+        Optional<KeptBytes> content)
         implements FileSnapshot, FleetingSnapshot, ContentHeaders.Holder {
     @Override
     public InputStream stream(long offset, long length) {
@@ -32,7 +32,7 @@ record RemoteFileSnapshot(
                     + " is not within the " + info.sizeBytes() + " bytes of " + info.bucket() + "/" + info.key());
         }
         return content.isPresent()
-                ? new ByteArrayInputStream(content.get(), (int) offset, (int) length)
+                ? content.get().stream(offset, length)
                 : new RemoteStream(info, source, offset, length);
     }
 

@@ -111,7 +111,8 @@ class RemoteStreamTest {
         request(gateways.b());
         RecordedRequest second = request(gateways.b());
         assertThat(second.getUrl().encodedPath()).isEqualTo("/v1/snapshots/reports/q3");
-        assertThat(second.getBody().utf8()).isEqualTo("{\"handle\":\"sealed\"}");
+        assertThat(second.getBody().utf8()).isEqualTo("{\"handle\":\"sealed\",\"range\":\"bytes=0-1\"}");
+assertThat(second.getHeaders().get("Range")).isEqualTo("bytes=0-1");
     }
 
     @Test

@@ -68,7 +68,7 @@ class LayersTest {
      * compiler cannot tell the difference.
      */
     private static final Map<String, String> USED_FROM_OUTSIDE = Map.ofEntries(
-            entry("lock.file", "LeaseFile LeaseRecord Takeover"),
+            entry("lock.file", "LeaseFile LeaseRecord Takeover"), entry("nio.memory", "ChannelMemory LocalBlocks RangeStream"),
             entry("backend.disk.directory", "DiskOptions PrivateFiles"),
             entry(
                     "cluster.register.value",
@@ -128,7 +128,7 @@ class LayersTest {
         layers.put("json", List.of("base.wire"));
         layers.put("access", with(base, "json"));
         layers.put("files", with(owned, "cluster.replication", "cluster.repair", "access", "base.encryption"));
-        layers.put("client", with(base, "base.net", "access", "json"));
+        layers.put("client", with(base, "nio", "base.net", "access", "json"));
         // Of the registers, it only reads the time in a cursor. Of the encryption, it only knows the formats.
         layers.put(
                 "follow",

@@ -9,6 +9,7 @@ public final class RangeStream extends InputStream {
     private final Source source;
     private final long end;
     private long position;
+private long marked;
 
     /** Has the bytes. */
     public interface Source {
@@ -18,7 +19,7 @@ public final class RangeStream extends InputStream {
 
     public RangeStream(long from, long to, Source source) {
         this.source = source;
-        this.position = from;
+        this.position = from; this.marked = from;
         this.end = to;
     }
 
@@ -37,4 +38,12 @@ public final class RangeStream extends InputStream {
         position += count;
         return count;
     }
+
+@Override public int available() { return (int) Math.min(Integer.MAX_VALUE, end - position); }
+
+@Override public boolean markSupported() { return true; }
+
+@Override public synchronized void mark(int unlimited) { marked = position; }
+
+@Override public synchronized void reset() { position = marked; }
 }

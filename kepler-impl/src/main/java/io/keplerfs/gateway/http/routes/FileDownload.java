@@ -157,6 +157,10 @@ final class FileDownload {
         if (!(body.get(SnapshotJson.HANDLE) instanceof JsonPrimitive handle) || !handle.isString()) {
             throw RefusedRequestException.invalid("the body needs the field handle, as ?show=snapshot has given it");
         }
+if (body.has(SnapshotJson.RANGE)) {
+if (!(body.get(SnapshotJson.RANGE) instanceof JsonPrimitive range) || !range.getAsString().matches("bytes=[-0-9, ]+")) {
+throw RefusedRequestException.invalid("the field range needs a value such as bytes=0-99"); }
+exchange.headers().set(HttpHeaderNames.RANGE, range.getAsString()); }
         exchange.then(
                 open(exchange, options, asked -> handles.open(exchange, handle.getAsString(), asked)),
                 snapshot -> show(exchange, snapshot, options));
@@ -200,7 +204,7 @@ final class FileDownload {
         Reply reply = Reply.empty(status);
         download.headers().forEach(reply.headers()::set);
         describe(exchange, file, reply.headers());
-        content.flatMap(snapshot -> handles.headerOf(exchange, snapshot))
+        content.flatMap(snapshot -> handles.headerOf(exchange, snapshot, reply.headers()))
                 .ifPresent(handle -> reply.headers().set(SnapshotJson.HEADER, handle));
         if (exchange.isHead()) {
             exchange.answer(reply.withContentLength(file.sizeBytes()));

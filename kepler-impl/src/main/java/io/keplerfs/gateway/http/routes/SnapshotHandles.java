@@ -1,5 +1,6 @@
 package io.keplerfs.gateway.http.routes;
 
+import io.netty.handler.codec.http.HttpHeaders;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -24,8 +25,11 @@ import java.util.concurrent.CompletableFuture;
  * the node keeps nothing, and any node can serve the next read. Thread-safe.
  */
 record SnapshotHandles(GatewayContext gateway) {
-    /** Proxies allow as little as 4 KiB for all headers of a response. This is enough for a file of 16 chunks. */
-    private static final int MAX_HEADER = 1 << 10;
+    /** This is enough for a file of 16 chunks. */
+private static final int MAX_HEADER = 1 << 10;
+
+/** Proxies allow as little as 4 KiB for all headers of a response, and the gateway adds some later. */
+private static final int MAX_WITH_OTHER_HEADERS = 3 << 10;
 
     /** A smaller download is sent in one piece, and is never resumed. */
     private static final int LEAST_RESUMED_BYTES = (64 << 10) + 1;
@@ -64,15 +68,19 @@ record SnapshotHandles(GatewayContext gateway) {
     }
 
     /** The value of {@link SnapshotJson#HEADER} for a download. Empty unless the request asks for it. A link never gets one. */
-    Optional<String> headerOf(Exchange exchange, FileSnapshot file) {
+    Optional<String> headerOf(Exchange exchange, FileSnapshot file, HttpHeaders others) {
         return exchange.link == null
                         && file.info().sizeBytes() >= LEAST_RESUMED_BYTES
                         && exchange.headers().contains(SnapshotJson.HEADER, SnapshotJson.WANTED, true)
-                ? handleOf(exchange, file).map(handle -> handle.length() <= MAX_HEADER ? handle : SnapshotJson.OMITTED)
+                ? handleOf(exchange, file).map(handle -> fits(handle, others) ? handle : SnapshotJson.OMITTED)
                 : Optional.empty();
     }
 
-    private Optional<String> handleOf(Exchange exchange, FileSnapshot file) {
+    private static boolean fits(String handle, HttpHeaders others) {
+int taken = others.entries().stream().mapToInt(header -> header.getKey().length() + header.getValue().length() + ": \r\n".length()).sum();
+return handle.length() <= Math.min(MAX_HEADER, MAX_WITH_OTHER_HEADERS - taken); }
+
+private Optional<String> handleOf(Exchange exchange, FileSnapshot file) {
         return gateway.cluster instanceof SavedSnapshots node
                 ? sealOf(exchange).seal(node.save(file))
                 : Optional.empty();

@@ -1,0 +1,56 @@
+package io.keplerfs.client;
+
+import java.nio.ByteBuffer;
+import io.keplerfs.nio.memory.ChannelMemory;
+import java.io.IOException;
+import java.io.InputStream;
+import io.keplerfs.nio.memory.LocalBlocks;
+import java.util.Optional;
+import io.keplerfs.work.PartBuffer;
+
+/**
+ * Holds bytes that a remote client may need again. All of them share one budget, beyond which they go to an encrypted temporary file.
+ * They are freed at the close, or after this object and its streams were garbage collected. Only one thread may add bytes.
+ */
+final class KeptBytes implements AutoCloseable {
+    /** Half as large as the budget of the channels. It is separate, because these bytes must never make a channel fail. */
+    private static final ChannelMemory MEMORY = new ChannelMemory(Runtime.getRuntime().maxMemory() / 2, null);
+
+    private final LocalBlocks blocks = new LocalBlocks(MEMORY, PartBuffer.MEMORY_BYTES);
+    private long sizeBytes;
+
+    /** Empty if there is no room. */
+    static Optional<KeptBytes> of(byte[] content) {
+        KeptBytes kept = new KeptBytes();
+        return kept.tryAdd(ByteBuffer.wrap(content)) ? Optional.of(kept) : Optional.empty();
+    }
+
+    /** Returns false, and frees all bytes, if neither the memory nor a temporary file has room. */
+    boolean tryAdd(ByteBuffer bytes) {
+        try {
+            while (bytes.hasRemaining()) {
+                int offset = (int) (sizeBytes % LocalBlocks.BLOCK_BYTES);
+                int length = Math.min(bytes.remaining(), LocalBlocks.BLOCK_BYTES - offset);
+                blocks.write(sizeBytes / LocalBlocks.BLOCK_BYTES, offset, bytes, length);
+                sizeBytes += length;
+            }
+            return true;
+        } catch (IOException noRoom) {
+            close();
+            return false;
+        }
+    }
+
+    long sizeBytes() {
+        return sizeBytes;
+    }
+
+    InputStream stream(long offset, long length) {
+        return blocks.stream(offset, offset + length);
+    }
+
+    @Override
+    public void close() {
+        blocks.close();
+    }
+}

@@ -1,0 +1,47 @@
+package io.keplerfs.client;
+
+import java.io.BufferedInputStream;
+import java.io.ByteArrayInputStream;
+import com.google.common.io.ByteStreams;
+import java.io.IOException;
+import java.io.InputStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.util.Random;
+import io.keplerfs.nio.memory.RangeStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.provider.ValueSource;
+import static org.assertj.core.api.Assertions.assertThat;
+
+class ReplayableStreamTest {
+    private static final long TOO_LONG_TO_KEEP = 65 << 20;
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 70_001, 200_000})
+    void aStreamBeginsAgainWhereverItsRequestHasStopped(int sent) throws IOException {
+        byte[] content = new byte[200_000];
+        new Random(1).nextBytes(content);
+        InputStream source = new BufferedInputStream(new ByteArrayInputStream(content));
+        try (ReplayableStream stream = new ReplayableStream(source)) {
+            stream.skipNBytes(sent);
+            assertThat(stream.replay().orElseThrow().readAllBytes()).isEqualTo(content);
+        }
+        assertThat(source.read()).as("the source is still open").isEqualTo(-1);
+    }
+
+    @Test
+    @Tag("long")
+    void aLongStreamBeginsAgainOnlyIfItCanRewind() throws IOException {
+        try (ReplayableStream draft = new ReplayableStream(longRange());
+                ReplayableStream other = new ReplayableStream(new BufferedInputStream(longRange()))) {
+            ByteStreams.exhaust(draft);
+            assertThat(ByteStreams.exhaust(draft.replay().orElseThrow())).isEqualTo(TOO_LONG_TO_KEEP);
+            assertThat(ByteStreams.exhaust(other)).isEqualTo(TOO_LONG_TO_KEEP);
+            assertThat(other.replay()).isEmpty();
+        }
+    }
+
+    private static InputStream longRange() {
+        return new RangeStream(0, TOO_LONG_TO_KEEP, (target, position) -> target.remaining());
+    }
+}

@@ -1,0 +1,60 @@
+package io.keplerfs.client;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import io.keplerfs.Bucket;
+import io.keplerfs.FileSnapshot;
+import java.nio.file.Files;
+import io.keplerfs.GetOptions;
+import java.io.IOException;
+import io.keplerfs.KeplerCluster;
+import java.util.List;
+import java.nio.file.Path;
+import java.util.Random;
+import io.keplerfs.gateway.http.RealGateways;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** A remote client holds more snapshots of small files than fit into its heap. */
+@Tag("long")
+class SnapshotMemoryTest {
+    @Test
+    void twoThousandSnapshotsFitIntoASmallHeapAndOutliveTheirFile(@TempDir Path directory) throws Exception {
+        Path output = directory.resolve("output");
+        try (RealGateways cluster = new RealGateways(1, options -> options)) {
+            Process child = new ProcessBuilder(
+                            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                            "-Xmx48m", "-XX:+ExitOnOutOfMemoryError", "-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + directory,
+                            "-cp", System.getProperty("java.class.path"), Program.class.getName(), cluster.url(0))
+                    .redirectErrorStream(true).redirectOutput(output.toFile()).start();
+            try {
+                assertThat(child.waitFor()).as(Files.readString(output)).isZero();
+            } finally {
+                child.destroyForcibly();
+            }
+        }
+    }
+
+    static final class Program {
+        private Program() {}
+
+        public static void main(String[] arguments) throws IOException {
+            byte[] content = new byte[60_000];
+            new Random(1).nextBytes(content);
+            try (KeplerCluster remote = KeplerCluster.connect(arguments[0])) {
+                Bucket bucket = remote.bucket("box");
+                bucket.put("small", content);
+                List<FileSnapshot> held = new ArrayList<>();
+                while (held.size() < 2000) {
+                    held.add(bucket.snapshot("small", GetOptions.defaults()));
+                }
+                bucket.delete("small");
+                for (FileSnapshot snapshot : held) {
+                    assertThat(Arrays.mismatch(snapshot.stream().readAllBytes(), content)).isEqualTo(-1);
+                }
+            }
+        }
+    }
+}
