@@ -134,9 +134,8 @@ final class GlobTokens {
             case '*' -> stars();
             case '?' -> new Token(Kind.CHARACTER, "[^/]", ANY);
             case '[' -> brackets();
-            case '\n' ->
-                throw reader.invalid(
-                        "it has several lines. Give each line as a glob of its own. For a line break in a name, write ?");
+            case '\n' -> throw severalLines();
+case '\r' -> carriageReturn();
             case '{', ',', '}', ' ' -> literal(Kind.MARK, next);
             default -> {
                 int character = unescaped(next);
@@ -148,7 +147,15 @@ final class GlobTokens {
         };
     }
 
-    /** At both ends and after two stars, git reads an escaped slash differently from a plain one. */
+    /** A carriage return may end a name, as in the {@code Icon} files of macOS. Before further text, it is a line end. */
+private Token carriageReturn() {
+if (!reader.rest().matches("[\r/ ]*|[,}].*")) { throw severalLines(); }
+return literal(Kind.CHARACTER, '\r'); }
+
+private PatternSyntaxException severalLines() {
+return reader.invalid("it has several lines. Give each line as a glob of its own. For a line break in a name, write ?"); }
+
+/** At both ends and after two stars, git reads an escaped slash differently from a plain one. */
     private boolean isWhereSlashHasMeaning() {
         return reader.taken().matches("!?\\\\/")
                 || reader.taken().endsWith("**\\/")

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  *   <li>A glob that matches a directory matches everything below it. {@code cache/} matches only directories.
  *   <li>{@code [^k]} and {@code [!k]} match any character but k, and {@code [[:digit:]]} matches a digit.
  *   <li>An exclude that begins with {@code !} takes earlier excludes back, unless a directory above the file is excluded.
- *   <li>A byte order mark, a line end and spaces at the end do not count. A glob has only one line.
+ *   <li>A byte order mark, a line end and spaces at the end do not count. A glob has only one line. A line of spaces is skipped.
  * </ul>
  *
  * <p>Beyond git, {@code *.{jpg,png}} lists alternatives, a leading {@code #} is no comment, and the Unicode forms NFC and NFD match
@@ -53,7 +53,9 @@ public final class NameFilter implements Predicate<String> {
      * @throws IllegalArgumentException if a text is no glob or begins with {@code !}, or if all that it matches is excluded
      */
     public NameFilter withInclude(String... globs) {
-        List<IgnorePattern> added = parse(globs);
+        // Includes that are all blank stay an error, because without them every file would pass.
+String[] filled = withoutBlankLines(globs);
+List<IgnorePattern> added = parse(filled.length == 0 ? globs : filled);
         for (IgnorePattern pattern : added) {
             if (pattern.negated()) {
                 throw new IllegalArgumentException("the include " + quoted(pattern)
@@ -71,7 +73,7 @@ public final class NameFilter implements Predicate<String> {
      *     would be excluded
      */
     public NameFilter withExclude(String... globs) {
-        List<IgnorePattern> all = concat(excluded, parse(globs));
+        List<IgnorePattern> all = concat(excluded, parse(withoutBlankLines(globs)));
         if (!all.isEmpty() && all.get(0).negated()) {
             throw new IllegalArgumentException("the exclude " + quoted(all.get(0))
                     + " takes back an earlier exclude, and there is none. For a '!' in a name, write \\!");
@@ -161,7 +163,9 @@ public final class NameFilter implements Predicate<String> {
                 .toList();
     }
 
-    private static List<IgnorePattern> parse(String[] globs) {
+    private static String[] withoutBlankLines(String[] globs) { return Arrays.stream(globs).filter(glob -> !glob.matches(" +")).toArray(String[]::new); }
+
+private static List<IgnorePattern> parse(String[] globs) {
         return Arrays.stream(globs).map(IgnorePattern::new).toList();
     }
 

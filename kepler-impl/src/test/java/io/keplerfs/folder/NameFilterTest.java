@@ -46,8 +46,7 @@ class NameFilterTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "",
-                " ",
+                "", "a\rb", "a/\r/b\r",
                 "/",
                 "./",
                 "!a",
@@ -153,4 +152,11 @@ class NameFilterTest {
     void aNameThatEndsWithACarriageReturnIsWrittenAsForGit(String glob) {
         assertThat(NameFilter.ALL.withExclude(glob)).rejects("Icon\r").accepts("Icon");
     }
+
+@Test
+void aLineOfBlanksIsSkipped() {
+assertThat(NameFilter.ALL.withExclude(" ").withExclude("*.db", "  ")).rejects("a.db").accepts("a", " ");
+assertThat(NameFilter.ALL.withInclude("*.db", "  ")).accepts("a.db").rejects("a");
+assertThatThrownBy(() -> NameFilter.ALL.withInclude(" ")).isInstanceOf(IllegalArgumentException.class);
+}
 }
