@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import java.io.ByteArrayInputStream;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Batches;
 import java.io.DataInputStream;
@@ -176,6 +177,17 @@ public interface Bucket {
     default FileInfo append(String key, InputStream content, PutOptions options) throws IOException {
         return new JoinedAppend(this, key, content, options).run();
     }
+
+/** Appends an array, with {@link PutOptions#defaults()}. */
+default FileInfo append(String key, byte[] content) throws KeplerException { return append(key, content, PutOptions.defaults()); }
+
+/** Appends an array, as {@link #append(String, InputStream, PutOptions)} describes. */
+default FileInfo append(String key, byte[] content, PutOptions options) throws KeplerException {
+ProgressListener listener = options.progress();
+PutOptions sized = listener.equals(ProgressListener.NONE) ? options : options.withProgress((done, unknown) -> listener.onProgress(done, content.length));
+try { return append(key, new ByteArrayInputStream(content), sized);
+} catch (KeplerException outcome) { throw outcome;
+} catch (IOException impossible) { throw new UncheckedIOException("an array cannot fail to be read", impossible); } }
 
     /**
      * Copies a file within this bucket. Unless the file is small enough to lie in its manifest, no byte moves, and the copy takes no

@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.text.ClientDigests;
 import io.keplerfs.text.AttributeNotes;
 import io.keplerfs.text.MoveNote;
 import io.keplerfs.text.S3Notes;
@@ -214,7 +215,7 @@ final class JoinedAppend {
     }
 
     private PutOptions described(PutOptions options, Optional<FileInfo> base) {
-        PutOptions described = options.withMetadata(base.map(FileInfo::metadata).orElse(Map.of()))
+        PutOptions described = options.withMetadata(ClientDigests.removedFrom(base.map(FileInfo::metadata).orElse(Map.of())))
                 .withMetadata(asked.metadata());
         return Stream.concat(Stream.of(asked.contentType()), base.map(FileInfo::contentType).stream())
                 .filter(type -> !type.equals(FileInfo.DEFAULT_CONTENT_TYPE))

@@ -65,7 +65,7 @@ final class Handles {
 
     private Bucket bucket(Supplier<KeplerCluster> cluster, String name) {
         Handler handler = (method, arguments) -> {
-            boolean mayLose = losesNextAnswer.get() && method.getName().matches("put|putAsync");
+            boolean mayLose = losesNextAnswer.get() && method.getName().matches("(put|append|write|copy|join)(Async)?");
             Object result = forward(cluster.get().bucket(name), method, arguments);
             if (mayLose && result instanceof CompletableFuture<?> put) {
                 return then(put, this::loseOrDeliver);

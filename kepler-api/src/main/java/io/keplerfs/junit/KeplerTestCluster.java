@@ -216,7 +216,7 @@ public final class KeplerTestCluster implements AutoCloseable {
     }
 
     /**
-     * Lets the next successful {@link Bucket#put} or {@link Bucket#putAsync} end with an {@link io.keplerfs.IndeterminateException}. The
+     * Lets the next successful put, append, write, copy or join of a {@link Bucket} end with an {@link io.keplerfs.IndeterminateException}. The
      * file is written all the same. So a repetition with {@link io.keplerfs.PutOptions#retryOf} returns that version, and one without it
      * writes a second time. This holds for the buckets of {@link #cluster()} and of every {@link #node}.
      *

@@ -1,5 +1,6 @@
 package io.keplerfs.nio;
 
+import io.keplerfs.text.ClientDigests;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
@@ -138,7 +139,7 @@ record NextVersion(
                 .orElse(Notes.NONE);
         if (current.isPresent() && !truncated) {
             FileInfo old = current.get();
-            options = options.withInheritance().withMetadata(old.metadata()).withMetadata(description.metadata());
+            options = options.withInheritance().withMetadata(ClientDigests.removedFrom(old.metadata())).withMetadata(description.metadata());
             if (options.contentType().equals(FileInfo.DEFAULT_CONTENT_TYPE)
                     && !old.contentType().equals(FileInfo.DEFAULT_CONTENT_TYPE)) {
                 options = options.withContentType(old.contentType());

@@ -141,14 +141,11 @@ final class RemoteBucket extends OwnHandle implements Bucket, InnerBucket, Waiti
 
     @Override
     public FileInfo append(String key, InputStream content, PutOptions options) throws IOException {
-        byte[] first = content.readNBytes(STREAMED_APPEND_BYTES);
-        InputStream all =
-                first.length < STREAMED_APPEND_BYTES ? new ByteArrayInputStream(first) : StreamPair.of(first, content);
-        UploadBody body = first.length < STREAMED_APPEND_BYTES
-                ? new BytesBody(first, options.progress())
-                : new StreamBody(all, options.progress());
-        try {
-            return client.send(
+        ReplayableStream source = new ReplayableStream(content);
+try {
+byte[] first = source.readNBytes(STREAMED_APPEND_BYTES);
+UploadBody body = first.length < STREAMED_APPEND_BYTES ? new BytesBody(first, options.progress()) : new StreamBody(StreamPair.of(first, source), options.progress());
+return client.send(
                     requests.upload(
                             "POST",
                             "append to " + name + "/" + key,
@@ -158,11 +155,9 @@ final class RemoteBucket extends OwnHandle implements Bucket, InnerBucket, Waiti
                     client.deadline(options.timeout()),
                     as(UNFILTERED.file()));
         } catch (UnavailableException failure) {
-            if (OldReleases.lacksRoute(failure) && body.canSendAgain()) {
-                return InnerBucket.super.append(key, all, options);
-            }
-            throw failure;
-        }
+            Optional<InputStream> again = OldReleases.lacksRoute(failure) ? source.replay() : Optional.empty();
+return InnerBucket.super.append(key, again.orElseThrow(() -> failure), options);
+} finally { source.close(); }
     }
 
     /** Also empty if the cluster takes no parts now, as during a rolling update. A plain put needs fewer nodes. */

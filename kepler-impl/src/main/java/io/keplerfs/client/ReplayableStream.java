@@ -24,6 +24,7 @@ final class ReplayableStream extends BlockStream {
 
     private final KeptBytes kept = new KeptBytes();
     private boolean isWhole = true;
+private boolean hasEnded;
 
     ReplayableStream(InputStream source) {
         this.source = source;
@@ -36,7 +37,8 @@ final class ReplayableStream extends BlockStream {
     @Override
     public int read(byte[] target, int offset, int length) throws IOException {
         int count = source.read(target, offset, length);
-        if (count > 0 && isWhole && !rewinds) {
+        hasEnded = count < 0;
+if (count > 0 && isWhole && !rewinds) {
             isWhole = kept.sizeBytes() < MOST_KEPT_BYTES && kept.tryAdd(ByteBuffer.wrap(target, offset, count));
             if (!isWhole) {
                 kept.close();
@@ -48,9 +50,9 @@ final class ReplayableStream extends BlockStream {
     /** All bytes from the start, which can be read until this stream is closed. Empty if they were too many to keep. */
     Optional<InputStream> replay() throws IOException {
         if (rewinds) {
-            source.reset();
+            source.reset(); return Optional.of(source);
         }
-        InputStream rest = new FilterInputStream(source) {
+        InputStream rest = new FilterInputStream(hasEnded ? nullInputStream() : source) {
             @Override
             public void close() {
                 // A sequence closes its streams, but the source belongs to the caller.

@@ -184,4 +184,17 @@ class KeplerTestClusterTest {
             assertThatThrownBy(() -> two.wipe(0)).hasMessageContaining("would not survive");
         }
     }
+
+@Test
+void otherWritesLoseTheirAnswersToo() throws Exception {
+cluster.loseNextAnswer();
+var lost = catchThrowableOfType(IndeterminateException.class, () -> bucket.append("log", SMALL));
+bucket.append("log", SMALL, PutOptions.defaults().retryOf(lost.version()));
+cluster.loseNextAnswer();
+assertThatThrownBy(() -> bucket.copy("log", "copy", PutOptions.defaults())).isInstanceOf(IndeterminateException.class);
+cluster.loseNextAnswer();
+assertThatThrownBy(() -> bucket.write("written", out -> out.write(SMALL))).isInstanceOf(IndeterminateException.class);
+
+assertThat(bucket.get("copy")).isEqualTo(SMALL).isEqualTo(bucket.get("written"));
+}
 }

@@ -1,5 +1,6 @@
 package io.keplerfs.files.write;
 
+import io.keplerfs.text.ClientDigests;
 import com.google.common.collect.Maps;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
@@ -59,7 +60,7 @@ final class AppendOptions {
                 Maps.filterKeys(old.map(Manifest::notes).orElse(Notes.NONE).pairs(), AttributeNotes::outlivesChange));
         notes.putAll(Maps.filterKeys(asked.notes().pairs(), name -> !S3Notes.OF_STORED_BYTES.contains(name)));
         PutOptions described = options.withInheritance()
-                .withMetadata(old.map(Manifest::metadata).orElse(Map.of()))
+                .withMetadata(ClientDigests.removedFrom(old.map(Manifest::metadata).orElse(Map.of())))
                 .withMetadata(asked.metadata())
                 .withNotes(new Notes(asked.notes().tag(), notes, asked.notes().hold()));
         return Stream.concat(Stream.of(asked.contentType()), old.map(Manifest::contentType).stream())
