@@ -1,8 +1,8 @@
 package io.keplerfs;
 
-import java.io.ByteArrayInputStream;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Batches;
+import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -178,16 +178,25 @@ public interface Bucket {
         return new JoinedAppend(this, key, content, options).run();
     }
 
-/** Appends an array, with {@link PutOptions#defaults()}. */
-default FileInfo append(String key, byte[] content) throws KeplerException { return append(key, content, PutOptions.defaults()); }
+    /** Appends an array, with {@link PutOptions#defaults()}. */
+    default FileInfo append(String key, byte[] content) throws KeplerException {
+        return append(key, content, PutOptions.defaults());
+    }
 
-/** Appends an array, as {@link #append(String, InputStream, PutOptions)} describes. */
-default FileInfo append(String key, byte[] content, PutOptions options) throws KeplerException {
-ProgressListener listener = options.progress();
-PutOptions sized = listener.equals(ProgressListener.NONE) ? options : options.withProgress((done, unknown) -> listener.onProgress(done, content.length));
-try { return append(key, new ByteArrayInputStream(content), sized);
-} catch (KeplerException outcome) { throw outcome;
-} catch (IOException impossible) { throw new UncheckedIOException("an array cannot fail to be read", impossible); } }
+    /** Appends an array, as {@link #append(String, InputStream, PutOptions)} describes. */
+    default FileInfo append(String key, byte[] content, PutOptions options) throws KeplerException {
+        ProgressListener listener = options.progress();
+        PutOptions sized = listener.equals(ProgressListener.NONE)
+                ? options
+                : options.withProgress((done, unknown) -> listener.onProgress(done, content.length));
+        try {
+            return append(key, new ByteArrayInputStream(content), sized);
+        } catch (KeplerException outcome) {
+            throw outcome;
+        } catch (IOException impossible) {
+            throw new UncheckedIOException("an array cannot fail to be read", impossible);
+        }
+    }
 
     /**
      * Copies a file within this bucket. Unless the file is small enough to lie in its manifest, no byte moves, and the copy takes no

@@ -1,7 +1,7 @@
 package io.keplerfs;
 
-import io.keplerfs.text.ClientDigests;
 import io.keplerfs.text.AttributeNotes;
+import io.keplerfs.text.ClientDigests;
 import io.keplerfs.text.MoveNote;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
@@ -215,7 +215,8 @@ final class JoinedAppend {
     }
 
     private PutOptions described(PutOptions options, Optional<FileInfo> base) {
-        PutOptions described = options.withMetadata(ClientDigests.removedFrom(base.map(FileInfo::metadata).orElse(Map.of())))
+        PutOptions described = options.withMetadata(
+                        ClientDigests.removedFrom(base.map(FileInfo::metadata).orElse(Map.of())))
                 .withMetadata(asked.metadata());
         return Stream.concat(Stream.of(asked.contentType()), base.map(FileInfo::contentType).stream())
                 .filter(type -> !type.equals(FileInfo.DEFAULT_CONTENT_TYPE))

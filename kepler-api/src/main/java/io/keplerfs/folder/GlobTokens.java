@@ -135,7 +135,7 @@ final class GlobTokens {
             case '?' -> new Token(Kind.CHARACTER, "[^/]", ANY);
             case '[' -> brackets();
             case '\n' -> throw severalLines();
-case '\r' -> carriageReturn();
+            case '\r' -> carriageReturn();
             case '{', ',', '}', ' ' -> literal(Kind.MARK, next);
             default -> {
                 int character = unescaped(next);
@@ -148,14 +148,19 @@ case '\r' -> carriageReturn();
     }
 
     /** A carriage return may end a name, as in the {@code Icon} files of macOS. Before further text, it is a line end. */
-private Token carriageReturn() {
-if (!reader.rest().matches("[\r/ ]*|[,}].*")) { throw severalLines(); }
-return literal(Kind.CHARACTER, '\r'); }
+    private Token carriageReturn() {
+        if (!reader.rest().matches("[\r/ ]*|[,}].*")) {
+            throw severalLines();
+        }
+        return literal(Kind.CHARACTER, '\r');
+    }
 
-private PatternSyntaxException severalLines() {
-return reader.invalid("it has several lines. Give each line as a glob of its own. For a line break in a name, write ?"); }
+    private PatternSyntaxException severalLines() {
+        return reader.invalid(
+                "it has several lines. Give each line as a glob of its own. For a line break in a name, write ?");
+    }
 
-/** At both ends and after two stars, git reads an escaped slash differently from a plain one. */
+    /** At both ends and after two stars, git reads an escaped slash differently from a plain one. */
     private boolean isWhereSlashHasMeaning() {
         return reader.taken().matches("!?\\\\/")
                 || reader.taken().endsWith("**\\/")

@@ -54,8 +54,8 @@ public final class NameFilter implements Predicate<String> {
      */
     public NameFilter withInclude(String... globs) {
         // Includes that are all blank stay an error, because without them every file would pass.
-String[] filled = withoutBlankLines(globs);
-List<IgnorePattern> added = parse(filled.length == 0 ? globs : filled);
+        String[] filled = withoutBlankLines(globs);
+        List<IgnorePattern> added = parse(filled.length == 0 ? globs : filled);
         for (IgnorePattern pattern : added) {
             if (pattern.negated()) {
                 throw new IllegalArgumentException("the include " + quoted(pattern)
@@ -163,9 +163,11 @@ List<IgnorePattern> added = parse(filled.length == 0 ? globs : filled);
                 .toList();
     }
 
-    private static String[] withoutBlankLines(String[] globs) { return Arrays.stream(globs).filter(glob -> !glob.matches(" +")).toArray(String[]::new); }
+    private static String[] withoutBlankLines(String[] globs) {
+        return Arrays.stream(globs).filter(glob -> !glob.matches(" +")).toArray(String[]::new);
+    }
 
-private static List<IgnorePattern> parse(String[] globs) {
+    private static List<IgnorePattern> parse(String[] globs) {
         return Arrays.stream(globs).map(IgnorePattern::new).toList();
     }
 

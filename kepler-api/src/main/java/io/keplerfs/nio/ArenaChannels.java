@@ -1,16 +1,11 @@
 package io.keplerfs.nio;
 
-import java.util.List;
 import io.keplerfs.work.ClassFileWriter;
-import static java.lang.invoke.MethodType.methodType;
-
-import java.io.ByteArrayOutputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
 import java.nio.channels.FileChannel;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -29,11 +24,8 @@ import java.util.Optional;
  * </pre>
  */
 final class ArenaChannels {
-    
 
     private static final Optional<Constructor<?>> SUBCLASS = Segments.MAP.flatMap(ArenaChannels::define);
-
-    
 
     private ArenaChannels() {}
 
@@ -62,8 +54,11 @@ final class ArenaChannels {
     }
 
     private static byte[] classFile(Method map) {
-String name = BucketFileChannel.class.getPackageName() + ".ArenaFileChannel";
-ClassFileWriter file = new ClassFileWriter(name, BucketFileChannel.class, List.of(), List.of(OpenFile.class));
-file.override(map).pushArguments().call("mapInArena", FileChannel.MapMode.class, long.class, long.class, Object.class);
-return file.toBytes(); }
+        String name = BucketFileChannel.class.getPackageName() + ".ArenaFileChannel";
+        ClassFileWriter file = new ClassFileWriter(name, BucketFileChannel.class, List.of(), List.of(OpenFile.class));
+        file.override(map)
+                .pushArguments()
+                .call("mapInArena", FileChannel.MapMode.class, long.class, long.class, Object.class);
+        return file.toBytes();
+    }
 }

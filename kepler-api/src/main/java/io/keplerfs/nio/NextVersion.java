@@ -1,6 +1,5 @@
 package io.keplerfs.nio;
 
-import io.keplerfs.text.ClientDigests;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
@@ -12,6 +11,7 @@ import io.keplerfs.nio.protocol.FileLocks;
 import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.nio.protocol.MoveClaim;
 import io.keplerfs.nio.protocol.Repeats;
+import io.keplerfs.text.ClientDigests;
 import io.keplerfs.text.MoveNote;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
@@ -139,7 +139,9 @@ record NextVersion(
                 .orElse(Notes.NONE);
         if (current.isPresent() && !truncated) {
             FileInfo old = current.get();
-            options = options.withInheritance().withMetadata(ClientDigests.removedFrom(old.metadata())).withMetadata(description.metadata());
+            options = options.withInheritance()
+                    .withMetadata(ClientDigests.removedFrom(old.metadata()))
+                    .withMetadata(description.metadata());
             if (options.contentType().equals(FileInfo.DEFAULT_CONTENT_TYPE)
                     && !old.contentType().equals(FileInfo.DEFAULT_CONTENT_TYPE)) {
                 options = options.withContentType(old.contentType());

@@ -1,15 +1,16 @@
 package io.keplerfs.work;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.ByteArrayOutputStream;
-import java.util.function.Consumer;
+import java.lang.invoke.MethodType;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.util.HashMap;
-import java.util.stream.IntStream;
 import java.util.List;
 import java.util.Map;
-import java.lang.reflect.Method;
-import java.lang.invoke.MethodType;
-import java.lang.reflect.Modifier;
-import static java.nio.charset.StandardCharsets.UTF_8;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /**
  * Writes a class without fields, in the format of chapter 4 of the JVM specification. Its methods have no branch, so they need no stack
@@ -148,14 +149,19 @@ public final class ClassFileWriter {
         }
 
         private int slotOf(int parameter) {
-            return 1 + signature.parameterList().stream().limit(parameter)
-                    .mapToInt(type -> type == long.class || type == double.class ? 2 : 1).sum();
+            return 1
+                    + signature.parameterList().stream()
+                            .limit(parameter)
+                            .mapToInt(type -> type == long.class || type == double.class ? 2 : 1)
+                            .sum();
         }
     }
 
     /** The loads and the returns come in the order int, long, float, double, reference. */
     private static int variantOf(Class<?> type) {
-        return type.isPrimitive() ? List.<Class<?>>of(long.class, float.class, double.class).indexOf(type) + 1 : 4;
+        return type.isPrimitive()
+                ? List.<Class<?>>of(long.class, float.class, double.class).indexOf(type) + 1
+                : 4;
     }
 
     /** The names of this project are ASCII, for which the JVM's variant of UTF-8 is the usual one. */

@@ -35,6 +35,7 @@ import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
 import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.expiry.ExpiryDryRun;
+import io.keplerfs.client.memory.ReplayableStream;
 import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.OldReleases;
 import io.keplerfs.inner.OwnHandle;
@@ -43,7 +44,6 @@ import io.keplerfs.text.FileKinds;
 import io.keplerfs.work.Batches;
 import io.keplerfs.work.FeedQuery;
 import io.keplerfs.work.StreamPair;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -142,10 +142,12 @@ final class RemoteBucket extends OwnHandle implements Bucket, InnerBucket, Waiti
     @Override
     public FileInfo append(String key, InputStream content, PutOptions options) throws IOException {
         ReplayableStream source = new ReplayableStream(content);
-try {
-byte[] first = source.readNBytes(STREAMED_APPEND_BYTES);
-UploadBody body = first.length < STREAMED_APPEND_BYTES ? new BytesBody(first, options.progress()) : new StreamBody(StreamPair.of(first, source), options.progress());
-return client.send(
+        try {
+            byte[] first = source.readNBytes(STREAMED_APPEND_BYTES);
+            UploadBody body = first.length < STREAMED_APPEND_BYTES
+                    ? new BytesBody(first, options.progress())
+                    : new StreamBody(StreamPair.of(first, source), options.progress());
+            return client.send(
                     requests.upload(
                             "POST",
                             "append to " + name + "/" + key,
@@ -156,8 +158,10 @@ return client.send(
                     as(UNFILTERED.file()));
         } catch (UnavailableException failure) {
             Optional<InputStream> again = OldReleases.lacksRoute(failure) ? source.replay() : Optional.empty();
-return InnerBucket.super.append(key, again.orElseThrow(() -> failure), options);
-} finally { source.close(); }
+            return InnerBucket.super.append(key, again.orElseThrow(() -> failure), options);
+        } finally {
+            source.close();
+        }
     }
 
     /** Also empty if the cluster takes no parts now, as during a rolling update. A plain put needs fewer nodes. */

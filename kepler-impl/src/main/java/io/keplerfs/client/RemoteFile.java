@@ -17,6 +17,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.wire.BytesHeader;
 import io.keplerfs.base.wire.Codec;
+import io.keplerfs.client.memory.KeptBytes;
 import io.keplerfs.json.FileJson;
 import io.keplerfs.json.SnapshotJson;
 import io.keplerfs.text.ContentHeaders;
@@ -73,7 +74,8 @@ record RemoteFile(
 
         JsonObject toBody(Optional<String> range) {
             JsonObject body = new JsonObject();
-            body.addProperty(SnapshotJson.HANDLE, text); range.ifPresent(bytes -> body.addProperty(SnapshotJson.RANGE, bytes));
+            body.addProperty(SnapshotJson.HANDLE, text);
+            range.ifPresent(bytes -> body.addProperty(SnapshotJson.RANGE, bytes));
             return body;
         }
     }
@@ -120,11 +122,17 @@ record RemoteFile(
         try {
             found = show("snapshot", deadline, as(SNAPSHOT));
         } catch (InvalidRequestException olderNode) {
-            // Nodes from before format level 5 give no handles. A request that is invalid for another reason is refused again.
+            // Nodes from before format level 5 give no handles. A request that is invalid for another reason is refused
+            // again.
             return head(deadline);
         }
         RemoteFile source = ordinary().at(found.file().version()).withHandle(found.handle());
-        return new RemoteFileSnapshot(found.file(), found.headers(), found.encrypted(), source, found.content().flatMap(KeptBytes::of));
+        return new RemoteFileSnapshot(
+                found.file(),
+                found.headers(),
+                found.encrypted(),
+                source,
+                found.content().flatMap(KeptBytes::of));
     }
 
     private RemoteFile ordinary() {
@@ -221,8 +229,9 @@ record RemoteFile(
 
     /** Asks at the location, or with the handle once the version is gone from there. */
     private <T> T read(UnaryOperator<HttpUrl> query, Optional<String> range, Sender<T> sender) throws IOException {
-// A proxy may drop the header from a POST, and an older node ignores the range in the body. So a POST has both.
-UnaryOperator<Request.Builder> finish = request -> range.map(bytes -> request.header("Range", bytes)).orElse(request);
+        // A proxy may drop the header from a POST, and an older node ignores the range in the body. So a POST has both.
+        UnaryOperator<Request.Builder> finish =
+                request -> range.map(bytes -> request.header("Range", bytes)).orElse(request);
         if (handle.filter(Handle::isNeeded).isEmpty()) {
             try {
                 return sender.send(request(() -> query.apply(location.get()), finish));

@@ -36,8 +36,8 @@ public record SnapshotJson(
     /** The field with the handle, also in the body of a request. */
     public static final String HANDLE = "handle";
 
-/** The field of a request that takes the place of the header Range, which RFC 9110 defines only for GET. */
-public static final String RANGE = "range";
+    /** The field of a request that takes the place of the header Range, which RFC 9110 defines only for GET. */
+    public static final String RANGE = "range";
 
     private static final Codec<byte[]> BYTES =
             TEXT.map(Base64.getEncoder()::encodeToString, Base64.getDecoder()::decode);

@@ -1,7 +1,7 @@
 package io.keplerfs.micrometer;
 
-import io.keplerfs.work.ClassFileWriter;
 import io.keplerfs.inner.OwnHandle;
+import io.keplerfs.work.ClassFileWriter;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.InvocationHandler;
@@ -51,11 +51,16 @@ abstract class TransparentProxy extends OwnHandle {
         List<Method> methods = methodsOf(interfaces);
         String name = TransparentProxy.class.getName() + "$" + interfaces.get(0).getSimpleName()
                 + LAST_NUMBER.incrementAndGet();
-ClassFileWriter file = new ClassFileWriter(name, TransparentProxy.class, interfaces, List.of(InvocationHandler.class, List.class));
-for (int number = 0; number < methods.size(); number++) { file.override(methods.get(number)).push(number).pushArgumentArray().call("dispatch", int.class, Object[].class); }
+        ClassFileWriter file = new ClassFileWriter(
+                name, TransparentProxy.class, interfaces, List.of(InvocationHandler.class, List.class));
+        for (int number = 0; number < methods.size(); number++) {
+            file.override(methods.get(number))
+                    .push(number)
+                    .pushArgumentArray()
+                    .call("dispatch", int.class, Object[].class);
+        }
         try {
-            return new Subclass(
-                    MethodHandles.lookup().defineClass(file.toBytes()), methods);
+            return new Subclass(MethodHandles.lookup().defineClass(file.toBytes()), methods);
         } catch (IllegalAccessException bug) {
             throw new IllegalStateException("a class may define others in its own package", bug);
         }

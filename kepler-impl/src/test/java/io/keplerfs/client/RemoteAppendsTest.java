@@ -39,16 +39,20 @@ class RemoteAppendsTest {
         assertThat(put.getBodySize()).isEqualTo(4);
     }
 
-@Test
-void aStreamThatAProxyHasTakenForSuchAGatewayIsSentAgain() throws Exception {
-gateways.a().enqueue(problem(404, "no-such-route", "there is no route").add100Continue().build());
-gateways.a().enqueue(problem(404, "not-found", "").body("").build());
-gateways.a().enqueue(problem(403, "forbidden", "the end of the test").build());
+    @Test
+    void aStreamThatAProxyHasTakenForSuchAGatewayIsSentAgain() throws Exception {
+        gateways.a()
+                .enqueue(problem(404, "no-such-route", "there is no route")
+                        .add100Continue()
+                        .build());
+        gateways.a().enqueue(problem(404, "not-found", "").body("").build());
+        gateways.a().enqueue(problem(403, "forbidden", "the end of the test").build());
 
-assertThatThrownBy(() -> gateways.reports().append("log", new byte[100_000])).isInstanceOf(ForbiddenException.class);
+        assertThatThrownBy(() -> gateways.reports().append("log", new byte[100_000]))
+                .isInstanceOf(ForbiddenException.class);
 
-assertThat(request(gateways.a()).getBodySize()).isEqualTo(100_000);
-request(gateways.a());
-assertThat(request(gateways.a()).getBodySize()).isEqualTo(100_000);
-}
+        assertThat(request(gateways.a()).getBodySize()).isEqualTo(100_000);
+        request(gateways.a());
+        assertThat(request(gateways.a()).getBodySize()).isEqualTo(100_000);
+    }
 }

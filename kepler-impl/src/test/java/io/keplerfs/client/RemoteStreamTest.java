@@ -112,7 +112,7 @@ class RemoteStreamTest {
         RecordedRequest second = request(gateways.b());
         assertThat(second.getUrl().encodedPath()).isEqualTo("/v1/snapshots/reports/q3");
         assertThat(second.getBody().utf8()).isEqualTo("{\"handle\":\"sealed\",\"range\":\"bytes=0-1\"}");
-assertThat(second.getHeaders().get("Range")).isEqualTo("bytes=0-1");
+        assertThat(second.getHeaders().get("Range")).isEqualTo("bytes=0-1");
     }
 
     @Test

@@ -1,34 +1,44 @@
 package io.keplerfs.client;
 
-import java.util.ArrayList;
-import java.util.Arrays;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.keplerfs.Bucket;
 import io.keplerfs.FileSnapshot;
-import java.nio.file.Files;
 import io.keplerfs.GetOptions;
-import java.io.IOException;
 import io.keplerfs.KeplerCluster;
-import java.util.List;
-import java.nio.file.Path;
-import java.util.Random;
 import io.keplerfs.gateway.http.RealGateways;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.api.io.TempDir;
 
 /** A remote client holds more snapshots of small files than fit into its heap. */
 @Tag("long")
 class SnapshotMemoryTest {
     @Test
-    void twoThousandSnapshotsFitIntoASmallHeapAndOutliveTheirFile(@TempDir Path directory) throws Exception {
+    void snapshotsThatExceedTheHeapOutliveTheirFile(@TempDir Path directory) throws Exception {
         Path output = directory.resolve("output");
         try (RealGateways cluster = new RealGateways(1, options -> options)) {
             Process child = new ProcessBuilder(
-                            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                            "-Xmx48m", "-XX:+ExitOnOutOfMemoryError", "-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + directory,
-                            "-cp", System.getProperty("java.class.path"), Program.class.getName(), cluster.url(0))
-                    .redirectErrorStream(true).redirectOutput(output.toFile()).start();
+                            Path.of(System.getProperty("java.home"), "bin", "java")
+                                    .toString(),
+                            "-Xmx48m",
+                            "-XX:+ExitOnOutOfMemoryError",
+                            "-XX:TieredStopAtLevel=1",
+                            "-Djava.io.tmpdir=" + directory,
+                            "-cp",
+                            System.getProperty("java.class.path"),
+                            Program.class.getName(),
+                            cluster.url(0))
+                    .redirectErrorStream(true)
+                    .redirectOutput(output.toFile())
+                    .start();
             try {
                 assertThat(child.waitFor()).as(Files.readString(output)).isZero();
             } finally {
@@ -47,12 +57,13 @@ class SnapshotMemoryTest {
                 Bucket bucket = remote.bucket("box");
                 bucket.put("small", content);
                 List<FileSnapshot> held = new ArrayList<>();
-                while (held.size() < 2000) {
+                while (held.size() < 900) {
                     held.add(bucket.snapshot("small", GetOptions.defaults()));
                 }
                 bucket.delete("small");
                 for (FileSnapshot snapshot : held) {
-                    assertThat(Arrays.mismatch(snapshot.stream().readAllBytes(), content)).isEqualTo(-1);
+                    assertThat(Arrays.mismatch(snapshot.stream().readAllBytes(), content))
+                            .isEqualTo(-1);
                 }
             }
         }

@@ -46,7 +46,9 @@ class NameFilterTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "", "a\rb", "a/\r/b\r",
+                "",
+                "a\rb",
+                "a/\r/b\r",
                 "/",
                 "./",
                 "!a",
@@ -153,10 +155,12 @@ class NameFilterTest {
         assertThat(NameFilter.ALL.withExclude(glob)).rejects("Icon\r").accepts("Icon");
     }
 
-@Test
-void aLineOfBlanksIsSkipped() {
-assertThat(NameFilter.ALL.withExclude(" ").withExclude("*.db", "  ")).rejects("a.db").accepts("a", " ");
-assertThat(NameFilter.ALL.withInclude("*.db", "  ")).accepts("a.db").rejects("a");
-assertThatThrownBy(() -> NameFilter.ALL.withInclude(" ")).isInstanceOf(IllegalArgumentException.class);
-}
+    @Test
+    void aLineOfBlanksIsSkipped() {
+        assertThat(NameFilter.ALL.withExclude(" ").withExclude("*.db", "  "))
+                .rejects("a.db")
+                .accepts("a", " ");
+        assertThat(NameFilter.ALL.withInclude("*.db", "  ")).accepts("a.db").rejects("a");
+        assertThatThrownBy(() -> NameFilter.ALL.withInclude(" ")).isInstanceOf(IllegalArgumentException.class);
+    }
 }

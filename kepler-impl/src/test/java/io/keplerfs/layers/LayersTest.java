@@ -68,7 +68,8 @@ class LayersTest {
      * compiler cannot tell the difference.
      */
     private static final Map<String, String> USED_FROM_OUTSIDE = Map.ofEntries(
-            entry("lock.file", "LeaseFile LeaseRecord Takeover"), entry("nio.memory", "ChannelMemory LocalBlocks RangeStream"),
+            entry("lock.file", "LeaseFile LeaseRecord Takeover"),
+            entry("nio.memory", "ChannelMemory LocalBlocks RangeStream"),
             entry("backend.disk.directory", "DiskOptions PrivateFiles"),
             entry(
                     "cluster.register.value",

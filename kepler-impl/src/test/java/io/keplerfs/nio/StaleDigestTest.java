@@ -1,18 +1,19 @@
 package io.keplerfs.nio;
 
-import io.keplerfs.Bucket;
-import java.nio.channels.FileChannel;
-import java.io.IOException;
-import java.lang.reflect.InvocationHandler;
-import java.util.Map;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.keplerfs.PutOptions;
-import com.google.common.reflect.Reflection;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import org.junit.jupiter.params.provider.ValueSource;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.reflect.Reflection;
+import io.keplerfs.Bucket;
+import io.keplerfs.PutOptions;
+import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.nio.channels.FileChannel;
+import java.util.Map;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A change of a part of a file drops the digests that S3 clients have stored in its metadata. */
 class StaleDigestTest {
@@ -29,8 +30,11 @@ class StaleDigestTest {
 
     private static Map<String, String> after(String change, Map<String, String> metadata) throws IOException {
         FILES.bucket.put("file", new byte[400_000], PutOptions.defaults().withMetadata(metadata));
-        Bucket joining = Reflection.newProxy(Bucket.class, (self, method, arguments) -> method.getName().equals("append")
-                ? InvocationHandler.invokeDefault(self, method, arguments) : method.invoke(FILES.bucket, arguments));
+        Bucket joining = Reflection.newProxy(
+                Bucket.class,
+                (self, method, arguments) -> method.getName().equals("append")
+                        ? InvocationHandler.invokeDefault(self, method, arguments)
+                        : method.invoke(FILES.bucket, arguments));
         try (FileChannel channel = FileChannel.open(FILES.path("file"), WRITE)) {
             switch (change) {
                 case "append" -> FILES.bucket.append("file", new byte[1]);

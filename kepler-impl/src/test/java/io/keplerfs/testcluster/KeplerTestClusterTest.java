@@ -185,16 +185,18 @@ class KeplerTestClusterTest {
         }
     }
 
-@Test
-void otherWritesLoseTheirAnswersToo() throws Exception {
-cluster.loseNextAnswer();
-var lost = catchThrowableOfType(IndeterminateException.class, () -> bucket.append("log", SMALL));
-bucket.append("log", SMALL, PutOptions.defaults().retryOf(lost.version()));
-cluster.loseNextAnswer();
-assertThatThrownBy(() -> bucket.copy("log", "copy", PutOptions.defaults())).isInstanceOf(IndeterminateException.class);
-cluster.loseNextAnswer();
-assertThatThrownBy(() -> bucket.write("written", out -> out.write(SMALL))).isInstanceOf(IndeterminateException.class);
+    @Test
+    void otherWritesLoseTheirAnswersToo() throws Exception {
+        cluster.loseNextAnswer();
+        var lost = catchThrowableOfType(IndeterminateException.class, () -> bucket.append("log", SMALL));
+        bucket.append("log", SMALL, PutOptions.defaults().retryOf(lost.version()));
+        cluster.loseNextAnswer();
+        assertThatThrownBy(() -> bucket.copy("log", "copy", PutOptions.defaults()))
+                .isInstanceOf(IndeterminateException.class);
+        cluster.loseNextAnswer();
+        assertThatThrownBy(() -> bucket.write("written", out -> out.write(SMALL)))
+                .isInstanceOf(IndeterminateException.class);
 
-assertThat(bucket.get("copy")).isEqualTo(SMALL).isEqualTo(bucket.get("written"));
-}
+        assertThat(bucket.get("copy")).isEqualTo(SMALL).isEqualTo(bucket.get("written"));
+    }
 }

@@ -9,7 +9,7 @@ public final class RangeStream extends InputStream {
     private final Source source;
     private final long end;
     private long position;
-private long marked;
+    private long marked;
 
     /** Has the bytes. */
     public interface Source {
@@ -19,7 +19,8 @@ private long marked;
 
     public RangeStream(long from, long to, Source source) {
         this.source = source;
-        this.position = from; this.marked = from;
+        this.position = from;
+        this.marked = from;
         this.end = to;
     }
 
@@ -39,11 +40,23 @@ private long marked;
         return count;
     }
 
-@Override public int available() { return (int) Math.min(Integer.MAX_VALUE, end - position); }
+    @Override
+    public int available() {
+        return (int) Math.min(Integer.MAX_VALUE, end - position);
+    }
 
-@Override public boolean markSupported() { return true; }
+    @Override
+    public boolean markSupported() {
+        return true;
+    }
 
-@Override public synchronized void mark(int unlimited) { marked = position; }
+    @Override
+    public synchronized void mark(int unlimited) {
+        marked = position;
+    }
 
-@Override public synchronized void reset() { position = marked; }
+    @Override
+    public synchronized void reset() {
+        position = marked;
+    }
 }

@@ -1,6 +1,5 @@
 package io.keplerfs.files.write;
 
-import io.keplerfs.text.ClientDigests;
 import com.google.common.collect.Maps;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
@@ -9,6 +8,7 @@ import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.text.AttributeNotes;
+import io.keplerfs.text.ClientDigests;
 import io.keplerfs.text.MoveNote;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
@@ -60,7 +60,8 @@ final class AppendOptions {
                 Maps.filterKeys(old.map(Manifest::notes).orElse(Notes.NONE).pairs(), AttributeNotes::outlivesChange));
         notes.putAll(Maps.filterKeys(asked.notes().pairs(), name -> !S3Notes.OF_STORED_BYTES.contains(name)));
         PutOptions described = options.withInheritance()
-                .withMetadata(ClientDigests.removedFrom(old.map(Manifest::metadata).orElse(Map.of())))
+                .withMetadata(
+                        ClientDigests.removedFrom(old.map(Manifest::metadata).orElse(Map.of())))
                 .withMetadata(asked.metadata())
                 .withNotes(new Notes(asked.notes().tag(), notes, asked.notes().hold()));
         return Stream.concat(Stream.of(asked.contentType()), old.map(Manifest::contentType).stream())

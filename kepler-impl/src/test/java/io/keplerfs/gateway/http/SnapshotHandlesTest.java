@@ -1,9 +1,9 @@
 package io.keplerfs.gateway.http;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static io.keplerfs.gateway.http.RealGateways.ROOT;
 import static io.keplerfs.gateway.http.RealGateways.SECRET;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -263,24 +263,34 @@ class SnapshotHandlesTest {
         }
     }
 
-@Test
-void theRangeOfAHandleIsInTheBodyOrInTheHeaderOfAnOlderClient() throws IOException {
-embedded("box").put("ranged", "0123456789".repeat(10_000).getBytes(UTF_8));
-String url = cluster.url(0) + "/v1/snapshots/box/ranged";
-String start = "{\"handle\":\"" + handleOf("box/ranged", ROOT) + '"';
+    @Test
+    void theRangeOfAHandleIsInTheBodyOrInTheHeaderOfAnOlderClient() throws IOException {
+        embedded("box").put("ranged", "0123456789".repeat(10_000).getBytes(UTF_8));
+        String url = cluster.url(0) + "/v1/snapshots/box/ranged";
+        String start = "{\"handle\":\"" + handleOf("box/ranged", ROOT) + '"';
 
-assertThat(cluster.send("POST", url, ROOT, start + ",\"range\":\"bytes=2-4\"}").text()).isEqualTo("234");
-assertThat(cluster.send("POST", url, ROOT, start + "}", "Range", "bytes=5-6").text()).isEqualTo("56");
-assertThat(cluster.send("POST", url, ROOT, start + ",\"range\":7}").status()).isEqualTo(400);
-}
+        assertThat(cluster.send("POST", url, ROOT, start + ",\"range\":\"bytes=2-4\"}")
+                        .text())
+                .isEqualTo("234");
+        assertThat(cluster.send("POST", url, ROOT, start + "}", "Range", "bytes=5-6")
+                        .text())
+                .isEqualTo("56");
+        assertThat(cluster.send("POST", url, ROOT, start + ",\"range\":7}").status())
+                .isEqualTo(400);
+    }
 
-@Test
-void aHandleLeavesLongMetadataItsRoomInTheHeaders() throws IOException {
-embedded("box").put("described", new byte[10 * CHUNK_BYTES], PutOptions.defaults().withMetadata(Map.of("text", "x".repeat(3200))));
+    @Test
+    void aHandleLeavesLongMetadataItsRoomInTheHeaders() throws IOException {
+        embedded("box")
+                .put(
+                        "described",
+                        new byte[10 * CHUNK_BYTES],
+                        PutOptions.defaults().withMetadata(Map.of("text", "x".repeat(3200))));
 
-Answer answer = cluster.send("GET", cluster.url(0) + "/v1/files/box/described", ROOT, "", "X-Kepler-Handle", "wanted");
+        Answer answer =
+                cluster.send("GET", cluster.url(0) + "/v1/files/box/described", ROOT, "", "X-Kepler-Handle", "wanted");
 
-assertThat(answer.headers().get("X-Kepler-Handle")).isEqualTo("omitted");
-assertThat(answer.headers().byteCount() + 2L * answer.headers().size()).isLessThan(4000);
-}
+        assertThat(answer.headers().get("X-Kepler-Handle")).isEqualTo("omitted");
+        assertThat(answer.headers().byteCount() + 2L * answer.headers().size()).isLessThan(4000);
+    }
 }

@@ -157,10 +157,13 @@ final class FileDownload {
         if (!(body.get(SnapshotJson.HANDLE) instanceof JsonPrimitive handle) || !handle.isString()) {
             throw RefusedRequestException.invalid("the body needs the field handle, as ?show=snapshot has given it");
         }
-if (body.has(SnapshotJson.RANGE)) {
-if (!(body.get(SnapshotJson.RANGE) instanceof JsonPrimitive range) || !range.getAsString().matches("bytes=[-0-9, ]+")) {
-throw RefusedRequestException.invalid("the field range needs a value such as bytes=0-99"); }
-exchange.headers().set(HttpHeaderNames.RANGE, range.getAsString()); }
+        if (body.has(SnapshotJson.RANGE)) {
+            if (!(body.get(SnapshotJson.RANGE) instanceof JsonPrimitive range)
+                    || !range.getAsString().matches("bytes=[-0-9, ]+")) {
+                throw RefusedRequestException.invalid("the field range needs a value such as bytes=0-99");
+            }
+            exchange.headers().set(HttpHeaderNames.RANGE, range.getAsString());
+        }
         exchange.then(
                 open(exchange, options, asked -> handles.open(exchange, handle.getAsString(), asked)),
                 snapshot -> show(exchange, snapshot, options));

@@ -1,6 +1,5 @@
 package io.keplerfs.gateway.http.routes;
 
-import io.netty.handler.codec.http.HttpHeaders;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -17,6 +16,7 @@ import io.keplerfs.gateway.web.ConnectionBudget;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.json.SnapshotJson;
 import io.keplerfs.text.ContentHeaders;
+import io.netty.handler.codec.http.HttpHeaders;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -26,10 +26,10 @@ import java.util.concurrent.CompletableFuture;
  */
 record SnapshotHandles(GatewayContext gateway) {
     /** This is enough for a file of 16 chunks. */
-private static final int MAX_HEADER = 1 << 10;
+    private static final int MAX_HEADER = 1 << 10;
 
-/** Proxies allow as little as 4 KiB for all headers of a response, and the gateway adds some later. */
-private static final int MAX_WITH_OTHER_HEADERS = 3 << 10;
+    /** Proxies allow as little as 4 KiB for all headers of a response, and the gateway adds some later. */
+    private static final int MAX_WITH_OTHER_HEADERS = 3 << 10;
 
     /** A smaller download is sent in one piece, and is never resumed. */
     private static final int LEAST_RESUMED_BYTES = (64 << 10) + 1;
@@ -77,10 +77,13 @@ private static final int MAX_WITH_OTHER_HEADERS = 3 << 10;
     }
 
     private static boolean fits(String handle, HttpHeaders others) {
-int taken = others.entries().stream().mapToInt(header -> header.getKey().length() + header.getValue().length() + ": \r\n".length()).sum();
-return handle.length() <= Math.min(MAX_HEADER, MAX_WITH_OTHER_HEADERS - taken); }
+        int taken = others.entries().stream()
+                .mapToInt(header -> header.getKey().length() + header.getValue().length() + ": \r\n".length())
+                .sum();
+        return handle.length() <= Math.min(MAX_HEADER, MAX_WITH_OTHER_HEADERS - taken);
+    }
 
-private Optional<String> handleOf(Exchange exchange, FileSnapshot file) {
+    private Optional<String> handleOf(Exchange exchange, FileSnapshot file) {
         return gateway.cluster instanceof SavedSnapshots node
                 ? sealOf(exchange).seal(node.save(file))
                 : Optional.empty();

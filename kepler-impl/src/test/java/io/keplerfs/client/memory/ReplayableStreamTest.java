@@ -1,17 +1,18 @@
-package io.keplerfs.client;
+package io.keplerfs.client.memory;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.io.ByteStreams;
+import io.keplerfs.nio.memory.RangeStream;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
-import com.google.common.io.ByteStreams;
 import java.io.IOException;
 import java.io.InputStream;
-import org.junit.jupiter.params.ParameterizedTest;
 import java.util.Random;
-import io.keplerfs.nio.memory.RangeStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import static org.assertj.core.api.Assertions.assertThat;
 
 class ReplayableStreamTest {
     private static final long TOO_LONG_TO_KEEP = 65 << 20;

@@ -1,26 +1,27 @@
-package io.keplerfs.client;
+package io.keplerfs.client.memory;
 
-import java.nio.ByteBuffer;
 import io.keplerfs.nio.memory.ChannelMemory;
+import io.keplerfs.nio.memory.LocalBlocks;
+import io.keplerfs.work.PartBuffer;
 import java.io.IOException;
 import java.io.InputStream;
-import io.keplerfs.nio.memory.LocalBlocks;
+import java.nio.ByteBuffer;
 import java.util.Optional;
-import io.keplerfs.work.PartBuffer;
 
 /**
  * Holds bytes that a remote client may need again. All of them share one budget, beyond which they go to an encrypted temporary file.
  * They are freed at the close, or after this object and its streams were garbage collected. Only one thread may add bytes.
  */
-final class KeptBytes implements AutoCloseable {
+public final class KeptBytes implements AutoCloseable {
     /** Half as large as the budget of the channels. It is separate, because these bytes must never make a channel fail. */
-    private static final ChannelMemory MEMORY = new ChannelMemory(Runtime.getRuntime().maxMemory() / 2, null);
+    private static final ChannelMemory MEMORY =
+            new ChannelMemory(Runtime.getRuntime().maxMemory() / 2, null);
 
     private final LocalBlocks blocks = new LocalBlocks(MEMORY, PartBuffer.MEMORY_BYTES);
     private long sizeBytes;
 
     /** Empty if there is no room. */
-    static Optional<KeptBytes> of(byte[] content) {
+    public static Optional<KeptBytes> of(byte[] content) {
         KeptBytes kept = new KeptBytes();
         return kept.tryAdd(ByteBuffer.wrap(content)) ? Optional.of(kept) : Optional.empty();
     }
@@ -45,7 +46,7 @@ final class KeptBytes implements AutoCloseable {
         return sizeBytes;
     }
 
-    InputStream stream(long offset, long length) {
+    public InputStream stream(long offset, long length) {
         return blocks.stream(offset, offset + length);
     }
 

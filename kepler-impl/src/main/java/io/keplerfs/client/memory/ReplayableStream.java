@@ -1,19 +1,19 @@
-package io.keplerfs.client;
+package io.keplerfs.client.memory;
 
 import io.keplerfs.base.wire.BlockStream;
-import java.nio.ByteBuffer;
+import io.keplerfs.nio.memory.RangeStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Optional;
-import io.keplerfs.nio.memory.RangeStream;
 import java.io.SequenceInputStream;
+import java.nio.ByteBuffer;
+import java.util.Optional;
 
 /**
  * Reads a stream of the caller, and can begin again once. A proxy may take the whole body of a request before an older node says that it
  * lacks the route. Asking first would not help, because the next request may reach another node. For one thread at a time.
  */
-final class ReplayableStream extends BlockStream {
+public final class ReplayableStream extends BlockStream {
     /** Bounds what each append pays for the rare case of an older node. */
     private static final long MOST_KEPT_BYTES = 64 << 20;
 
@@ -24,9 +24,9 @@ final class ReplayableStream extends BlockStream {
 
     private final KeptBytes kept = new KeptBytes();
     private boolean isWhole = true;
-private boolean hasEnded;
+    private boolean hasEnded;
 
-    ReplayableStream(InputStream source) {
+    public ReplayableStream(InputStream source) {
         this.source = source;
         this.rewinds = source instanceof RangeStream;
         if (rewinds) {
@@ -38,7 +38,7 @@ private boolean hasEnded;
     public int read(byte[] target, int offset, int length) throws IOException {
         int count = source.read(target, offset, length);
         hasEnded = count < 0;
-if (count > 0 && isWhole && !rewinds) {
+        if (count > 0 && isWhole && !rewinds) {
             isWhole = kept.sizeBytes() < MOST_KEPT_BYTES && kept.tryAdd(ByteBuffer.wrap(target, offset, count));
             if (!isWhole) {
                 kept.close();
@@ -48,9 +48,10 @@ if (count > 0 && isWhole && !rewinds) {
     }
 
     /** All bytes from the start, which can be read until this stream is closed. Empty if they were too many to keep. */
-    Optional<InputStream> replay() throws IOException {
+    public Optional<InputStream> replay() throws IOException {
         if (rewinds) {
-            source.reset(); return Optional.of(source);
+            source.reset();
+            return Optional.of(source);
         }
         InputStream rest = new FilterInputStream(hasEnded ? nullInputStream() : source) {
             @Override
@@ -58,7 +59,9 @@ if (count > 0 && isWhole && !rewinds) {
                 // A sequence closes its streams, but the source belongs to the caller.
             }
         };
-        return isWhole ? Optional.of(new SequenceInputStream(kept.stream(0, kept.sizeBytes()), rest)) : Optional.empty();
+        return isWhole
+                ? Optional.of(new SequenceInputStream(kept.stream(0, kept.sizeBytes()), rest))
+                : Optional.empty();
     }
 
     /** Leaves the source open. */
