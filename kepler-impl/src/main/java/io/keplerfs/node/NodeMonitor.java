@@ -18,7 +18,7 @@ import io.keplerfs.cluster.monitor.FileCopies;
 import io.keplerfs.cluster.monitor.NodeReport;
 import io.keplerfs.cluster.monitor.RepairSummary;
 import io.keplerfs.cluster.monitor.TrafficMeter;
-import io.keplerfs.cluster.repair.RedundancyCheck;
+import io.keplerfs.cluster.repair.redundancy.RedundancyCheck;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewMember;

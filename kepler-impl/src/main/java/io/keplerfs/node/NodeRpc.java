@@ -7,7 +7,7 @@ import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.identity.IdentityGuard;
 import io.keplerfs.cluster.monitor.TrafficMeter;
-import io.keplerfs.cluster.repair.MissedWrites;
+import io.keplerfs.cluster.repair.redundancy.MissedWrites;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.spi.Lane;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.cluster.register.TombstoneRemovalRpc;
 import io.keplerfs.cluster.register.value.RegisterValue;
-import io.keplerfs.cluster.repair.TombstoneSweep;
+import io.keplerfs.cluster.repair.space.TombstoneSweep;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.PendingWriteRow;

@@ -13,7 +13,7 @@ import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.TombstoneRemovalRpc;
 import io.keplerfs.cluster.register.value.HybridClock;
-import io.keplerfs.cluster.repair.ManifestAudit;
+import io.keplerfs.cluster.repair.audit.ManifestAudit;
 import io.keplerfs.cluster.repair.compare.AntiEntropy;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
 import io.keplerfs.cluster.replication.Bandwidth;

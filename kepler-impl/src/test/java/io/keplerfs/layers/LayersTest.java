@@ -75,8 +75,18 @@ class LayersTest {
                     "cluster.register.value",
                     "BallotWindow ChangeFunction ChangeResult HybridClock ListResult ReadResult RegisterValue SeenWrites Summary"
                             + " WriteFateResult"),
+            entry("cluster.repair.audit", "ManifestAudit Scrub VersionChunks"),
             entry("cluster.repair.compare", "AntiEntropy"),
             entry("cluster.repair.context", "RepairContext RetentionTimes UploadNeedCheck"),
+            entry(
+                    "cluster.repair.control",
+                    "ChunkExplainer RepairControlClient RepairControlServer ReplicationQueueControl"),
+            entry("cluster.repair.loss", "LostRegisters MissingFileSearch MissingFilesRpc StandIns"),
+            entry("cluster.repair.ownership", "Drain OwnershipChange RegisterMoveLimit"),
+            entry(
+                    "cluster.repair.redundancy",
+                    "ComparisonDemands CopyReporter MissedWrites RedundancyCheck SoleHolders UniqueData"),
+            entry("cluster.repair.space", "CompressionJob GarbageCollector Handover TombstoneSweep"),
             entry("files.cleanup", "ReplacedVersionCleanup"),
             entry("files.content", "EmbeddedFileSnapshot"),
             entry("files.admission", "NodeBudget"),

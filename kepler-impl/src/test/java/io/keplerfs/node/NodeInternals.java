@@ -2,7 +2,7 @@ package io.keplerfs.node;
 
 import io.keplerfs.cluster.monitor.ClusterMonitor;
 import io.keplerfs.cluster.register.TombstoneRemovalRpc;
-import io.keplerfs.cluster.repair.ManifestAudit;
+import io.keplerfs.cluster.repair.audit.ManifestAudit;
 import io.keplerfs.cluster.repair.compare.AntiEntropy;
 import io.keplerfs.cluster.replication.Bandwidth;
 import io.keplerfs.cluster.rpc.Rpc;

@@ -6,35 +6,17 @@
  * copies the chunk.
  *
  * <pre>
- * a view changes        OwnershipChange    lists the steps
- *
- * the one comparison    AntiEntropy → OwnedPartitions (with whom), Pairing (when, and equal since when)
- *                                   → DigestComparison → DigestClient ··· DigestServer (on the peer)
- *                                                      → RegisterRepair, ReferenceRepair (store what an owner lacks)
- *
- * what relies on it     GarbageCollector   deletes chunks without a reference
- *                       Handover           frees copies on nodes that are no owners
- *                       Drain              leaves the view when the owners hold everything, and have read it (ReplicaCheck)
- *
- * may a node go?        UniqueData         what only this node has. Drain and the next two ask it
- *                       RedundancyCheck    tells whether a node may be stopped → ComparisonDemands (makes owners compare) → MissedWrites
- *                                          → RunningDeliveries (waits for the hints and fast writes of the moment)
- *                       SoleHolders        remembers which members must not be evicted
- *
- * deleted files         TombstoneSweep     removes old tombstones from the registers
- *
- * disk damage           Scrub → CopyRecovery
- *                       LostRegisters (registers without a good copy) → StandIns, LostRegisterIndex
- *
- * manifests             ManifestAudit → VersionChunks (reads manifests), VersionAudit → AuditRpc (asks the owners)
- *                       OldReferenceCheck → UploadNeedCheck (asks the register about references that no audit has renewed)
- *
- * missing data          MissingFileSearch → MissingChunkCheck → VersionChunks, AuditRpc
- *                       SearchDemands (makes all members search), MissingFilesRpc (counts and lists what they have found)
- *
- * operators             RepairControlClient ··· RepairControlServer (on every member) → PausableJob: ReplicationQueueControl, AntiEntropy, Scrub, ManifestAudit
- *                       ChunkExplainer     which nodes hold a chunk, and why
- *                       CopyReporter       what this node lacks and owes, for the event stream
+ * control      what operators see and order
+ * ownership    what a node does when the view changes, and the drain
+ * redundancy   whether a node may be stopped
+ * loss         data of which no node has a good copy
+ * audit        the periodic checks of all manifests and chunks
+ * space        deletes what is not needed, and compresses the rest
+ * compare      the one comparison of owners, on which the others rely:
+ *              AntiEntropy → OwnedPartitions (with whom), Pairing (when, and equal since when)
+ *                          → DigestComparison → DigestClient ··· DigestServer (on the peer)
+ *                                             → RegisterRepair, ReferenceRepair (store what an owner lacks)
+ * context      what these share
  * </pre>
  *
  * <p>A chunk dies in this order. Times are in {@link io.keplerfs.cluster.repair.context.RetentionTimes}.

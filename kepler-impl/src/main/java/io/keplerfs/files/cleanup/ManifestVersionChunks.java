@@ -5,7 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.keplerfs.GetOptions;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.cluster.register.value.RegisterValue;
-import io.keplerfs.cluster.repair.VersionChunks;
+import io.keplerfs.cluster.repair.audit.VersionChunks;
 import io.keplerfs.files.content.ChunkOffsets;
 import io.keplerfs.files.context.ChunkReader;
 import io.keplerfs.files.context.ManifestCommitter;

@@ -7,7 +7,7 @@ import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.value.ChangeFunction.Write;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.RegisterValue.PastWrite;
-import io.keplerfs.cluster.repair.StandIns;
+import io.keplerfs.cluster.repair.loss.StandIns;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryFormat;

@@ -5,7 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
-import io.keplerfs.cluster.repair.RepairControlClient;
+import io.keplerfs.cluster.repair.control.RepairControlClient;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.Views;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.backend.disk.tables.Schema;
 import io.keplerfs.backend.disk.tables.SqlConnection;
-import io.keplerfs.cluster.repair.UniqueData;
+import io.keplerfs.cluster.repair.redundancy.UniqueData;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;

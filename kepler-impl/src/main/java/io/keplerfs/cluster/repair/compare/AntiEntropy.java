@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Compares this node's partitions with their owners, and knows since when they are equal. New owners, the {@link
- * io.keplerfs.cluster.repair.GarbageCollector}, the {@link io.keplerfs.cluster.repair.Handover} and the {@link io.keplerfs.cluster.repair.Drain} all rely on it (docs/internals/protocol.md#comparing-owners).
+ * io.keplerfs.cluster.repair.space.GarbageCollector}, the {@link io.keplerfs.cluster.repair.space.Handover} and the {@link io.keplerfs.cluster.repair.ownership.Drain} all rely on it (docs/internals/protocol.md#comparing-owners).
  * Confined to the loop.
  *
  * <ul>

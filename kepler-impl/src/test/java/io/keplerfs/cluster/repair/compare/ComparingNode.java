@@ -1,13 +1,13 @@
 package io.keplerfs.cluster.repair.compare;
 
 import io.keplerfs.cluster.register.Registers;
-import io.keplerfs.cluster.repair.ChunkExplainer;
-import io.keplerfs.cluster.repair.GarbageCollector;
-import io.keplerfs.cluster.repair.Handover;
-import io.keplerfs.cluster.repair.RepairControlServerTest;
 import io.keplerfs.cluster.repair.UploadsElsewhere;
 import io.keplerfs.cluster.repair.context.RepairContext;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
+import io.keplerfs.cluster.repair.control.ChunkExplainer;
+import io.keplerfs.cluster.repair.control.RepairControlServerTest;
+import io.keplerfs.cluster.repair.space.GarbageCollector;
+import io.keplerfs.cluster.repair.space.Handover;
 import io.keplerfs.cluster.replication.Bandwidth;
 import io.keplerfs.cluster.replication.ChunkHandoff;
 import io.keplerfs.cluster.replication.ReplicationQueue;

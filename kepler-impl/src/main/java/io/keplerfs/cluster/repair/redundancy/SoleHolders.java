@@ -1,0 +1,287 @@
+package io.keplerfs.cluster.repair.redundancy;
+
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.repair.compare.AntiEntropy;
+import io.keplerfs.cluster.repair.context.RepairContext;
+import io.keplerfs.cluster.repair.redundancy.UniqueData.Kind;
+import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.cluster.view.Ownership;
+import io.keplerfs.cluster.view.View;
+import io.keplerfs.cluster.view.ViewProposer.EvictionCheck;
+import io.keplerfs.spi.Store;
+import io.keplerfs.values.NodeId;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Remembers which other members have the only replicas of something, because a dead member can no longer be asked for its
+ * {@link UniqueData}. Confined to the loop, except where a method says otherwise.
+ *
+ * <p>A member is noted when it owns data in a view with one replica, survives a forced view, or joins with files of its own. This node
+ * then asks until the other owners have everything. Without such a member it sends nothing. See docs/internals/protocol.md#unique-data.
+ *
+ * <pre>
+ * request                u8 kind
+ * answer                 long stage | bool brings files | bool has unique data | bool has chunks | bool lacks nothing | holders
+ * setting "sole holders" holders
+ * holders                list of (uuid member | bool its own report counts)
+ * </pre>
+ */
+public final class SoleHolders implements EvictionCheck {
+    private static final String SETTING = "sole holders";
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    /** The first rounds follow quickly, because a small cluster is not redundant before they end. A large copy takes hours. */
+    private static final Duration FIRST_PAUSE = Duration.ofMillis(250);
+
+    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(10);
+
+    /** A pause lasts this fraction of the time for which the stage has lasted. */
+    private static final int PAUSES_PER_WAIT = 20;
+
+    private static final Logger log = LoggerFactory.getLogger(SoleHolders.class);
+
+    /** What proves that a member is no sole holder any more. */
+    private enum Awaited {
+        /** The member must report that it has no unique data. No other node knows which files it has brought. */
+        OWN_REPORT,
+        /** The other owners must have all their chunks. */
+        COPIES
+    }
+
+    /** What a member answers, in its present stage. */
+    private record Answer(
+            long stage,
+            boolean bringsFiles,
+            boolean hasUniqueData,
+            boolean hasChunks,
+            boolean lacksNothing,
+            Map<NodeId, Awaited> holders) {
+        static Answer read(WireReader in) {
+            return new Answer(in.int64(), in.bool(), in.bool(), in.bool(), in.bool(), readHolders(in));
+        }
+
+        WireWriter write(WireWriter out) {
+            out.int64(stage).bool(bringsFiles).bool(hasUniqueData).bool(hasChunks);
+            return writeHolders(out.bool(lacksNothing), holders);
+        }
+    }
+
+    private final RepairContext node;
+    private final AntiEntropy antiEntropy;
+    private final UniqueData unique;
+
+    /** New members that have not said yet whether they bring files. */
+    private final Set<NodeId> newcomers = new TreeSet<>();
+
+    /** Is replaced, and never changed. */
+    private volatile Map<NodeId, Awaited> holders = Map.of();
+
+    private long stage;
+    private long stageBeganNanos;
+    private long lastEpoch;
+
+    public SoleHolders(RepairContext node, AntiEntropy antiEntropy, UniqueData unique) {
+        this.node = node;
+        this.antiEntropy = antiEntropy;
+        this.unique = unique;
+    }
+
+    /** Reads what earlier runs knew, and serves the other members. Call it once, before any message arrives, and not on the loop. */
+    public void load() {
+        holders = node.store()
+                .read(tables -> tables.setting(SETTING).map(bytes -> readHolders(new WireReader(bytes))))
+                .join()
+                .orElse(Map.of());
+        node.rpc().answer(MessageKind.SOLE_HOLDERS, (from, head, body) -> {
+            long ownStage = node.views().ownership().map(Ownership::stage).orElse(0L);
+            // Comparisons fill the queue, so they must have ended before an empty queue proves anything.
+            boolean hasCompared =
+                    node.settledView().filter(antiEntropy::hasComparedIn).isPresent();
+            return node.store()
+                    .read(tables -> answer(tables, ownStage, hasCompared))
+                    .thenApply(answer -> answer.write(new WireWriter()).toMessage());
+        });
+    }
+
+    private Answer answer(Store.Snapshot tables, long ownStage, boolean hasCompared) {
+        List<Kind> held = unique.held(tables);
+        return new Answer(
+                ownStage,
+                held.contains(Kind.SET_ASIDE_ROWS)
+                        || node.views().former().latest().isPresent(),
+                !held.isEmpty(),
+                !tables.chunksAfter(null, 1).isEmpty(),
+                hasCompared && tables.copiesQueued(Set.of(node.self()), 1) == 0,
+                holders);
+    }
+
+    /** Follows the views from now on. Call it once, on the loop. */
+    public void start() {
+        if (node.views().ownsData()) {
+            node.views().onChange(this::follow);
+            node.views().ownership().ifPresent(this::follow);
+        }
+    }
+
+    @Override
+    public boolean hasOnlyReplicas(NodeId member) {
+        return holders.containsKey(member);
+    }
+
+    @Override
+    public CompletableFuture<Void> askMembers() {
+        Set<NodeId> members =
+                node.views().ownership().map(Ownership::allMembers).orElse(Set.of());
+        return ask(members).thenAccept(answers -> {
+            Map<NodeId, Awaited> next = new TreeMap<>(holders);
+            answers.values()
+                    .forEach(answer -> answer.holders().forEach((member, awaited) -> {
+                        if (members.contains(member) && !answers.containsKey(member)) {
+                            next.putIfAbsent(member, awaited);
+                        }
+                    }));
+            if (remember(next)) {
+                node.views().ownership().ifPresent(this::beginRounds);
+            }
+        });
+    }
+
+    private void follow(Ownership now) {
+        if (now.stage() == stage) {
+            return;
+        }
+        long knownEpoch = lastEpoch == 0 ? now.current().epoch() : lastEpoch;
+        now.newest().members().stream()
+                .filter(member -> member.joinedEpoch() > knownEpoch)
+                .forEach(member -> newcomers.add(member.id()));
+        lastEpoch = now.newest().epoch();
+
+        Map<NodeId, Awaited> next = new TreeMap<>(holders);
+        if (hasOneReplica(now.current()) || now.current().isBridge()) {
+            now.current().owners().forEach(owner -> next.putIfAbsent(owner, Awaited.COPIES));
+        }
+        for (Set<NodeId> members : List.of(next.keySet(), newcomers)) {
+            members.retainAll(now.allMembers());
+            members.remove(node.self());
+        }
+        remember(next);
+        beginRounds(now);
+    }
+
+    static boolean hasOneReplica(View view) {
+        return Math.min(view.replication(), view.owners().size()) == 1;
+    }
+
+    /** Starts the rounds of a new stage. A round of an earlier stage stops when it sees that stageBeganNanos has changed. */
+    private void beginRounds(Ownership now) {
+        stage = now.stage();
+        stageBeganNanos = Math.max(stageBeganNanos + 1, node.loop().nanoTime());
+        round(now, stageBeganNanos);
+    }
+
+    private void round(Ownership now, long beganNanos) {
+        boolean mayEnd = now.next().isEmpty() && !hasOneReplica(now.current()) && !holders.isEmpty();
+        if (beganNanos != stageBeganNanos || (!mayEnd && newcomers.isEmpty())) {
+            return;
+        }
+        Set<NodeId> asked = new TreeSet<>(newcomers);
+        if (mayEnd) {
+            asked.addAll(holders.keySet());
+            asked.addAll(holders.containsValue(Awaited.COPIES) ? now.current().owners() : List.of());
+        }
+        node.loop().when(ask(asked), (answers, never) -> {
+            if (answers != null && beganNanos == stageBeganNanos) {
+                answers.values().removeIf(answer -> answer.stage() != now.stage());
+                learn(now.current(), answers, mayEnd);
+                long pauseNanos = (node.loop().nanoTime() - beganNanos) / PAUSES_PER_WAIT;
+                Duration pause = Duration.ofNanos(
+                        Math.max(FIRST_PAUSE.toNanos(), Math.min(LONGEST_PAUSE.toNanos(), pauseNanos)));
+                node.loop().schedule(pause, () -> round(now, beganNanos));
+            }
+        });
+    }
+
+    private void learn(View view, Map<NodeId, Answer> answers, boolean mayEnd) {
+        Map<NodeId, Awaited> next = new TreeMap<>(holders);
+        if (mayEnd) {
+            next.entrySet()
+                    .removeIf(
+                            holder -> holder.getValue() == Awaited.COPIES && isCopied(holder.getKey(), view, answers));
+        }
+        answers.forEach((member, answer) -> {
+            if (newcomers.remove(member) && answer.bringsFiles()) {
+                next.put(member, Awaited.OWN_REPORT);
+            }
+            if (!answer.hasUniqueData()) {
+                next.replace(member, Awaited.OWN_REPORT, Awaited.COPIES);
+            }
+        });
+        remember(next);
+    }
+
+    /** In a settled view with several replicas, each new chunk goes to two owners or more. */
+    private static boolean isCopied(NodeId holder, View view, Map<NodeId, Answer> answers) {
+        Answer own = answers.get(holder);
+        return (own != null && !own.hasChunks())
+                || view.owners().stream()
+                        .filter(owner -> !owner.equals(holder))
+                        .map(answers::get)
+                        .allMatch(answer -> answer != null && answer.lacksNothing());
+    }
+
+    /** A member of an older release answers with an error, which leaves everything as it is. */
+    private CompletableFuture<Map<NodeId, Answer>> ask(Collection<NodeId> members) {
+        return node.loop()
+                .onLoop(node.askEach(
+                        members,
+                        member -> node.rpc().ask(member, MessageKind.SOLE_HOLDERS.request(), TIMEOUT, Answer::read)));
+    }
+
+    /** Returns whether that is a change. */
+    private boolean remember(Map<NodeId, Awaited> next) {
+        if (next.equals(holders)) {
+            return false;
+        }
+        holders = next;
+        byte[] record = writeHolders(new WireWriter(), next).toBytes();
+        CompletableFuture<Boolean> stored = node.store().write(tables -> {
+            tables.putSetting(SETTING, record);
+            return true;
+        });
+        node.loop().when(stored, (done, failure) -> {
+            if (failure != null) {
+                log.debug("after a restart, only other members will know the sole holders: {}", failure.toString());
+            }
+        });
+        return true;
+    }
+
+    private static WireWriter writeHolders(WireWriter out, Map<NodeId, Awaited> holders) {
+        return out.list(
+                List.copyOf(holders.entrySet()),
+                (writer, holder) -> writer.node(holder.getKey()).bool(holder.getValue() == Awaited.OWN_REPORT));
+    }
+
+    private static Map<NodeId, Awaited> readHolders(WireReader in) {
+        Map<NodeId, Awaited> holders = new TreeMap<>();
+        in.list(reader -> Map.entry(reader.node(), reader.bool() ? Awaited.OWN_REPORT : Awaited.COPIES))
+                .forEach(holder -> holders.put(holder.getKey(), holder.getValue()));
+        return holders;
+    }
+
+    /** The members that this node knows to have the only replicas of something, by id. Thread-safe. */
+    List<NodeId> known() {
+        return List.copyOf(holders.keySet());
+    }
+}
