@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.inner.CurrentNotes;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Batches;
 import java.io.ByteArrayInputStream;
@@ -634,7 +635,8 @@ public interface Bucket {
                             .snapshot(key, version.get(), GetOptions.defaults().withStoredBytes())
                             .info()
                     : head(key, GetOptions.defaults());
-            return versions().replaceNotes(seen, change.apply(seen.notes()), false);
+            Notes notes = change.apply(seen.notes());
+ return version.isPresent() ? versions().replaceNotes(seen, notes, false) : CurrentNotes.replace(this, seen, notes);
         });
     }
 
@@ -645,7 +647,7 @@ public interface Bucket {
                         .snapshotAsync(key, id, GetOptions.defaults().withStoredBytes())
                         .thenApply(FileSnapshot::info))
                 .orElseGet(() -> headAsync(key, GetOptions.defaults()))
-                .thenCompose(seen -> versions().replaceNotesAsync(seen, change.apply(seen.notes()), false)));
+                .thenCompose(seen -> version.isPresent() ? versions().replaceNotesAsync(seen, change.apply(seen.notes()), false) : CurrentNotes.replaceAsync(this, seen, change.apply(seen.notes()), false)));
     }
 
     /** @deprecated Use {@link #find}, or {@link #head(String, GetOptions)}, which also fails for a missing file. */

@@ -2,7 +2,9 @@ package io.keplerfs.inner;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.ChangePage;
+import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerException;
+import io.keplerfs.Notes;
 import io.keplerfs.Waiting;
 import io.keplerfs.work.FeedQuery;
 import java.util.Optional;
@@ -42,4 +44,10 @@ public interface InnerBucket extends Bucket {
 
     /** Async twin of {@link #changePage(FeedQuery)}. Cancelling the future ends the wait of the node. */
     CompletableFuture<ChangePage> changePageAsync(FeedQuery query);
+
+    /**
+     * Replaces the notes of the version that is current at the commit, if it has the notes that were seen. So an append in between does
+     * not make it fail. It neither compares nor changes the notes that {@link CurrentNotes#withoutKey} leaves out.
+     */
+    CompletableFuture<FileInfo> replaceCurrentNotesAsync(FileInfo seen, Notes notes, boolean overridesHold);
 }

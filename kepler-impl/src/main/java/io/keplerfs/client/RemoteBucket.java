@@ -24,6 +24,7 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
+import io.keplerfs.Notes;
 import io.keplerfs.PartLayout;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PartUploads;
@@ -323,6 +324,11 @@ final class RemoteBucket extends OwnHandle implements Bucket, InnerBucket, Waiti
                 sent -> query.waits()
                         ? client.fetchHeld(() -> requests.changes(name, sent), as(FileJson.CHANGES))
                         : client.fetch(() -> requests.changes(name, sent), as(FileJson.CHANGES)));
+    }
+
+    @Override
+    public CompletableFuture<FileInfo> replaceCurrentNotesAsync(FileInfo seen, Notes notes, boolean overridesHold) {
+        return new RemoteVersions(name, requests, client).replaceCurrentNotes(seen, notes, overridesHold);
     }
 
     @Override

@@ -16,6 +16,7 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
+import io.keplerfs.Notes;
 import io.keplerfs.PartUploads;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
@@ -202,6 +203,11 @@ final class EmbeddedBucket extends OwnHandle implements Bucket, InnerBucket, Asy
                     return feed.start();
                 },
                 ChangeFeed.Poll::hold);
+    }
+
+    @Override
+    public CompletableFuture<FileInfo> replaceCurrentNotesAsync(FileInfo seen, Notes notes, boolean overridesHold) {
+        return new EmbeddedVersions(name, services, async).replaceCurrentNotes(seen, notes, overridesHold);
     }
 
     @Override

@@ -29,6 +29,7 @@ import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.VersionLister;
+import io.keplerfs.inner.CurrentNotes;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.text.Escapes;
 import io.keplerfs.values.VersionId;
@@ -129,6 +130,11 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
     @Override
     public CompletableFuture<FileInfo> replaceNotesAsync(FileInfo seen, Notes notes, boolean overrideHold) {
         return replaceNotes(seen, notes, overrideHold, false);
+    }
+
+    CompletableFuture<FileInfo> replaceCurrentNotes(FileInfo seen, Notes notes, boolean overridesHold) {
+        FileChange.NotesEdit edit = present -> ifUnchanged(present, CurrentNotes.withKeyOf(present, seen.notes()), CurrentNotes.withKeyOf(present, notes));
+        return change(seen.key(), notes, new FileChange.NewNotes(Optional.empty(), edit, overridesHold, false), changed -> changed);
     }
 
     /** Stores the same data key under another wrapping key. */

@@ -11,6 +11,7 @@ import io.keplerfs.BucketSettings;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Hold;
 import io.keplerfs.Notes;
+import io.keplerfs.inner.CurrentNotes;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.format.DateTimeFormatterBuilder;
@@ -97,6 +98,11 @@ public final class NotesJson {
     /** The ETag of the notes of this version. It is a hash, so that a client can name what it has seen without sending it back. */
     public static String etag(FileInfo file) {
         return hash(file.version() + " " + of(file.notes()));
+    }
+
+    /** The ETag of notes that later versions may have too. */
+    public static String etagOfAnyVersion(FileInfo file) {
+        return hash(of(CurrentNotes.withoutKey(file.notes())).toString());
     }
 
     /** The ETag of the settings of this bucket. A bucket that was created anew has another one. */

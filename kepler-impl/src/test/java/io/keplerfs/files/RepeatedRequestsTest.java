@@ -3,6 +3,7 @@ package io.keplerfs.files;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.Bucket;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
@@ -12,8 +13,11 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.PushedStream;
+import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.sim.SimNetwork.Courier;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -345,6 +349,87 @@ class RepeatedRequestsTest {
 
         assertDoneOrInDoubt(cluster.putLater(node, KEY, "start;".getBytes(UTF_8), options));
         assertThat(content()).isEqualTo("start;" + ".".repeat(between));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ONE, 1", "FIVE, 1", "FIVE, 3"})
+    void aRepeatedPutLeavesALaterOneAlthoughAnOwnerHasMissedBoth(FormatLevel level, int node) {
+        cluster = new VirtualCluster(3, level);
+        NodeId third = cluster.node(3).id();
+        put("start;");
+        content();
+        cluster.network.courier((from, to, kind) -> to.equals(third) ? Courier.LOST : 0);
+        PutOptions options = firstAttempt();
+        cluster.await(cluster.putLater(1, KEY, "first;".getBytes(UTF_8), options));
+        put("later;");
+        cluster.pass(Duration.ofMillis(5));
+        cluster.network.courier((from, to, kind) -> 0);
+
+        assertDoneOrInDoubt(cluster.putLater(node, KEY, "first;".getBytes(UTF_8), options));
+
+        assertThat(content()).isEqualTo("later;");
+    }
+
+    @Test
+    void aPutThatSharesItsTurnWithARepetitionIsStored() {
+        PutOptions options = firstAttempt();
+        cluster.await(cluster.putLater(1, KEY, "first;".getBytes(UTF_8), options));
+        Bucket bucket = cluster.node(1).bucket();
+        PutOptions next = firstAttempt();
+        bucket.putAsync(KEY, new byte[1], firstAttempt().withIfAbsent());
+        CompletableFuture<FileInfo> later = bucket.putAsync(KEY, "later;".getBytes(UTF_8), next);
+        assertDoneOrInDoubt(bucket.putAsync(KEY, "first;".getBytes(UTF_8), options));
+
+        cluster.await(later);
+
+        assertThat(content()).isEqualTo("later;");
+    }
+
+    @Test
+    void silentOwnersDoNotMakeARepetitionNew() {
+        NodeId third = cluster.node(3).id();
+        put("start;");
+        cluster.network.courier((from, to, kind) -> to.equals(third) ? Courier.LOST : 0);
+        PutOptions options = firstAttempt();
+        cluster.await(append(1, "paid;", options));
+        appendOthers(20);
+        cluster.network.courier((from, to, kind) -> kind == MessageKind.RECALL ? Courier.LOST : 0);
+
+        RegisterKey register = cluster.await(cluster.node(3).cluster.services().buckets.registerOf(VirtualCluster.BUCKET, KEY, Duration.ofSeconds(1)));
+        assertThat(cluster.await(cluster.node(3).parts.registers().recall(register, options.version().orElseThrow(), Duration.ofSeconds(10))))
+                .isEqualTo(Registers.Recollection.REMEMBERED);
+        assertDoneOrInDoubt(append(3, "paid;", options));
+
+        assertThat(content()).isEqualTo("start;paid;" + ".".repeat(20));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aRepeatedDeleteTellsWhatTheFirstHasFound(boolean exists) {
+        if (exists) {
+            put("start;");
+        }
+        VersionId id = newId();
+        DeleteOptions first = DeleteOptions.defaults().withVersion(id);
+
+        for (DeleteOptions options : List.of(first, first, DeleteOptions.defaults().retryOf(id))) {
+            assertThat(cluster.await(cluster.node(1).bucket().deleteAsync(KEY, options))).isEqualTo(exists);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 0", "false, 0", "true, 1", "false, 1"})
+    void aRepeatedCopySucceedsAlthoughItsSourceIsGone(boolean isRetry, int between) {
+        List<Piece> source = List.of(Piece.of(cluster.put(1, "source", "a;".getBytes(UTF_8))));
+        PutOptions options = firstAttempt();
+        VersionId id = cluster.await(cluster.node(1).bucket().joinAsync(KEY, source, options)).version();
+        cluster.delete(1, "source");
+        appendOthers(between);
+
+        FileInfo again = cluster.await(cluster.node(2).bucket().joinAsync(KEY, source, isRetry ? options.retryOf(id) : options));
+
+        assertThat(again.version()).isEqualTo(id);
+        assertThat(content()).isEqualTo("a;" + ".".repeat(between));
     }
 
     @Test

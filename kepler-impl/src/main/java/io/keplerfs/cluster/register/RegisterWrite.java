@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An attempt is a prepare round and an accept round under one new ballot and with the owners of one stage, because a
  * promise of one stage says nothing about the owners of another. The first attempt can skip the prepare round if the
- * write is unconditional, or if a majority promised its ballot together with this node's last change of the key
+ * write is unconditional and no client has chosen its id, or if a majority promised its ballot together with this node's last change of the key
  * ({@link PromiseCache}). After a failed attempt the write pauses and tries again, until the deadline.
  *
  * <p>The field {@link #sent} outlives an attempt. While an owner may have accepted the write, every attempt first asks
@@ -149,7 +149,7 @@ final class RegisterWrite {
             retryLater("the clock of this node waits for its store");
         } else if (!task.window().contains(ballot.get())) {
             fail(task.window().describe(ballot.get()));
-        } else if (firstAttempt && !task.needsCurrent() && isNew(ballot.get())) {
+        } else if (firstAttempt && !mayFoolAnOwner(ownerSets) && !task.needsCurrent() && isNew(ballot.get())) {
             acceptWithoutPrepare(ownerSets, ballot.get());
         } else {
             prepare(ownerSets, ballot.get());
@@ -162,6 +162,15 @@ final class RegisterWrite {
      */
     private boolean isNew(Ballot ballot) {
         return isYoungerThan(Registers.NEW, ballot);
+    }
+
+    /**
+     * Whether the write may have happened without one of the owners. That owner would accept it again, and the next reader would take it
+     * for the newest value. So a majority must have promised first. The earlier writes of a task never become the value.
+     */
+    private boolean mayFoolAnOwner(OwnerSets ownerSets) {
+        return task.change().mayBeRepeated()
+                && ownerSets.owners().stream().anyMatch(one -> ownerSets.isMajority(owner -> !owner.equals(one)));
     }
 
     private boolean isYoungerThan(Duration age, Ballot ballot) {
@@ -282,7 +291,7 @@ final class RegisterWrite {
         });
         Prepare request = new Prepare(ownerSets.stage(), task.key(), ballot, task.write());
         boolean mayHurry =
-                attempts == 0 && !mayHaveBeenAccepted() && task.change().isLikelyToWrite() && isNew(ballot);
+                attempts == 0 && !mayHaveBeenAccepted() && (unconditional || task.change().isLikelyToWrite()) && isNew(ballot);
         if (mayHurry && hasLevelTwo() && OwnPromise.isEnough(acceptors, ownerSets)) {
             ownPromise = new OwnPromise(acceptors, ownerSets, request, task.deadline());
             ownPromise.prepare(round, promise -> acceptOnOwnPromise(ownerSets, ballot, promise));
@@ -338,6 +347,12 @@ final class RegisterWrite {
         AtMostOnce.Step step = rules().judge(promises, current, ballot, isNew(ballot), level());
         fate = step.fate();
         findings = step.findings();
+        if (!task.earlier().isEmpty() && (findings.repeated() || wasCommittedElsewhere(current))) {
+            // The fate of that request says nothing about the writes that share this turn. Each goes again by itself.
+            String reason = task.describe() + ": a repetition of this write has arrived before it";
+            result.complete(sends == 0 ? new ChangeResult.Refused(reason, current) : new ChangeResult.Indeterminate(reason));
+            return;
+        }
         switch (step.verdict()) {
             case NEW -> decide(round, ballot, current, promises.agree());
             case REPEATED -> retryNow("a repetition of this write has arrived before it");
@@ -346,6 +361,11 @@ final class RegisterWrite {
             case NOT_YET -> decide(round, ballot, current, false);
             case OVER -> beginAnew(round, ballot, current);
         }
+    }
+
+    private boolean wasCommittedElsewhere(RegisterValue current) {
+        return Stream.concat(Stream.of(current.asPastWrite()), current.ancestors().stream())
+                .anyMatch(past -> past.id().equals(task.write()) && !bases.containsKey(past.time()));
     }
 
     private void confirmEarlierAttempt(Round round, Ballot ballot, RegisterValue current) {

@@ -18,14 +18,14 @@ import java.util.function.Predicate;
 /**
  * Asks the owners of a register whether a write may have happened. It has not if a majority is sure that it has never accepted the write.
  * Without such a majority, one owner that remembers the write is enough for a doubt, but owners that have forgotten must be a majority. An
- * owner of an older release does not answer, and counts for neither side. Confined to the loop.
+ * owner that is silent, or of an older release, counts for neither side. If no majority answers, the result is empty. Confined to the loop.
  */
 final class WriteRecall {
     private final AcceptorClient acceptors;
     private final RegisterKey key;
     private final VersionId write;
     private final long deadline;
-    private final CompletableFuture<Recollection> result = new CompletableFuture<>();
+    private final CompletableFuture<Optional<Recollection>> result = new CompletableFuture<>();
     private int pauses;
 
     WriteRecall(AcceptorClient acceptors, RegisterKey key, VersionId write, long deadline) {
@@ -35,7 +35,7 @@ final class WriteRecall {
         this.deadline = deadline;
     }
 
-    CompletableFuture<Recollection> start() {
+    CompletableFuture<Optional<Recollection>> start() {
         ask();
         return result;
     }
@@ -52,7 +52,7 @@ final class WriteRecall {
             acceptors.ask(owner, request, deadline, (answer, failure) -> {
                 answers.put(owner, Optional.ofNullable(answer));
                 if (owners.isMajority(told(answers, recalled -> !recalled.mayHaveAccepted()))) {
-                    result.complete(Recollection.NONE);
+                    result.complete(Optional.of(Recollection.NONE));
                 } else if (answers.size() == owners.owners().size()) {
                     concludeWithoutMajority(owners, answers);
                 }
@@ -66,11 +66,10 @@ final class WriteRecall {
                 .anyMatch(one -> one instanceof Stale || one instanceof Behind)) {
             askLater();
         } else if (owners.owners().stream().anyMatch(told(answers, Recalled::remembers))) {
-            result.complete(Recollection.REMEMBERED);
+            result.complete(Optional.of(Recollection.REMEMBERED));
         } else if (owners.isMajorityOfAny(told(answers, Recalled::mayHaveAccepted))) {
-            result.complete(Recollection.FORGOTTEN);
-        } else {
-            result.complete(Recollection.NONE);
+            result.complete(Optional.of(Recollection.FORGOTTEN));
+        } else { result.complete(Optional.of(Recollection.NONE).filter(none -> owners.isMajority(told(answers, any -> true))));
         }
     }
 

@@ -122,7 +122,10 @@ final class HistoryCommit implements ChangeFunction {
     }
 
     @Override
-    public boolean namesItsBase() {
+    public boolean mayBeRepeated() { return edit.mayBeRepeated(); }
+
+ @Override
+ public boolean namesItsBase() {
         return edit.namesItsBase();
     }
 

@@ -60,6 +60,11 @@ public interface HistoryEdit {
         return false;
     }
 
+    /** See {@link io.keplerfs.cluster.register.value.ChangeFunction#mayBeRepeated}. */
+    default boolean mayBeRepeated() {
+        return false;
+    }
+
     /** Whether the edit expects older versions, which stay as they are. A wrong answer costs only time. */
     default boolean keepsOlderVersions() {
         return true;

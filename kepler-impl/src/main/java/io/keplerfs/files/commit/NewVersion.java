@@ -80,7 +80,10 @@ final class NewVersion implements HistoryEdit {
     }
 
     @Override
-    public boolean namesItsBase() {
+    public boolean mayBeRepeated() { return request.mayBeRepeated(); }
+
+ @Override
+ public boolean namesItsBase() {
         return condition.ifMatch().filter(etag -> !etag.equals("*")).isPresent();
     }
 

@@ -27,8 +27,8 @@ final class RepetitionCheck {
 
     private boolean doubtsForgottenWrites;
 
-    /** The time of the newest value of the file that is known not to have the append. */
-    private long checkedUpTo;
+    /** The newest value of the file that is known not to have the append. */
+    private RegisterValue.PastWrite checked = RegisterValue.NONE.asPastWrite();
 
     /** @param waited how long ago the request has arrived */
     RepetitionCheck(NodeContext node, Optional<VersionId> id, Duration waited) {
@@ -51,8 +51,8 @@ final class RepetitionCheck {
         if (current.names(write) || seen.contains(write)) {
             return completedFuture(true);
         }
-        boolean isRuledOut = current.namesAllSince(checkedUpTo + 1)
-                || seen.rulesOutSince(write, checkedUpTo + 1, current)
+        boolean isRuledOut = current.names(checked.id())
+                || (seen.contains(checked.id()) && seen.rulesOutSince(write, checked.time() + 1, current))
                 || seen.rulesOut(
                         write,
                         current.asProofAt(node.views().level()),
@@ -72,7 +72,7 @@ final class RepetitionCheck {
 
     /** Notes that the append is not among the writes that have led to this value. */
     void notIn(RegisterValue value) {
-        checkedUpTo = value.time();
+        checked = value.asPastWrite();
         doubtsForgottenWrites = false;
     }
 }

@@ -83,8 +83,7 @@ final class Call {
     /** Whether one of its requests has failed, so that a move may have left its last step to others. */
     boolean isTroubled;
 
-    /** Whether a proxy has repeated a put or a copy of it that has no condition. */
-    boolean repeatsPlainPut;
+    
     /** Whether it has sent a write to its node. */
     boolean hasWritten;
 

@@ -76,7 +76,6 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
     private boolean wasInterrupted;
     private boolean hasWritten;
     private boolean hasFailed;
-    private boolean hasRepeatedPlainWrite;
     private boolean failsOver;
     private String story = "";
 
@@ -101,7 +100,6 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         requestsBeforeTrouble = world.oneIn(2) ? 0 : world.random.nextInt(6);
         hasWritten = false;
         hasFailed = false;
-        hasRepeatedPlainWrite = false;
         failsOver = false;
         story = "";
         if (trouble == Trouble.INTERRUPT && requestsBeforeTrouble == 0) {
@@ -133,11 +131,6 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
     /** Whether a request of the present call has had no clear answer. */
     boolean hasFailed() {
         return hasFailed;
-    }
-
-    /** Whether a write of the present call that has no condition was sent twice. */
-    boolean hasRepeatedPlainWrite() {
-        return hasRepeatedPlainWrite;
     }
 
     /** What has happened to the requests of the present call. */
@@ -230,7 +223,6 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
             return first;
         }
         world.count("repeated request");
-        hasRepeatedPlainWrite |= isPlain;
         LongSupplier calls = callsSince;
         if (!isAtOnce && world.oneIn(2)) {
             story += " (" + method.getName() + " is repeated late)";
@@ -248,21 +240,9 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         }
         CompletableFuture<?> answer = first.isCompletedExceptionally() ? second : first;
         CompletableFuture<?> repeated = answer == first ? second : first;
-        if (!answer.isCompletedExceptionally() && deniesEffect(method, answer, repeated)) {
-            KnownFault.REPETITION_DENIES_EFFECT.met(
-                    world, "a repeated request denies what it has done: " + method.getName() + " of " + arguments[0]);
-            return answer;
-        }
-        return repeated;
-    }
-
-    private boolean deniesEffect(Method method, CompletableFuture<?> answer, CompletableFuture<?> repeated) {
-        Throwable failure = failureOf(repeated);
-        return method.getName().equals("joinAsync")
-                ? failure instanceof NotFoundException
-                : failure == null
-                        && answer.join().equals(true)
-                        && repeated.join().equals(false);
+        // The guarantees let a repeated delete find a missing file, and one of two simultaneous copies miss its source.
+        boolean foundNoFile = !answer.isCompletedExceptionally() && Boolean.FALSE.equals(answer.join());
+        return foundNoFile || (isAtOnce && failureOf(repeated) instanceof NotFoundException) ? answer : repeated;
     }
 
     private CompletableFuture<?> repeat(String bucket, Method method, Object[] arguments, LongSupplier calls) {

@@ -124,9 +124,6 @@ final class FileModel {
     }
 
     private void addKnownFaults(Call call) {
-        if (call.repeatsPlainPut && !call.transfers && allowed.contains(KnownFault.REPEATED_PUT_HAPPENS_AGAIN)) {
-            add(call, false, state -> after(call, state));
-        }
         if (call.removesNewest
                 && pair.hasWrappedPaths
                 && allowed.contains(KnownFault.WRAPPED_CLAIM_STAYS)
@@ -222,14 +219,10 @@ final class FileModel {
             return null;
         }
         int mark = !seen.exists() ? 0 : Objects.requireNonNullElse(seen.mark(), file.mark);
-        if (mark != file.mark && file.mark != UNKNOWN && !isMissedNote(mark) && !isMissedNote(file.mark)) {
+        if (mark != file.mark && file.mark != UNKNOWN ) {
             return null;
         }
         return state.with(call.file, new File(seen.records(), false, file.maker, mark, file.token));
-    }
-
-    private boolean isMissedNote(int mark) {
-        return mark > 0 && allowed.contains(KnownFault.NOTES_MISS_CURRENT_VERSION) && isRaced(callOf(mark));
     }
 
     /** Whether the file can be what somebody has seen. */

@@ -46,8 +46,6 @@ final class Inspection {
     /** The faults that {@link FileModel} can allow. */
     private static final List<KnownFault> OF_MODEL = List.of(
             KnownFault.APPEND_IGNORES_CLAIM,
-            KnownFault.NOTES_MISS_CURRENT_VERSION,
-            KnownFault.REPEATED_PUT_HAPPENS_AGAIN,
             KnownFault.WRAPPED_CLAIM_STAYS);
 
     /** A busy log has hundreds of versions, so only the bytes of some of its appends are read. */

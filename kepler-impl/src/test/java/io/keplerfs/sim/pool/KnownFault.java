@@ -11,12 +11,6 @@ enum KnownFault {
     APPEND_IGNORES_CLAIM,
     /** A slow caller's change that must win a race by etag never ends beside a restless appender. The appender rests for it. */
     STARVED_BY_APPENDS,
-    /** A change of notes succeeds, but the version that another writer makes at the same time lacks it. */
-    NOTES_MISS_CURRENT_VERSION,
-    /** The second arrival of a delete says that the file was missing, and that of a copy that its source is gone. The first answer counts. */
-    REPETITION_DENIES_EFFECT,
-    /** An unconditional put that is repeated within a second replaces later writes, if one owner has missed its first arrival. */
-    REPEATED_PUT_HAPPENS_AGAIN,
     /** The source of a move through a wrapper keeps its claim when its delete marker is removed, so the next access deletes it again. */
     WRAPPED_CLAIM_STAYS,
     /** The markers and reservations that a file system has written by itself count as files, and block the delete of the bucket. */

@@ -22,6 +22,11 @@ public interface ChangeFunction {
         return true;
     }
 
+    /** Whether another request with the same id may have been committed, although this one claims to be the first attempt. */
+    default boolean mayBeRepeated() {
+        return false;
+    }
+
     /** Whether the change writes on nearly any value. An owner then saves a round trip if it does, and loses some time if not. */
     default boolean isLikelyToWrite() {
         return false;

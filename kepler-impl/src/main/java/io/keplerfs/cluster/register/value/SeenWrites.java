@@ -19,7 +19,8 @@ public final class SeenWrites {
     /** The oldest comes first. */
     private final Map<VersionId, PastWrite> writes = new LinkedHashMap<>();
 
-    private long newestTime;
+    private VersionId newest = VersionId.NONE;
+ private long newestTime;
 
     /** A write of this time or before may be missing. */
     private long missingUpTo;
@@ -29,13 +30,15 @@ public final class SeenWrites {
             return;
         }
         List<PastWrite> ancestors = Lists.reverse(value.ancestors());
-        if (!value.namesAllSince(newestTime + 1)) {
+        // Times do not prove that a value continues the line. A forced view or a merge can bring another one.
+ if (!value.names(newest)) {
             long oldest = ancestors.isEmpty() ? value.time() : ancestors.get(0).time();
-            missingUpTo = Math.max(missingUpTo, Math.max(oldest, value.forgottenUpTo()));
+            missingUpTo = Math.max(missingUpTo, Math.max(Math.max(oldest, newestTime + 1), value.forgottenUpTo()));
         }
         ancestors.forEach(write -> writes.putIfAbsent(write.id(), write));
         writes.putIfAbsent(value.id(), value.asPastWrite());
-        newestTime = value.time();
+        newest = value.id();
+ newestTime = value.time();
         for (Iterator<PastWrite> oldest = writes.values().iterator(); writes.size() > MOST_WRITES; oldest.remove()) {
             missingUpTo = Math.max(missingUpTo, oldest.next().latestTime());
         }

@@ -18,6 +18,7 @@ import io.keplerfs.gateway.http.call.QueryParameters;
 import io.keplerfs.gateway.http.call.RequestTarget;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.gateway.web.message.Reply;
+import io.keplerfs.inner.CurrentNotes;
 import io.keplerfs.json.NotesJson;
 import io.keplerfs.text.EntityTag;
 import io.keplerfs.text.Words;
@@ -26,6 +27,7 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /** Lists and removes versions, and serves their notes. Thread-safe, and never blocks. */
 record VersionRoutes(Admission admission) {
@@ -97,20 +99,22 @@ record VersionRoutes(Admission admission) {
 
     void replaceNotes(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
         admission.require(exchange, Right.READ, target.bucket(), target.key());
-        target.query().allowOnly("version", OVERRIDE_HOLD);
+        target.query().allowOnly("version", "current", OVERRIDE_HOLD);
+        boolean ofCurrent = target.query().value("current", false, Words::truth) && version(target.query()).isEmpty();
+        Function<FileInfo, String> etag = ofCurrent ? NotesJson::etagOfAnyVersion : NotesJson::etag;
         boolean overridesHold = overridesHold(exchange);
         NoteRights rights = new NoteRights(exchange.caller, target.bucket());
         Notes notes = rights.notes(body);
         String seen = OptionsParser.requiredIfMatch(exchange.headers());
         exchange.then(versions(exchange, target).findAsync(target.key(), version(target.query())), found -> {
             FileInfo present = found.map(FileVersion::file)
-                    .filter(file -> NotesJson.etag(NoteRights.shown(exchange.caller, file))
+                    .filter(file -> etag.apply(NoteRights.shown(exchange.caller, file))
                             .equals(seen))
                     .orElseThrow(() -> new PreconditionFailedException("this version of " + target.bucket() + "/"
                             + target.key() + " has other notes by now, or is gone"));
             Notes allowed = rights.checkChange(present.notes(), notes);
             exchange.then(
-                    versions(exchange, target).replaceNotesAsync(present, allowed, overridesHold),
+                    ofCurrent ? CurrentNotes.replaceAsync(exchange.cluster().bucket(target.bucket()), present, CurrentNotes.withKeyOf(present, allowed), overridesHold) : versions(exchange, target).replaceNotesAsync(present, allowed, overridesHold),
                     file -> exchange.answer(withEtag(exchange, exchange.describe(HttpResponseStatus.OK, file), file)));
         });
     }

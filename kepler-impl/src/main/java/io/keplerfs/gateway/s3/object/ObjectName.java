@@ -21,6 +21,7 @@ import io.keplerfs.gateway.s3.protocol.Failures;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.gateway.web.message.Reply;
+import io.keplerfs.inner.CurrentNotes;
 import io.keplerfs.text.HttpDate;
 import io.keplerfs.values.VersionId;
 import java.util.Optional;
@@ -91,7 +92,8 @@ public record ObjectName(Call call, BucketInfo bucket, String key, Optional<Stri
                 1,
                 () -> head(permissions)
                         .thenCompose(
-                                seen -> versions.replaceNotesAsync(seen, change.apply(seen.notes()), overridesHold)));
+                                seen -> versionId.isPresent() ? versions.replaceNotesAsync(seen, change.apply(seen.notes()), overridesHold) : CurrentNotes.replaceAsync(files(), seen, change.apply(seen.notes()), overridesHold)
+ .exceptionallyCompose(Failures.on(NotFoundException.class, deleted -> failedFuture(missing())))));
     }
 
     private static CompletableFuture<FileInfo> repeat(int number, Supplier<CompletableFuture<FileInfo>> attempt) {

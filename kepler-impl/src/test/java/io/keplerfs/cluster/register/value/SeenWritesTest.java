@@ -58,6 +58,20 @@ class SeenWritesTest {
     }
 
     @Test
+    void aValueOfAnotherLineIsAGap() {
+        readAfter(10);
+        readAfter(10);
+        RegisterValue other = RegisterValue.NONE;
+        for (int millis = 1; millis <= 25; millis++) {
+            other = other.successor(VersionId.notBefore(millis, 3), HybridClock.stamp(millis), new ChangeFunction.Write(new byte[0], false));
+        }
+
+        seen.add(other);
+
+        assertThat(seen.rulesOut(VersionId.notBefore(5, 3), other, 25)).isFalse();
+    }
+
+    @Test
     void theOldestWritesAreDropped() {
         while (writes < 1100) {
             readAfter(10);

@@ -1,0 +1,109 @@
+package io.keplerfs.inner;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.FileInfo;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
+import io.keplerfs.Notes;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.Waiting;
+import io.keplerfs.text.AttributeNotes;
+import io.keplerfs.text.S3Notes;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** Changes the notes of the current version of a file, whichever that is when the change happens. */
+public final class CurrentNotes {
+    private CurrentNotes() {}
+
+    /** Leaves out the notes that tell how the content is stored. Each append to an encrypted file changes them. */
+    public static Notes withoutKey(Notes notes) {
+        return notes.without(S3Notes.ENCRYPTION).without(S3Notes.MULTIPART);
+    }
+
+    /** Takes those notes from a version. */
+    public static Notes withKeyOf(FileInfo version, Notes notes) {
+        Map<String, String> pairs = new HashMap<>(version.notes().pairs());
+        pairs.keySet().retainAll(List.of(S3Notes.ENCRYPTION, S3Notes.MULTIPART));
+        pairs.putAll(withoutKey(notes).pairs());
+        return new Notes(notes.tag(), pairs, notes.hold());
+    }
+
+    /**
+     * Makes one attempt with any bucket. An application's bucket and an old node need a version, which may no longer be current.
+     *
+     * @param seen the version that was current when the caller read its notes
+     * @throws PreconditionFailedException if the caller must read the notes again
+     */
+    public static FileInfo replace(Bucket bucket, FileInfo seen, Notes notes) throws KeplerException {
+        Optional<InnerBucket> inner = innerFor(bucket, seen, notes);
+        if (inner.isPresent()) {
+            try {
+ return Waiting.forResult(Waiting.withoutCallbackExecutor(inner.get()).replaceCurrentNotesAsync(seen, notes, false));
+ } catch (InvalidRequestException perhapsByOldNode) {
+ // Invalid notes are refused again below.
+ }
+        }
+        FileInfo changed = bucket.versions().replaceNotes(seen, notes, false);
+        Optional<FileInfo> current;
+        try {
+            current = seen.versioned() ? bucket.find(seen.key()) : Optional.empty();
+        } catch (UnavailableException failure) {
+            throw unchecked(seen, failure);
+        }
+        if (current.isPresent() && hasMissed(current.get(), seen, notes)) {
+            throw replaced(seen);
+        }
+        return changed;
+    }
+
+    /** Async twin of {@link #replace}. */
+    public static CompletableFuture<FileInfo> replaceAsync(Bucket bucket, FileInfo seen, Notes notes, boolean overridesHold) {
+        Supplier<CompletableFuture<FileInfo>> byVersion = () -> replaceAndCheck(bucket, seen, notes, overridesHold);
+        return innerFor(bucket, seen, notes)
+                .map(inner -> OldReleases.orElse(inner.replaceCurrentNotesAsync(seen, notes, overridesHold), InvalidRequestException.class::isInstance, byVersion))
+                .orElseGet(byVersion);
+    }
+
+    private static CompletableFuture<FileInfo> replaceAndCheck(Bucket bucket, FileInfo seen, Notes notes, boolean overridesHold) {
+        CompletableFuture<FileInfo> changed = bucket.versions().replaceNotesAsync(seen, notes, overridesHold);
+        return !seen.versioned() ? changed : changed.thenCompose(done -> bucket.findAsync(seen.key())
+                .exceptionallyCompose(failure -> failedFuture(unchecked(seen, failure)))
+                .thenCompose(current -> current.isPresent() && hasMissed(current.get(), seen, notes) ? failedFuture(replaced(seen)) : changed));
+    }
+
+    /** A change of the notes about the stored content can only mean the version that was seen. */
+    private static Optional<InnerBucket> innerFor(Bucket bucket, FileInfo seen, Notes notes) {
+        return InnerBucket.of(bucket).filter(any -> withKeyOf(seen, notes).equals(notes));
+    }
+
+    /** Whether a later version still has the old value of each pair that has changed. No version inherits a tag or a hold. */
+    private static boolean hasMissed(FileInfo current, FileInfo seen, Notes notes) {
+        Map<String, String> old = seen.notes().pairs();
+        List<String> changed = Stream.concat(old.keySet().stream(), notes.pairs().keySet().stream())
+                .filter(name -> AttributeNotes.outlivesChange(name) && !Objects.equals(old.get(name), notes.pairs().get(name)))
+                .toList();
+        return !current.version().equals(seen.version())
+                && !changed.isEmpty()
+                && changed.stream().allMatch(name -> Objects.equals(old.get(name), current.notes().pairs().get(name)));
+    }
+
+    private static PreconditionFailedException replaced(FileInfo seen) {
+        return new PreconditionFailedException("version " + seen.version() + " is no longer the current one");
+    }
+
+    private static IndeterminateException unchecked(FileInfo seen, Throwable failure) {
+        return new IndeterminateException("version " + seen.version()
+                + " has the new notes, but may no longer be the current one. Read the notes of the file", seen.version(), failure);
+    }
+}

@@ -1,0 +1,89 @@
+package io.keplerfs.files;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileInfo;
+import io.keplerfs.GetOptions;
+import io.keplerfs.Notes;
+import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.AsyncAppends;
+import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.nio.protocol.MoveClaim;
+import java.io.ByteArrayInputStream;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Changes one file while appends or a move act on it. */
+class BusyFileTest {
+    private static final String KEY = "log";
+
+    private final VirtualCluster cluster = new VirtualCluster(3, FormatLevel.NEWEST);
+    private boolean rests;
+
+    private Bucket bucket(int node) {
+        return cluster.node(node).bucket();
+    }
+
+    private CompletableFuture<FileInfo> append(String key, String text) {
+        return ((AsyncAppends) bucket(1)).appendAsync(key, new ByteArrayInputStream(text.getBytes(UTF_8)), PutOptions.defaults(), AsyncAppends.Guard.OPEN);
+    }
+
+    private CompletableFuture<FileInfo> appendWithoutRest() {
+        return append(KEY, ".").thenCompose(last -> rests ? completedFuture(last) : appendWithoutRest());
+    }
+
+    private String content(String key) {
+        return new String(cluster.get(3, key), UTF_8);
+    }
+
+    private FileInfo head() {
+        return cluster.await(bucket(3).headAsync(KEY, GetOptions.defaults()));
+    }
+
+    private void setVersioning(BucketSettings.Versioning versioning) {
+        cluster.await(cluster.node(1).cluster.changeBucketAsync(VirtualCluster.BUCKET, settings -> settings.withVersioning(versioning)));
+    }
+
+    private static Notes counted(Notes notes) {
+        return notes.with("count", notes.pairs().getOrDefault("count", "") + "I");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"OFF, 1", "OFF, 2", "ON, 1", "ON, 2"})
+    void notesAndADeleteReachTheCurrentVersionBesideARestlessAppender(BucketSettings.Versioning versioning, int node) {
+        setVersioning(versioning);
+        cluster.await(append(KEY, "start;"));
+        cluster.nodes.forEach(each -> cluster.network.slow(each.id(), each == cluster.node(2) ? 8 : 2));
+        CompletableFuture<FileInfo> appender = appendWithoutRest();
+
+        for (int change = 0; change < 4; change++) {
+            cluster.await(bucket(node).annotateAsync(KEY, Optional.empty(), BusyFileTest::counted));
+        }
+        assertThat(head().notes().pairs()).containsEntry("count", "IIII");
+        assertThat(cluster.await(bucket(node).deleteAsync(KEY, DeleteOptions.defaults()))).isTrue();
+
+        rests = true;
+        cluster.await(appender);
+        cluster.await(append(KEY, "."));
+        assertThat(content(KEY)).matches("\\.+");
+    }
+
+    @Test
+    void aPatchKeepsTheNotesThatWereSetAfterItsRead() {
+        FileInfo read = cluster.put(1, KEY, "start;".getBytes(UTF_8));
+        cluster.await(bucket(2).annotateAsync(KEY, Optional.empty(), BusyFileTest::counted));
+
+        PutOptions patch = MoveClaim.ifUnchanged(PutOptions.defaults().withInheritance(), read);
+        cluster.await(cluster.putLater(1, KEY, "START;".getBytes(UTF_8), patch));
+
+        assertThat(head().notes().pairs()).containsEntry("count", "I");
+    }
+}
