@@ -636,7 +636,9 @@ public interface Bucket {
                             .info()
                     : head(key, GetOptions.defaults());
             Notes notes = change.apply(seen.notes());
- return version.isPresent() ? versions().replaceNotes(seen, notes, false) : CurrentNotes.replace(this, seen, notes);
+            return version.isPresent()
+                    ? versions().replaceNotes(seen, notes, false)
+                    : CurrentNotes.replace(this, seen, notes);
         });
     }
 
@@ -647,7 +649,9 @@ public interface Bucket {
                         .snapshotAsync(key, id, GetOptions.defaults().withStoredBytes())
                         .thenApply(FileSnapshot::info))
                 .orElseGet(() -> headAsync(key, GetOptions.defaults()))
-                .thenCompose(seen -> version.isPresent() ? versions().replaceNotesAsync(seen, change.apply(seen.notes()), false) : CurrentNotes.replaceAsync(this, seen, change.apply(seen.notes()), false)));
+                .thenCompose(seen -> version.isPresent()
+                        ? versions().replaceNotesAsync(seen, change.apply(seen.notes()), false)
+                        : CurrentNotes.replaceAsync(this, seen, change.apply(seen.notes()), false)));
     }
 
     /** @deprecated Use {@link #find}, or {@link #head(String, GetOptions)}, which also fails for a missing file. */

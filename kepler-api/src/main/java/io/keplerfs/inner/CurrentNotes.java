@@ -49,10 +49,11 @@ public final class CurrentNotes {
         Optional<InnerBucket> inner = innerFor(bucket, seen, notes);
         if (inner.isPresent()) {
             try {
- return Waiting.forResult(Waiting.withoutCallbackExecutor(inner.get()).replaceCurrentNotesAsync(seen, notes, false));
- } catch (InvalidRequestException perhapsByOldNode) {
- // Invalid notes are refused again below.
- }
+                return Waiting.forResult(
+                        Waiting.withoutCallbackExecutor(inner.get()).replaceCurrentNotesAsync(seen, notes, false));
+            } catch (InvalidRequestException perhapsByOldNode) {
+                // Invalid notes are refused again below.
+            }
         }
         FileInfo changed = bucket.versions().replaceNotes(seen, notes, false);
         Optional<FileInfo> current;
@@ -68,18 +69,27 @@ public final class CurrentNotes {
     }
 
     /** Async twin of {@link #replace}. */
-    public static CompletableFuture<FileInfo> replaceAsync(Bucket bucket, FileInfo seen, Notes notes, boolean overridesHold) {
+    public static CompletableFuture<FileInfo> replaceAsync(
+            Bucket bucket, FileInfo seen, Notes notes, boolean overridesHold) {
         Supplier<CompletableFuture<FileInfo>> byVersion = () -> replaceAndCheck(bucket, seen, notes, overridesHold);
         return innerFor(bucket, seen, notes)
-                .map(inner -> OldReleases.orElse(inner.replaceCurrentNotesAsync(seen, notes, overridesHold), InvalidRequestException.class::isInstance, byVersion))
+                .map(inner -> OldReleases.orElse(
+                        inner.replaceCurrentNotesAsync(seen, notes, overridesHold),
+                        InvalidRequestException.class::isInstance,
+                        byVersion))
                 .orElseGet(byVersion);
     }
 
-    private static CompletableFuture<FileInfo> replaceAndCheck(Bucket bucket, FileInfo seen, Notes notes, boolean overridesHold) {
+    private static CompletableFuture<FileInfo> replaceAndCheck(
+            Bucket bucket, FileInfo seen, Notes notes, boolean overridesHold) {
         CompletableFuture<FileInfo> changed = bucket.versions().replaceNotesAsync(seen, notes, overridesHold);
-        return !seen.versioned() ? changed : changed.thenCompose(done -> bucket.findAsync(seen.key())
-                .exceptionallyCompose(failure -> failedFuture(unchecked(seen, failure)))
-                .thenCompose(current -> current.isPresent() && hasMissed(current.get(), seen, notes) ? failedFuture(replaced(seen)) : changed));
+        return !seen.versioned()
+                ? changed
+                : changed.thenCompose(done -> bucket.findAsync(seen.key())
+                        .exceptionallyCompose(failure -> failedFuture(unchecked(seen, failure)))
+                        .thenCompose(current -> current.isPresent() && hasMissed(current.get(), seen, notes)
+                                ? failedFuture(replaced(seen))
+                                : changed));
     }
 
     /** A change of the notes about the stored content can only mean the version that was seen. */
@@ -91,11 +101,14 @@ public final class CurrentNotes {
     private static boolean hasMissed(FileInfo current, FileInfo seen, Notes notes) {
         Map<String, String> old = seen.notes().pairs();
         List<String> changed = Stream.concat(old.keySet().stream(), notes.pairs().keySet().stream())
-                .filter(name -> AttributeNotes.outlivesChange(name) && !Objects.equals(old.get(name), notes.pairs().get(name)))
+                .filter(name -> AttributeNotes.outlivesChange(name)
+                        && !Objects.equals(old.get(name), notes.pairs().get(name)))
                 .toList();
         return !current.version().equals(seen.version())
                 && !changed.isEmpty()
-                && changed.stream().allMatch(name -> Objects.equals(old.get(name), current.notes().pairs().get(name)));
+                && changed.stream()
+                        .allMatch(name -> Objects.equals(
+                                old.get(name), current.notes().pairs().get(name)));
     }
 
     private static PreconditionFailedException replaced(FileInfo seen) {
@@ -103,7 +116,10 @@ public final class CurrentNotes {
     }
 
     private static IndeterminateException unchecked(FileInfo seen, Throwable failure) {
-        return new IndeterminateException("version " + seen.version()
-                + " has the new notes, but may no longer be the current one. Read the notes of the file", seen.version(), failure);
+        return new IndeterminateException(
+                "version " + seen.version()
+                        + " has the new notes, but may no longer be the current one. Read the notes of the file",
+                seen.version(),
+                failure);
     }
 }

@@ -86,8 +86,11 @@ record RemoteVersions(String bucket, RequestFactory requests, GatewayClient clie
         return client.write(
                 () -> requests.replace(
                         "change the notes of " + bucket + "/" + seen.key(),
-                        () -> url(ApiUrls.notes(bucket, seen.key()), seen.version(), overrideHold).newBuilder()
-                                .removeAllQueryParameters("version").addQueryParameter("current", "true").build(),
+                        () -> url(ApiUrls.notes(bucket, seen.key()), seen.version(), overrideHold)
+                                .newBuilder()
+                                .removeAllQueryParameters("version")
+                                .addQueryParameter("current", "true")
+                                .build(),
                         NotesJson.etagOfAnyVersion(seen),
                         NotesJson.of(notes)),
                 as(UNFILTERED.file()));

@@ -133,8 +133,13 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
     }
 
     CompletableFuture<FileInfo> replaceCurrentNotes(FileInfo seen, Notes notes, boolean overridesHold) {
-        FileChange.NotesEdit edit = present -> ifUnchanged(present, CurrentNotes.withKeyOf(present, seen.notes()), CurrentNotes.withKeyOf(present, notes));
-        return change(seen.key(), notes, new FileChange.NewNotes(Optional.empty(), edit, overridesHold, false), changed -> changed);
+        FileChange.NotesEdit edit = present -> ifUnchanged(
+                present, CurrentNotes.withKeyOf(present, seen.notes()), CurrentNotes.withKeyOf(present, notes));
+        return change(
+                seen.key(),
+                notes,
+                new FileChange.NewNotes(Optional.empty(), edit, overridesHold, false),
+                changed -> changed);
     }
 
     /** Stores the same data key under another wrapping key. */

@@ -10,7 +10,7 @@
  *
  * put      EmbeddedBucket → FilePut.run (the stages in order) → UploadSource (reads a stream), InlineFiles (does it fit into the manifest?)
  *   chunks     → ChunkedPut.run (the stages in order) → RunningUploads.begin → StreamChunker → Upload → ChunkWriter (package replication)
- *   commit     → FileCommitter → FileCommit (lists the stages) → WriteForwarder, or HistoryCommit (applies NewVersion)
+ *   commit     → FileCommitter → FileCommit (lists the stages) → WriteForwarder, or HistoryCommit (applies FileRules)
  *              → ManifestCommitter → Registers.change (package register)
  *   fast       → FastWrites (stores the manifest on this node, commits it later)
  *

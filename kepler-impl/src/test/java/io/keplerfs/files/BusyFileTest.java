@@ -33,7 +33,12 @@ class BusyFileTest {
     }
 
     private CompletableFuture<FileInfo> append(String key, String text) {
-        return ((AsyncAppends) bucket(1)).appendAsync(key, new ByteArrayInputStream(text.getBytes(UTF_8)), PutOptions.defaults(), AsyncAppends.Guard.OPEN);
+        return ((AsyncAppends) bucket(1))
+                .appendAsync(
+                        key,
+                        new ByteArrayInputStream(text.getBytes(UTF_8)),
+                        PutOptions.defaults(),
+                        AsyncAppends.Guard.OPEN);
     }
 
     private CompletableFuture<FileInfo> appendWithoutRest() {
@@ -49,7 +54,9 @@ class BusyFileTest {
     }
 
     private void setVersioning(BucketSettings.Versioning versioning) {
-        cluster.await(cluster.node(1).cluster.changeBucketAsync(VirtualCluster.BUCKET, settings -> settings.withVersioning(versioning)));
+        cluster.await(cluster.node(1)
+                .cluster
+                .changeBucketAsync(VirtualCluster.BUCKET, settings -> settings.withVersioning(versioning)));
     }
 
     private static Notes counted(Notes notes) {
@@ -68,7 +75,8 @@ class BusyFileTest {
             cluster.await(bucket(node).annotateAsync(KEY, Optional.empty(), BusyFileTest::counted));
         }
         assertThat(head().notes().pairs()).containsEntry("count", "IIII");
-        assertThat(cluster.await(bucket(node).deleteAsync(KEY, DeleteOptions.defaults()))).isTrue();
+        assertThat(cluster.await(bucket(node).deleteAsync(KEY, DeleteOptions.defaults())))
+                .isTrue();
 
         rests = true;
         cluster.await(appender);

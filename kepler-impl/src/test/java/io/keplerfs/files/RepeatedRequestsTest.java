@@ -395,8 +395,15 @@ class RepeatedRequestsTest {
         appendOthers(20);
         cluster.network.courier((from, to, kind) -> kind == MessageKind.RECALL ? Courier.LOST : 0);
 
-        RegisterKey register = cluster.await(cluster.node(3).cluster.services().buckets.registerOf(VirtualCluster.BUCKET, KEY, Duration.ofSeconds(1)));
-        assertThat(cluster.await(cluster.node(3).parts.registers().recall(register, options.version().orElseThrow(), Duration.ofSeconds(10))))
+        RegisterKey register = cluster.await(cluster.node(3)
+                .cluster
+                .services()
+                .buckets
+                .registerOf(VirtualCluster.BUCKET, KEY, Duration.ofSeconds(1)));
+        assertThat(cluster.await(cluster.node(3)
+                        .parts
+                        .registers()
+                        .recall(register, options.version().orElseThrow(), Duration.ofSeconds(10))))
                 .isEqualTo(Registers.Recollection.REMEMBERED);
         assertDoneOrInDoubt(append(3, "paid;", options));
 
@@ -412,8 +419,10 @@ class RepeatedRequestsTest {
         VersionId id = newId();
         DeleteOptions first = DeleteOptions.defaults().withVersion(id);
 
-        for (DeleteOptions options : List.of(first, first, DeleteOptions.defaults().retryOf(id))) {
-            assertThat(cluster.await(cluster.node(1).bucket().deleteAsync(KEY, options))).isEqualTo(exists);
+        for (DeleteOptions options :
+                List.of(first, first, DeleteOptions.defaults().retryOf(id))) {
+            assertThat(cluster.await(cluster.node(1).bucket().deleteAsync(KEY, options)))
+                    .isEqualTo(exists);
         }
     }
 
@@ -422,11 +431,13 @@ class RepeatedRequestsTest {
     void aRepeatedCopySucceedsAlthoughItsSourceIsGone(boolean isRetry, int between) {
         List<Piece> source = List.of(Piece.of(cluster.put(1, "source", "a;".getBytes(UTF_8))));
         PutOptions options = firstAttempt();
-        VersionId id = cluster.await(cluster.node(1).bucket().joinAsync(KEY, source, options)).version();
+        VersionId id = cluster.await(cluster.node(1).bucket().joinAsync(KEY, source, options))
+                .version();
         cluster.delete(1, "source");
         appendOthers(between);
 
-        FileInfo again = cluster.await(cluster.node(2).bucket().joinAsync(KEY, source, isRetry ? options.retryOf(id) : options));
+        FileInfo again =
+                cluster.await(cluster.node(2).bucket().joinAsync(KEY, source, isRetry ? options.retryOf(id) : options));
 
         assertThat(again.version()).isEqualTo(id);
         assertThat(content()).isEqualTo("a;" + ".".repeat(between));

@@ -76,8 +76,9 @@ record AtMostOnce(Write write, List<Attempt> attempts, int sends, Findings findi
      */
     Step judge(Promises promises, RegisterValue current, Ballot ballot, boolean isNew, FormatLevel level) {
         Fate fate = fate(promises, current);
-        Verdict verdict =
-                mayHaveBeenAccepted() ? ofRetry(fate, promises, current, level) : ofFirstAttempt(promises, current, isNew);
+        Verdict verdict = mayHaveBeenAccepted()
+                ? ofRetry(fate, promises, current, level)
+                : ofFirstAttempt(promises, current, isNew);
         boolean neverHappened = (verdict == Verdict.NOT_YET || verdict == Verdict.OVER) && !isRepeated();
         return new Step(
                 verdict,
@@ -93,8 +94,11 @@ record AtMostOnce(Write write, List<Attempt> attempts, int sends, Findings findi
 
     private Verdict ofFirstAttempt(Promises promises, RegisterValue current, boolean isNew) {
         boolean isRemembered = promises.answers().values().stream().anyMatch(Promised::knowsWrite);
-        // The owners may remember a withdrawn attempt. But a repetition may have happened too, unless it would be in the value.
-        boolean knowsItsAttempts = write.withdrawn && isNew && !current.names(write.id)
+        // The owners may remember a withdrawn attempt. But a repetition may have happened too, unless it would be in
+        // the value.
+        boolean knowsItsAttempts = write.withdrawn
+                && isNew
+                && !current.names(write.id)
                 && !(write.unconditional && promises.owners().isMajorityOfAny(promises.told(Promised::knowsWrite)));
         return isRemembered && !knowsItsAttempts ? Verdict.REPEATED : Verdict.NEW;
     }

@@ -290,8 +290,10 @@ final class RegisterWrite {
             }
         });
         Prepare request = new Prepare(ownerSets.stage(), task.key(), ballot, task.write());
-        boolean mayHurry =
-                attempts == 0 && !mayHaveBeenAccepted() && (unconditional || task.change().isLikelyToWrite()) && isNew(ballot);
+        boolean mayHurry = attempts == 0
+                && !mayHaveBeenAccepted()
+                && (unconditional || task.change().isLikelyToWrite())
+                && isNew(ballot);
         if (mayHurry && hasLevelTwo() && OwnPromise.isEnough(acceptors, ownerSets)) {
             ownPromise = new OwnPromise(acceptors, ownerSets, request, task.deadline());
             ownPromise.prepare(round, promise -> acceptOnOwnPromise(ownerSets, ballot, promise));
@@ -350,7 +352,8 @@ final class RegisterWrite {
         if (!task.earlier().isEmpty() && (findings.repeated() || wasCommittedElsewhere(current))) {
             // The fate of that request says nothing about the writes that share this turn. Each goes again by itself.
             String reason = task.describe() + ": a repetition of this write has arrived before it";
-            result.complete(sends == 0 ? new ChangeResult.Refused(reason, current) : new ChangeResult.Indeterminate(reason));
+            result.complete(
+                    sends == 0 ? new ChangeResult.Refused(reason, current) : new ChangeResult.Indeterminate(reason));
             return;
         }
         switch (step.verdict()) {

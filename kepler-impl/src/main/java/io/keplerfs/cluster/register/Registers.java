@@ -175,17 +175,20 @@ public final class Registers {
     public CompletableFuture<Recollection> recall(RegisterKey key, VersionId write, Duration timeout) {
         long deadline = acceptors.deadline(timeout);
         return onLoop(new WriteRecall(acceptors, key, write, deadline)::start)
-                .thenCompose(told -> told.map(CompletableFuture::completedFuture).orElseGet(() -> recallByPromises(key, write, timeout, deadline)));
+                .thenCompose(told -> told.map(CompletableFuture::completedFuture)
+                        .orElseGet(() -> recallByPromises(key, write, timeout, deadline)));
     }
 
     /** Silence proves nothing. The promise of an owner of any release tells whether it remembers the write, but disturbs other writers. */
-    private CompletableFuture<Recollection> recallByPromises(RegisterKey key, VersionId write, Duration timeout, long deadline) {
+    private CompletableFuture<Recollection> recallByPromises(
+            RegisterKey key, VersionId write, Duration timeout, long deadline) {
         ChangeFunction question = current -> new ChangeFunction.Refuse("it has not happened");
         Terms terms = Terms.quorum(BallotWindow.ANY, timeout);
         return onLoop(() -> inTurn(new WriteTask(key, write, question, terms, false, deadline, List.of())))
                 .thenCompose(result -> result.isUnavailable()
                         ? CompletableFuture.failedFuture(new UnavailableException(result.reason()))
-                        : completedFuture(result instanceof ChangeResult.Refused ? Recollection.NONE : Recollection.REMEMBERED));
+                        : completedFuture(
+                                result instanceof ChangeResult.Refused ? Recollection.NONE : Recollection.REMEMBERED));
     }
 
     /** Reads the newest value that a majority has, or a newer one. Reads are linearizable. */

@@ -69,7 +69,9 @@ final class WriteRecall {
             result.complete(Optional.of(Recollection.REMEMBERED));
         } else if (owners.isMajorityOfAny(told(answers, Recalled::mayHaveAccepted))) {
             result.complete(Optional.of(Recollection.FORGOTTEN));
-        } else { result.complete(Optional.of(Recollection.NONE).filter(none -> owners.isMajority(told(answers, any -> true))));
+        } else {
+            result.complete(
+                    Optional.of(Recollection.NONE).filter(none -> owners.isMajority(told(answers, any -> true))));
         }
     }
 

@@ -1,6 +1,7 @@
 package io.keplerfs.files.commit;
 
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.format.History;
 import io.keplerfs.values.VersionId;
 import java.util.HashMap;
 import java.util.Map;
@@ -26,7 +27,8 @@ final class DeleteFindings {
         VersionId later = current.id();
         for (RegisterValue.PastWrite base : current.ancestors()) {
             if (later.equals(delete)) {
-                return Optional.ofNullable(byBase.get(base.id()));
+                return Optional.ofNullable(byBase.get(base.id()))
+                        .or(() -> History.of(current).find(base.id()).map(kept -> !kept.isMarker()));
             }
             later = base.id();
         }

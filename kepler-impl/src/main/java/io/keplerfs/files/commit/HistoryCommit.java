@@ -122,10 +122,12 @@ final class HistoryCommit implements ChangeFunction {
     }
 
     @Override
-    public boolean mayBeRepeated() { return edit.mayBeRepeated(); }
+    public boolean mayBeRepeated() {
+        return edit.mayBeRepeated();
+    }
 
- @Override
- public boolean namesItsBase() {
+    @Override
+    public boolean namesItsBase() {
         return edit.namesItsBase();
     }
 

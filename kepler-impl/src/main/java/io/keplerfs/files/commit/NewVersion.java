@@ -80,10 +80,12 @@ final class NewVersion implements HistoryEdit {
     }
 
     @Override
-    public boolean mayBeRepeated() { return request.mayBeRepeated(); }
+    public boolean mayBeRepeated() {
+        return request.mayBeRepeated();
+    }
 
- @Override
- public boolean namesItsBase() {
+    @Override
+    public boolean namesItsBase() {
         return condition.ifMatch().filter(etag -> !etag.equals("*")).isPresent();
     }
 

@@ -78,13 +78,16 @@ class FileRulesTest {
         Splitter cells = Splitter.on(' ').omitEmptyStrings();
         String kind = cells.splitToList(row).get(0);
 
-        assertThat(cells.splitToList(TABLE.lines().findFirst().orElseThrow()).stream().map(column -> cell(kind, column)))
+        assertThat(cells.splitToList(TABLE.lines().findFirst().orElseThrow()).stream()
+                        .map(column -> cell(kind, column)))
                 .containsExactlyElementsOf(cells.split(row));
     }
 
     @Test
     void theTableHasEveryKindOfChange() {
-        assertThat(rows().stream().<Class<?>>map(row -> change(row.substring(0, row.indexOf(' ')), true).getClass()))
+        assertThat(rows().stream()
+                        .<Class<?>>map(row ->
+                                change(row.substring(0, row.indexOf(' ')), true).getClass()))
                 .contains(FileChange.class.getPermittedSubclasses());
     }
 
@@ -92,7 +95,10 @@ class FileRulesTest {
         FileChange change = change(kind, !column.equals("absent"));
         return switch (column) {
             case "change" -> kind;
-            case "pending" -> FileRules.awaitsPendingWrites(change) ? "first" : change instanceof FileChange.Delivery ? "-" : "dropped";
+            case "pending" ->
+                FileRules.awaitsPendingWrites(change)
+                        ? "first"
+                        : change instanceof FileChange.Delivery ? "-" : "dropped";
             default -> describe(FileRules.decide(state(column), change));
         };
     }
@@ -154,9 +160,17 @@ class FileRulesTest {
             case "claimed" -> state(plain, 0, seen.withNotes(move("log", SEEN, "other", OTHER)));
             case "moved" -> state(plain, 0, seen.withNotes(move("other", OTHER, "log", SEEN)));
             case "held" -> state(suspended, 0, seen.withNotes(Notes.NONE.withHold(LEGAL)));
-            case "retained" -> state(plain.withVersioning(Versioning.ON).withHolds(), 0, seen.withNotes(Notes.NONE.withHold(retention)));
-            case "versions" -> state(plain.withVersioning(Versioning.ON).withHolds(), 0,
-                    new StoredVersion(SEEN, true, manifest(SEEN)), new StoredVersion(OTHER, true, manifest(OTHER)));
+            case "retained" ->
+                state(
+                        plain.withVersioning(Versioning.ON).withHolds(),
+                        0,
+                        seen.withNotes(Notes.NONE.withHold(retention)));
+            case "versions" ->
+                state(
+                        plain.withVersioning(Versioning.ON).withHolds(),
+                        0,
+                        new StoredVersion(SEEN, true, manifest(SEEN)),
+                        new StoredVersion(OTHER, true, manifest(OTHER)));
             default -> throw new IllegalArgumentException(column);
         };
     }
@@ -179,7 +193,15 @@ class FileRulesTest {
         } else if (verdict instanceof FileRules.MoveFirst first) {
             return first.isSource() ? "source" : "copy";
         } else if (verdict instanceof FileRules.Refusal refusal) {
-            return Map.of(InvalidRequestException.class, "400", ForbiddenException.class, "403", NotFoundException.class, "404", PreconditionFailedException.class, "412")
+            return Map.of(
+                            InvalidRequestException.class,
+                            "400",
+                            ForbiddenException.class,
+                            "403",
+                            NotFoundException.class,
+                            "404",
+                            PreconditionFailedException.class,
+                            "412")
                     .getOrDefault(refusal.error().getClass(), refusal.toString());
         }
         return switch ((FileRules.Plain) verdict) {

@@ -83,7 +83,6 @@ final class Call {
     /** Whether one of its requests has failed, so that a move may have left its last step to others. */
     boolean isTroubled;
 
-    
     /** Whether it has sent a write to its node. */
     boolean hasWritten;
 

@@ -165,7 +165,7 @@ abstract class Caller {
         call.outcome = outcome;
         call.returnedNanos = connection.nanoTime();
         call.hasWritten = connection.hasWritten();
-        
+
         call.isTroubled = connection.hasFailed();
         call.remarks += (wasInterrupted ? " (interrupted)" : "") + connection.story();
         pair.hasRivals |= hasEnded();

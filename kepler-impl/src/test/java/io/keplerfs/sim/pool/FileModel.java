@@ -219,7 +219,7 @@ final class FileModel {
             return null;
         }
         int mark = !seen.exists() ? 0 : Objects.requireNonNullElse(seen.mark(), file.mark);
-        if (mark != file.mark && file.mark != UNKNOWN ) {
+        if (mark != file.mark && file.mark != UNKNOWN) {
             return null;
         }
         return state.with(call.file, new File(seen.records(), false, file.maker, mark, file.token));

@@ -20,7 +20,7 @@ public final class SeenWrites {
     private final Map<VersionId, PastWrite> writes = new LinkedHashMap<>();
 
     private VersionId newest = VersionId.NONE;
- private long newestTime;
+    private long newestTime;
 
     /** A write of this time or before may be missing. */
     private long missingUpTo;
@@ -31,14 +31,14 @@ public final class SeenWrites {
         }
         List<PastWrite> ancestors = Lists.reverse(value.ancestors());
         // Times do not prove that a value continues the line. A forced view or a merge can bring another one.
- if (!value.names(newest)) {
+        if (!value.names(newest)) {
             long oldest = ancestors.isEmpty() ? value.time() : ancestors.get(0).time();
             missingUpTo = Math.max(missingUpTo, Math.max(Math.max(oldest, newestTime + 1), value.forgottenUpTo()));
         }
         ancestors.forEach(write -> writes.putIfAbsent(write.id(), write));
         writes.putIfAbsent(value.id(), value.asPastWrite());
         newest = value.id();
- newestTime = value.time();
+        newestTime = value.time();
         for (Iterator<PastWrite> oldest = writes.values().iterator(); writes.size() > MOST_WRITES; oldest.remove()) {
             missingUpTo = Math.max(missingUpTo, oldest.next().latestTime());
         }

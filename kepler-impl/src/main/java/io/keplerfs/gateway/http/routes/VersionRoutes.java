@@ -100,7 +100,8 @@ record VersionRoutes(Admission admission) {
     void replaceNotes(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
         admission.require(exchange, Right.READ, target.bucket(), target.key());
         target.query().allowOnly("version", "current", OVERRIDE_HOLD);
-        boolean ofCurrent = target.query().value("current", false, Words::truth) && version(target.query()).isEmpty();
+        boolean ofCurrent = target.query().value("current", false, Words::truth)
+                && version(target.query()).isEmpty();
         Function<FileInfo, String> etag = ofCurrent ? NotesJson::etagOfAnyVersion : NotesJson::etag;
         boolean overridesHold = overridesHold(exchange);
         NoteRights rights = new NoteRights(exchange.caller, target.bucket());
@@ -108,13 +109,19 @@ record VersionRoutes(Admission admission) {
         String seen = OptionsParser.requiredIfMatch(exchange.headers());
         exchange.then(versions(exchange, target).findAsync(target.key(), version(target.query())), found -> {
             FileInfo present = found.map(FileVersion::file)
-                    .filter(file -> etag.apply(NoteRights.shown(exchange.caller, file))
-                            .equals(seen))
+                    .filter(file ->
+                            etag.apply(NoteRights.shown(exchange.caller, file)).equals(seen))
                     .orElseThrow(() -> new PreconditionFailedException("this version of " + target.bucket() + "/"
                             + target.key() + " has other notes by now, or is gone"));
             Notes allowed = rights.checkChange(present.notes(), notes);
             exchange.then(
-                    ofCurrent ? CurrentNotes.replaceAsync(exchange.cluster().bucket(target.bucket()), present, CurrentNotes.withKeyOf(present, allowed), overridesHold) : versions(exchange, target).replaceNotesAsync(present, allowed, overridesHold),
+                    ofCurrent
+                            ? CurrentNotes.replaceAsync(
+                                    exchange.cluster().bucket(target.bucket()),
+                                    present,
+                                    CurrentNotes.withKeyOf(present, allowed),
+                                    overridesHold)
+                            : versions(exchange, target).replaceNotesAsync(present, allowed, overridesHold),
                     file -> exchange.answer(withEtag(exchange, exchange.describe(HttpResponseStatus.OK, file), file)));
         });
     }

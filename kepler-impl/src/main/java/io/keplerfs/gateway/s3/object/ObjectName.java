@@ -91,9 +91,11 @@ public record ObjectName(Call call, BucketInfo bucket, String key, Optional<Stri
         return repeat(
                 1,
                 () -> head(permissions)
-                        .thenCompose(
-                                seen -> versionId.isPresent() ? versions.replaceNotesAsync(seen, change.apply(seen.notes()), overridesHold) : CurrentNotes.replaceAsync(files(), seen, change.apply(seen.notes()), overridesHold)
- .exceptionallyCompose(Failures.on(NotFoundException.class, deleted -> failedFuture(missing())))));
+                        .thenCompose(seen -> versionId.isPresent()
+                                ? versions.replaceNotesAsync(seen, change.apply(seen.notes()), overridesHold)
+                                : CurrentNotes.replaceAsync(files(), seen, change.apply(seen.notes()), overridesHold)
+                                        .exceptionallyCompose(Failures.on(
+                                                NotFoundException.class, deleted -> failedFuture(missing())))));
     }
 
     private static CompletableFuture<FileInfo> repeat(int number, Supplier<CompletableFuture<FileInfo>> attempt) {

@@ -63,7 +63,10 @@ class SeenWritesTest {
         readAfter(10);
         RegisterValue other = RegisterValue.NONE;
         for (int millis = 1; millis <= 25; millis++) {
-            other = other.successor(VersionId.notBefore(millis, 3), HybridClock.stamp(millis), new ChangeFunction.Write(new byte[0], false));
+            other = other.successor(
+                    VersionId.notBefore(millis, 3),
+                    HybridClock.stamp(millis),
+                    new ChangeFunction.Write(new byte[0], false));
         }
 
         seen.add(other);
