@@ -8,8 +8,10 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.nio.protocol.MoveClaim;
 import io.keplerfs.nio.protocol.Repeats;
+import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
@@ -30,7 +32,7 @@ import java.util.function.Predicate;
  * has no entries. If the key {@code a} exists too, the path names that file.
  */
 final class FileTree {
-    private static final PutOptions MARKER = PutOptions.defaults().withContentType("application/x-directory");
+    private static final PutOptions MARKER = PutOptions.defaults().withContentType(ReservedKeys.MARKER_TYPE);
 
     /** A larger directory gets no marker yet, because programs that list its keys may not expect one. */
     private static final int FEW_KEYS = 32;
@@ -350,7 +352,7 @@ final class FileTree {
     /** Returns false if the caller may not write, the bucket is full, or the cluster does not answer. */
     private static boolean tryPutMarker(BucketPath directory) {
         try {
-            putMarker(directory, Notes.NONE);
+            putMarker(directory, FileNotes.with(Notes.NONE, ReservedKeys.IMPLICIT_MARKER_NOTES));
             return true;
         } catch (IOException failure) {
             return failure instanceof FileAlreadyExistsException;

@@ -90,8 +90,10 @@ public final class KeplerFileSystemProvider extends FileSystemProvider {
 
     @Override
     public OutputStream newOutputStream(Path path, OpenOption... options) throws IOException {
-        Set<OpenOption> all =
-                new HashSet<>(options.length == 0 ? List.of(CREATE, TRUNCATE_EXISTING) : List.of(options));
+        Set<OpenOption> all = new HashSet<>(
+                NewFile.isReplacedByCopy(path) || options.length == 0
+                        ? List.of(CREATE, TRUNCATE_EXISTING)
+                        : List.of(options));
         if (all.contains(READ)) {
             throw new IllegalArgumentException("an output stream cannot be opened with READ");
         }
@@ -157,6 +159,13 @@ public final class KeplerFileSystemProvider extends FileSystemProvider {
     @Override
     public void delete(Path path) throws IOException {
         Interrupts.runDeferred(() -> FileTree.delete(AsyncWriters.stored(path)));
+    }
+
+    @Override
+    public boolean deleteIfExists(Path path) throws IOException {
+        boolean existed = super.deleteIfExists(path);
+        NewFile.noteDelete(path);
+        return existed;
     }
 
     @Override

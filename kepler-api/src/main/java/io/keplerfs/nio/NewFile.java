@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -33,7 +34,33 @@ final class NewFile {
 
     private static final int COPY_BYTES = 64 << 10;
 
+    /** The copy with {@code REPLACE_EXISTING} that has just deleted its target. The JDK opens that with {@code CREATE_NEW} next. */
+    private static final ThreadLocal<String> REPLACED = new ThreadLocal<>();
+
     private NewFile() {}
+
+    /** Is told of each {@code deleteIfExists} that has succeeded. */
+    static void noteDelete(Path path) {
+        callingCopy(path).ifPresent(REPLACED::set);
+    }
+
+    /** Whether this open belongs to a copy that replaces. It must not be exclusive, or one of two such copies would fail. */
+    static boolean isReplacedByCopy(Path path) {
+        String deleted = REPLACED.get();
+        REPLACED.remove();
+        return deleted != null && callingCopy(path).equals(Optional.of(deleted));
+    }
+
+    /** Names the copy of the JDK that calls the provider. That is {@code copyToForeignTarget} for a file, or {@code copy} for a stream. */
+    private static Optional<String> callingCopy(Path target) {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.limit(FRAMES_TO_CALLER)
+                        .dropWhile(frame -> !frame.getClassName().startsWith("java.nio.file."))
+                        .takeWhile(frame -> frame.getClassName().startsWith("java.nio.file."))
+                        .map(frame -> frame.getMethodName() + " " + target)
+                        .filter(call -> call.startsWith("copy"))
+                        .max(String::compareTo));
+    }
 
     /** Looks up the path of an open that may create its file. If it finds nothing, it checks that the directory exists. */
     static Optional<Entry> findInDirectory(OpenRequest request) throws IOException {

@@ -6,6 +6,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.Map;
 
 /** Names the files that a file system keeps in its bucket for itself. No directory lists them, and no folder transfers them. */
 public final class ReservedKeys {
@@ -21,13 +22,34 @@ public final class ReservedKeys {
     /** As long as an upload may pause. An older file was left by a crash. */
     public static final Duration ABANDONED_AFTER = Duration.ofDays(7);
 
+    /** Nodes remove a lease that was not renewed for so long. A writer that is cut off for a shorter time finds its reservation again. */
+    public static final Duration LEASE_REMOVED_AFTER = Duration.ofHours(1);
+
+    /** The fencing token of a held lock is a multiple of this, and that of a released lock is one more. A reservation has the token 0. */
+    public static final long LOCK_TOKEN_STEP = 1 << 16;
+
+    /** The content type of a directory marker. */
+    public static final String MARKER_TYPE = "application/x-directory";
+
+    /** The notes of a marker that nobody has asked for. It only keeps a directory that existed by its keys. */
+    public static final Map<String, String> IMPLICIT_MARKER_NOTES = Map.of("nio-implicit", "true");
+
     private static final String LOCKS = DIRECTORY + "/locks/";
+
+    private static final int HASH_CHARS = 64;
 
     private ReservedKeys() {}
 
-    /** Whether the key is that of a lock or of a reservation. */
-    public static boolean isLease(String key) {
-        return key.startsWith(LOCKS) || key.startsWith(RESERVATIONS);
+    /** Whether a lock or a reservation can have this key. A wrapper of the bucket may have put any prefix before it. */
+    public static boolean hasLeaseName(String key) {
+        int hash = key.length() - HASH_CHARS;
+        return (key.startsWith(LOCKS, hash - LOCKS.length())
+                        || key.startsWith(RESERVATIONS, hash - RESERVATIONS.length()))
+                && key.chars().skip(hash).allMatch(HexFormat::isHexDigit);
+    }
+
+    public static boolean isLeaseToken(long token) {
+        return token == 0 || (token >= LOCK_TOKEN_STEP && token % LOCK_TOKEN_STEP <= 1);
     }
 
     public static boolean isDraft(String key) {

@@ -45,6 +45,7 @@ import io.keplerfs.cluster.repair.loss.StandIns;
 import io.keplerfs.cluster.replication.UploadRetention;
 import io.keplerfs.cluster.view.SetAsideFiles;
 import io.keplerfs.files.admission.Demand;
+import io.keplerfs.files.cleanup.DeadLeaseSweep;
 import io.keplerfs.files.cleanup.DeletedBucketSweep;
 import io.keplerfs.files.cleanup.ManifestVersionChunks;
 import io.keplerfs.files.cleanup.RegisterStandIns;
@@ -197,6 +198,7 @@ public final class EmbeddedCluster
         services.conflicts.start();
         new PartSweep(node.loop(), node.disk(), node.views(), node.rpc(), services.partUploads, services.parts).start();
         new DeletedBucketSweep(node, services.buckets, services.committer).start();
+        new DeadLeaseSweep(node, services.historyReader, services.committer).start();
         services.formerClusterFiles.start();
         EmbeddedDataKeys dataKeys = new EmbeddedDataKeys(node, forGateway(), calls.direct());
         services.keyComparison.start(() -> {

@@ -171,8 +171,13 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
             NameRules.checkFile(bucket, key);
             NameRules.checkNotes(notes);
             return requireWithDate(call.left())
-                    .thenCompose(
-                            record -> services.edits.changeNotes(record.registerOf(bucket, key), write, change, call))
+                    .thenApply(record -> record.registerOf(bucket, key))
+                    .thenCompose(register -> services.quotas.commitNotes(
+                            register,
+                            change.version(),
+                            notes,
+                            call,
+                            () -> services.edits.changeNotes(register, write, change, call)))
                     .thenApply(answer);
         });
     }

@@ -146,7 +146,7 @@ public final class FileServices {
         historyWriter = new HistoryWriter(loop, date, committer, historyReader, uploads, views::level);
         bucketChanges = new BucketChanges(node, clock, buckets, bucketCopies, committer, otherNodes);
 
-        bucketRemoval = new BucketRemoval(node, buckets, bucketChanges, committer);
+        bucketRemoval = new BucketRemoval(node, buckets, bucketChanges, committer, versions);
         conflicts = new ConflictStore(node, registerReader, versions, committer, events);
         HistoryDelivery histories = new HistoryDelivery(registerReader, buckets, bucketChanges, historyWriter);
         FormerBuckets formerBuckets = new FormerBuckets(node, buckets, bucketChanges, committer);

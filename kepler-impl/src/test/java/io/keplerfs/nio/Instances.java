@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -96,9 +95,7 @@ final class Instances implements BeforeAllCallback, AfterAllCallback {
     }
 
     List<String> keys() {
-        return StreamSupport.stream(bucket.list("").spliterator(), false)
-                .map(FileInfo::key)
-                .toList();
+        return TestFiles.keysOf(bucket);
     }
 
     /** As a client that makes the bucket equal to a local directory. */

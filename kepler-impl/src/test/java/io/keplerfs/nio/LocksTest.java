@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.nio.protocol.Environment;
+import io.keplerfs.text.ReservedKeys;
 import java.io.IOException;
 import java.nio.channels.AsynchronousCloseException;
 import java.nio.channels.FileChannel;
@@ -52,7 +53,8 @@ class LocksTest {
             }
 
             assertThat(lock.isValid()).isTrue();
-            assertThat(versioned.versions().list("")).hasSize(2);
+            assertThat(versioned.versions().list("")).hasSize(1);
+            assertThat(versioned.versions().list(ReservedKeys.DIRECTORY)).hasSize(1);
             assertThat(versioned.find("a")).isEqualTo(before);
             assertThat(TestFiles.names(KeplerFileSystems.of(versioned).getPath("/")))
                     .containsExactly("a");
@@ -60,6 +62,7 @@ class LocksTest {
             assertThat(other.tryLock()).isNotNull();
         }
         assertThat(versioned.versions().list("")).hasSize(1);
+        assertThat(versioned.versions().list(ReservedKeys.DIRECTORY)).isEmpty();
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.spi.Store;
+import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.values.ChunkId;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -29,7 +30,6 @@ import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -125,8 +125,14 @@ final class TestFiles implements BeforeAllCallback, BeforeEachCallback, AfterAll
     }
 
     List<String> keys() {
-        return StreamSupport.stream(bucket.list("").spliterator(), false)
+        return keysOf(bucket);
+    }
+
+    /** With the leases, which only a listing of their directory shows. */
+    static List<String> keysOf(Bucket bucket) {
+        return Stream.concat(bucket.stream(ReservedKeys.DIRECTORY), bucket.stream(""))
                 .map(FileInfo::key)
+                .distinct()
                 .toList();
     }
 

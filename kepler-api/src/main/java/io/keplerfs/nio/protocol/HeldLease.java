@@ -8,6 +8,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.Subscription;
 import io.keplerfs.lock.file.LeaseRecord;
+import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.work.Interrupts;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
@@ -122,7 +123,7 @@ final class HeldLease {
         }
     }
 
-    /** Finds the version of this holder, or writes it again if a client has deleted it. Empty if the lease is lost. */
+    /** Finds the version of this holder, or writes it again if a client or a node has deleted it. Empty if the lease is lost. */
     private Optional<Written> recover(Retry.Call<Optional<FileInfo>> find) throws IOException {
         Written last = written;
         Optional<FileInfo> found = find.run();
@@ -131,9 +132,10 @@ final class HeldLease {
             LeaseRecord newer = held.get().token() > last.record.token() ? held.get() : last.record;
             return Optional.of(new Written(found.orElseThrow(), newer, last.sentNanos));
         }
-        if (held.isEmpty() && file.outlivesDelete()) {
+        boolean mayBeSwept = environment.nanoTime() - last.sentNanos >= ReservedKeys.LEASE_REMOVED_AFTER.toNanos();
+        if (held.isEmpty() && (file.outlivesDelete() || mayBeSwept)) {
             try {
-                // The token is refused if anybody has held the lease since.
+                // The token of a lock is refused if anybody has held the lease since.
                 return Optional.of(file.write(found, last.record));
             } catch (PreconditionFailedException taken) {
                 // The lease is lost.

@@ -9,6 +9,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.lock.file.LeaseFile;
 import io.keplerfs.lock.file.LeaseRecord;
 import io.keplerfs.lock.file.Takeover;
+import io.keplerfs.text.ReservedKeys;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -28,7 +29,7 @@ record LockFile(Bucket bucket, String key, Repeats repeats, boolean outlivesDele
     static final Duration TTL = Duration.ofSeconds(15);
 
     /** Holders of an older release count in steps of 1, so they rarely leave a multiple. That would cost a waiter one takeover. */
-    private static final long HELD_STEP = 1 << 16;
+    private static final long HELD_STEP = ReservedKeys.LOCK_TOKEN_STEP;
 
     private static final byte[] EMPTY = {};
 

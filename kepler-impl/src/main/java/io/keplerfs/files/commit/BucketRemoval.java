@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.IndeterminateException;
+import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
@@ -18,13 +19,20 @@ import io.keplerfs.cluster.register.value.ChangeFunction.Decision;
 import io.keplerfs.cluster.register.value.ChangeFunction.Keep;
 import io.keplerfs.cluster.register.value.ChangeFunction.Refuse;
 import io.keplerfs.cluster.register.value.ChangeFunction.Write;
+import io.keplerfs.cluster.register.value.ListResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.files.format.History;
+import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.OwnKeys;
+import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.files.lookup.BucketCatalog;
+import io.keplerfs.files.lookup.CurrentVersionReader;
+import io.keplerfs.files.lookup.VersionLister;
 import io.keplerfs.spi.Fold;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
@@ -49,7 +57,11 @@ import java.util.function.Function;
  * docs/internals/protocol.md#deleting-a-bucket.
  */
 public record BucketRemoval(
-        NodeContext node, BucketCatalog buckets, BucketChanges changes, ManifestCommitter committer) {
+        NodeContext node,
+        BucketCatalog buckets,
+        BucketChanges changes,
+        ManifestCommitter committer,
+        CurrentVersionReader versions) {
     private static final Duration TIMEOUT = PutOptions.DEFAULT_TIMEOUT;
     /** The clock of a silent node may run a little slower. */
     private static final Duration LONGEST_TRUST = BucketCatalog.CACHE_TIME.plusMillis(500);
@@ -144,14 +156,68 @@ public record BucketRemoval(
 
     private CompletableFuture<Void> requireEmpty(String name, BucketRecord record) {
         String space = record.space(name);
-        return node.registerReader()
-                .list(space, record.shards(), new Fold("", ""), "", 1, false, TIMEOUT)
-                .thenCompose(found -> found.entries().isEmpty()
+        return firstFile(name, record)
+                .thenCompose(found -> found.isEmpty()
                         ? node.disk().read(tables -> undelivered(tables, space))
-                        : completedFuture(Optional.of(found.entries().get(0).key())))
+                        : completedFuture(found))
                 .thenCompose(Futures.ifPresent(key -> failedFuture(
                         new PreconditionFailedException("bucket '" + name + "' is not empty: it holds at least '" + key
                                 + "'. Delete its files first, with all their versions"))));
+    }
+
+    /**
+     * The {@link OwnKeys} of file systems are no files. They stay in the space of the deleted bucket until its sweep. Below format level
+     * 2, the next bucket with the name would inherit them, so they are deleted first.
+     */
+    private CompletableFuture<Optional<String>> firstFile(String name, BucketRecord record) {
+        return node.registerReader()
+                .list(record.space(name), record.shards(), new Fold("", ""), "", 1, false, TIMEOUT)
+                .thenCompose(found -> {
+                    Optional<ListResult.Entry> first = found.entries().stream().findFirst();
+                    if (first.filter(entry -> isOwn(entry.key(), entry.value())).isEmpty()) {
+                        return completedFuture(first.map(ListResult.Entry::key));
+                    }
+                    ListOptions one = ListOptions.prefix("").withPageSize(1);
+                    return new VersionLister(
+                                    node.loop(), node.registerReader(), versions, name, record, one, OwnKeys::isOwn)
+                            .run(Optional.empty())
+                            .thenCompose(page -> page.versions().isEmpty() && !closesFirst()
+                                    ? deleteOwn(name, record)
+                                    : completedFuture(page.versions().stream()
+                                            .findFirst()
+                                            .map(version -> version.file().key())));
+                });
+    }
+
+    /** Completes with a key that stays, because it has become a file meanwhile. */
+    private CompletableFuture<Optional<String>> deleteOwn(String name, BucketRecord record) {
+        return node.registerReader()
+                .list(record.space(name), record.shards(), new Fold("", ""), "", 1, false, TIMEOUT)
+                .thenCompose(found -> {
+                    if (found.entries().isEmpty()) {
+                        return completedFuture(Optional.empty());
+                    }
+                    String key = found.entries().get(0).key();
+                    return committer
+                            .commit(record.registerOf(name, key), current -> deleteIfOwn(key, current), TIMEOUT)
+                            .thenCompose(done -> done.value().absent()
+                                    ? deleteOwn(name, record)
+                                    : completedFuture(Optional.of(key)));
+                });
+    }
+
+    private Decision deleteIfOwn(String key, RegisterValue current) {
+        if (current.absent()
+                || !History.of(current).items().stream()
+                        .allMatch(item -> item instanceof StoredVersion version && OwnKeys.isOwn(key, version))) {
+            return new Keep();
+        }
+        OptionalLong token = Manifest.tokenOf(current);
+        return new Write(Manifest.tombstone(token, WriteTime.now(node.loop())), true, token.orElse(0));
+    }
+
+    private static boolean isOwn(String key, RegisterValue value) {
+        return OwnKeys.isOwn(key, HistoryFormat.listed(value).newest());
     }
 
     /** A file that was written fast on this node, and that its owners may not know yet. */
@@ -181,9 +247,10 @@ public record BucketRemoval(
             return completedFuture(value);
         }
         return buckets.requireAfterCommit(file.bucket(), timeout)
-                .thenCompose(record -> record.isClosing() && !value.absent()
-                        ? setClosing(file.bucket(), false)
-                        : completedFuture(value))
+                .thenCompose(record ->
+                        record.isClosing() && !value.absent() && !(value.id().equals(write) && isOwn(file.key(), value))
+                                ? setClosing(file.bucket(), false)
+                                : completedFuture(value))
                 .exceptionallyCompose(thrown -> {
                     Throwable failure = CompletionFailures.unwrap(thrown);
                     return failedFuture(

@@ -23,6 +23,7 @@ import io.keplerfs.cluster.view.Views;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.OwnKeys;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.spi.RegisterKey;
@@ -191,6 +192,10 @@ public record ChangeFeed(
                                         seen.getKey(),
                                         Newest.of(
                                                 isOfBucket(seen.getKey(), value, record)
+                                                                && !OwnKeys.isLease(
+                                                                        seen.getKey()
+                                                                                .key(),
+                                                                        value)
                                                         ? value
                                                         : RegisterValue.NONE))))
                 .thenApply(all -> page(bucket, batch, values));

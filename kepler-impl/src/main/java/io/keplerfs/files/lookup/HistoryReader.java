@@ -53,6 +53,17 @@ public final class HistoryReader {
         });
     }
 
+    /** Whether all versions pass the test. It reads no page after one has failed. */
+    public CompletableFuture<Boolean> allMatch(RegisterKey key, History history, Predicate<StoredVersion> test) {
+        CompletableFuture<Boolean> all = completedFuture(history.versions().allMatch(test));
+        for (HistoryPage page : history.pages().toList()) {
+            all = all.thenCompose(soFar -> soFar
+                    ? read(key, page).thenApply(versions -> versions.stream().allMatch(test))
+                    : completedFuture(false));
+        }
+        return all;
+    }
+
     /** Finds the version or marker of this {@linkplain StoredVersion#isNamed name}. Fails if it may be among those that were lost. */
     public CompletableFuture<Optional<StoredVersion>> find(RegisterKey key, History history, VersionId name) {
         return findAmongKept(key, history, name)

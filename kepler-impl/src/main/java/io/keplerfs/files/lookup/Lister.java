@@ -18,12 +18,14 @@ import io.keplerfs.files.context.LocalDisk;
 import io.keplerfs.files.context.RegisterReader;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.HistoryFormat;
+import io.keplerfs.files.format.OwnKeys;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.Fold;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRange;
 import io.keplerfs.spi.Store;
+import io.keplerfs.text.ReservedKeys;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -67,33 +69,31 @@ public record Lister(
         Fold fold = new Fold(options.prefix(), options.delimiter().orElse(""));
         return entries(bucket, record, options.consistency(), fold, after, limit)
                 .thenCompose(found -> {
-                    CompletableFuture<Set<String>> deleted = record.keepsVersions()
-                            ? deletedFolders(bucket, record, options.consistency(), fold, found)
-                            : completedFuture(Set.of());
-                    return deleted.thenCompose(hidden -> {
-                        for (ListResult.Entry entry : found.entries()) {
-                            if (!hidden.contains(entry.key())) {
-                                add(page, bucket, fold, entry);
-                            }
-                        }
-                        return page.isFull() || !found.more()
-                                ? completedFuture(page.page())
-                                : fill(
-                                        bucket,
-                                        record,
-                                        options,
-                                        page,
-                                        page.resumeAfter(found.next().orElseThrow()),
-                                        // A small page must not pass a long row of markers one by one.
-                                        Math.max(limit, Math.min(2 * limit, BATCH)));
-                    });
+                    return emptyFolders(bucket, record, options.consistency(), fold, found)
+                            .thenCompose(hidden -> {
+                                for (ListResult.Entry entry : found.entries()) {
+                                    if (!hidden.contains(entry.key())) {
+                                        add(page, bucket, fold, entry);
+                                    }
+                                }
+                                return page.isFull() || !found.more()
+                                        ? completedFuture(page.page())
+                                        : fill(
+                                                bucket,
+                                                record,
+                                                options,
+                                                page,
+                                                page.resumeAfter(found.next().orElseThrow()),
+                                                // A small page must not pass a long row of markers one by one.
+                                                Math.max(limit, Math.min(2 * limit, BATCH)));
+                            });
                 });
     }
 
     private static void add(ListingPageBuilder page, String bucket, Fold fold, ListResult.Entry entry) {
         Supplier<StoredVersion> newest =
                 Lazy.of(() -> HistoryFormat.listed(entry.value()).newest());
-        if (fold.of(entry.key()).isPresent() || !newest.get().isMarker()) {
+        if (fold.of(entry.key()).isPresent() || !isLeftOut(fold, entry.key(), newest.get())) {
             page.add(entry.key(), () -> newest.get().info(new RegisterKey(bucket, 0, entry.key())));
         }
     }
@@ -106,45 +106,62 @@ public record Lister(
                         record.space(bucket), record.shards(), fold, after, limit, false, PutOptions.DEFAULT_TIMEOUT);
     }
 
+    private static boolean isLeftOut(Fold listing, String key, StoredVersion newest) {
+        return newest.isMarker() || (OwnKeys.isLease(key, newest) && OwnKeys.hidesLeases(listing.prefix()));
+    }
+
     private static boolean isMarker(RegisterValue listed) {
         return HistoryFormat.listed(listed).newest().isMarker();
     }
 
     /**
-     * Finds the entries whose folders hold nothing but markers. Owners hide markers, so only two kinds of entries can be such: those of a
-     * bucket that may be from format level 1, and pending writes in a local listing, which come with their values. Usually one read shows
-     * that the key which stands for a folder is a file.
+     * Finds the entries whose folders hold nothing but delete markers and leases. Owners hide markers, so only three kinds of entries can
+     * be such: those of a bucket that may be from format level 1, pending writes in a local listing, which come with their values, and
+     * those with the name of a lease. Usually one read shows that the key which stands for a folder is a file.
      */
-    private CompletableFuture<Set<String>> deletedFolders(
+    private CompletableFuture<Set<String>> emptyFolders(
             String bucket, BucketRecord record, Consistency consistency, Fold fold, ListResult found) {
         Set<String> deleted = ConcurrentHashMap.newKeySet();
         List<String> keys = found.entries().stream()
-                .filter(entry ->
-                        record.mayHaveVisibleMarkers() || (!entry.value().absent() && isMarker(entry.value())))
+                .filter(entry -> ReservedKeys.hasLeaseName(entry.key())
+                        || (record.keepsVersions()
+                                && (record.mayHaveVisibleMarkers()
+                                        || (!entry.value().absent() && isMarker(entry.value())))))
                 .map(ListResult.Entry::key)
                 .filter(key -> fold.of(key).isPresent())
                 .toList();
+        if (keys.isEmpty()) {
+            return completedFuture(deleted);
+        }
         Function<String, CompletableFuture<?>> check = key -> versions.read(
                         record.registerOf(bucket, key), consistency, PutOptions.DEFAULT_TIMEOUT)
-                .thenCompose(value -> StoredVersion.current(value).isPresent()
+                .thenCompose(value -> StoredVersion.newest(value)
+                                .filter(newest -> !isLeftOut(fold, key, newest))
+                                .isPresent()
                         ? completedFuture(true)
-                        : hasFile(bucket, record, consistency, fold.of(key).orElseThrow(), ""))
+                        : hasFile(
+                                bucket, record, consistency, fold, fold.of(key).orElseThrow(), ""))
                 .thenApply(shown -> shown || deleted.add(key));
         return loop.forEach(Lists.partition(keys, FOLDERS_TOGETHER), some -> Futures.all(some, check))
                 .thenApply(checked -> deleted);
     }
 
     private CompletableFuture<Boolean> hasFile(
-            String bucket, BucketRecord record, Consistency consistency, String folder, String after) {
+            String bucket, BucketRecord record, Consistency consistency, Fold listing, String folder, String after) {
         return entries(bucket, record, consistency, new Fold(folder, ""), after, BATCH)
                 .thenCompose(found -> {
-                    boolean any = found.entries().stream().anyMatch(entry -> !isMarker(entry.value()));
+                    boolean any = found.entries().stream()
+                            .anyMatch(entry -> !isLeftOut(
+                                    listing,
+                                    entry.key(),
+                                    HistoryFormat.listed(entry.value()).newest()));
                     return any || !found.more()
                             ? completedFuture(any)
                             : hasFile(
                                     bucket,
                                     record,
                                     consistency,
+                                    listing,
                                     folder,
                                     found.next().orElseThrow());
                 });

@@ -17,9 +17,11 @@ import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.HistoryPage;
+import io.keplerfs.files.format.OwnKeys;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.spi.Fold;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,6 +32,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +60,10 @@ public final class VersionLister {
     private final BucketRecord record;
     private final ListOptions options;
     private final Fold fold;
+
+    /** Tells by its key which version the page leaves out. */
+    private final BiPredicate<String, StoredVersion> isLeftOut;
+
     private final List<FileVersion> versions = new ArrayList<>();
 
     /** The files of {@link #versions}, and of the first version for which the page had no room. */
@@ -70,8 +77,10 @@ public final class VersionLister {
     private Optional<VersionId> lastVersion = Optional.empty();
     private final AtomicInteger largestRegister = new AtomicInteger();
     private int weight;
+    private int leftOut;
     private boolean overflowed;
 
+    /** Lists what an application sees, which is all but the leases of file systems. */
     public VersionLister(
             Loop loop,
             RegisterReader reader,
@@ -79,6 +88,25 @@ public final class VersionLister {
             String bucket,
             BucketRecord record,
             ListOptions options) {
+        this(
+                loop,
+                reader,
+                current,
+                bucket,
+                record,
+                options,
+                (key, version) -> OwnKeys.isLease(key, version) && OwnKeys.hidesLeases(options.prefix()));
+    }
+
+    public VersionLister(
+            Loop loop,
+            RegisterReader reader,
+            CurrentVersionReader current,
+            String bucket,
+            BucketRecord record,
+            ListOptions options,
+            BiPredicate<String, StoredVersion> isLeftOut) {
+        this.isLeftOut = isLeftOut;
         this.loop = loop;
         this.reader = reader;
         this.current = current;
@@ -177,7 +205,9 @@ public final class VersionLister {
         if (overflowed) {
             return completedFuture(null);
         }
-        int limit = options.pageSize() + 1 - versions.size() - prefixes.size();
+        // A small page must not pass a long row of leases one by one.
+        int limit =
+                Math.max(options.pageSize() + 1 - versions.size() - prefixes.size(), Math.min(leftOut, Lister.BATCH));
         return reader.list(record.space(bucket), record.shards(), fold, after, limit, false, TIMEOUT)
                 .thenCompose(found -> addEntries(found.entries()).thenApply(added -> found.next()))
                 .thenCompose(Futures.ifPresent(key -> addKeys(fold.beyond(key))));
@@ -214,7 +244,11 @@ public final class VersionLister {
     private Supplier<CompletableFuture<?>> prepare(ListResult.Entry entry) {
         Optional<String> folder = fold.of(entry.key());
         if (folder.isPresent()) {
-            return () -> completedFuture(takes(folder.get(), Optional.empty()) && prefixes.add(folder.get()));
+            return () -> (ReservedKeys.hasLeaseName(entry.key()) && !overflowed
+                            ? hasVersions(folder.get())
+                            : completedFuture(true))
+                    .thenApply(
+                            isShown -> isShown && takes(folder.get(), Optional.empty()) && prefixes.add(folder.get()));
         }
         RegisterKey register = record.registerOf(bucket, entry.key());
         HistoryFormat.Listed listed = HistoryFormat.listed(entry.value());
@@ -227,6 +261,19 @@ public final class VersionLister {
                         : UNKNOWN;
         return () ->
                 history.thenCompose(found -> addHistory(register, found, arrivedMillis, page -> true, version -> true));
+    }
+
+    private CompletableFuture<Boolean> hasVersions(String folder) {
+        return new VersionLister(
+                        loop,
+                        reader,
+                        current,
+                        bucket,
+                        record,
+                        ListOptions.prefix(folder).withPageSize(1),
+                        isLeftOut)
+                .run(Optional.empty())
+                .thenApply(page -> !page.versions().isEmpty());
     }
 
     private static long newestSinceMillis(RegisterValue value) {
@@ -269,6 +316,10 @@ public final class VersionLister {
                             ? completedFuture(List.of())
                             : current.history().read(key, (HistoryPage) item);
             return some.thenAccept(found -> found.stream().filter(wanted).forEachOrdered(version -> {
+                if (isLeftOut.test(key.key(), version)) {
+                    leftOut++;
+                    return;
+                }
                 boolean isNewest = version == history.items().get(0);
                 long written = version.manifest().written().clusterMillis();
                 add(version.describe(key, isNewest), isNewest ? Math.max(written, arrivedMillis) : written);

@@ -7,6 +7,7 @@ import com.google.common.math.LongMath;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.IndeterminateException;
+import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.base.async.CompletionFailures;
@@ -15,14 +16,19 @@ import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.WriteFateResult;
+import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.files.format.OwnKeys;
 import io.keplerfs.files.format.PartUploadName;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.lookup.CurrentVersionReader;
 import io.keplerfs.files.lookup.Lister;
+import io.keplerfs.files.lookup.ListingPageBuilder;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.text.ReservedKeys;
+import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -40,6 +46,9 @@ import java.util.function.Supplier;
 public final class QuotaGuard {
     /** A meter that is dropped still reports its writes. */
     private static final int MOST_METERS = 10_000;
+
+    /** Enough for the permissions, the owners and the times of a directory, which a full bucket still lets a program set. */
+    private static final int ATTRIBUTES_WEIGHT = 512;
 
     private static final CompletableFuture<Boolean> HAS_ROOM = completedFuture(true);
 
@@ -85,10 +94,54 @@ public final class QuotaGuard {
      * @param sizeBytes what the usage does not have yet. That is 0 for a file that is made of its parts
      */
     public <T> CompletableFuture<T> commit(PutTarget put, long sizeBytes, Supplier<CompletableFuture<T>> commit) {
+        return commit(put, (quota, meter) -> admit(meter, quota, put, sizeBytes, true), commit);
+    }
+
+    /** As {@link #commit}, for a file that lies in its manifest and has exactly this size. Only such a file is one of the {@link OwnKeys}. */
+    public <T> CompletableFuture<T> commitInline(PutTarget put, long sizeBytes, Supplier<CompletableFuture<T>> commit) {
+        PutOptions file = put.options();
+        boolean isOwn = sizeBytes == 0
+                && !PartUploadName.isPart(put.register())
+                && OwnKeys.describesOwn(put.register().key(), file.contentType(), file.metadata(), file.notes());
+        return isOwn
+                ? commit(put, (quota, meter) -> admitOwn(meter, quota, put), commit)
+                : commit(put, sizeBytes, commit);
+    }
+
+    /** Runs a change of notes. One that turns a key of a file system into a file of the user needs room for that file. */
+    public <T> CompletableFuture<T> commitNotes(
+            RegisterKey register,
+            Optional<VersionId> version,
+            Notes notes,
+            CallContext call,
+            Supplier<CompletableFuture<T>> commit) {
+        String key = register.key();
+        boolean mayNeedRoom = key.endsWith("/")
+                ? ListingPageBuilder.weight("", Map.of(), notes.without(S3Notes.ENCRYPTION)) > ATTRIBUTES_WEIGHT
+                : ReservedKeys.hasLeaseName(key);
+        if (!mayNeedRoom || buckets.known(register.bucket()).quota().files().isEmpty()) {
+            return commit.get();
+        }
+        return versions.newest(register, call.left())
+                .thenCompose(value -> version.isPresent()
+                        ? find(register, value, version)
+                        : completedFuture(StoredVersion.current(value)))
+                .thenCompose(found ->
+                        found.filter(old -> OwnKeys.isOwn(key, old) && !OwnKeys.isOwn(key, old.withNotes(notes)))
+                                        .isPresent()
+                                ? commit(new PutTarget(register, PutOptions.defaults(), call), 0, commit)
+                                : commit.get());
+    }
+
+    private <T> CompletableFuture<T> commit(
+            PutTarget put,
+            BiFunction<Quota, QuotaMeter, CompletableFuture<Tally>> admission,
+            Supplier<CompletableFuture<T>> commit) {
         return withQuota(
                 put,
                 () -> noted(put.register(), commit.get()),
-                (quota, meter) -> admit(meter, quota, put, sizeBytes, true)
+                (quota, meter) -> admission
+                        .apply(quota, meter)
                         .thenCompose(growth -> completedFuture(growth)
                                 .thenCompose(reserved -> commit.get())
                                 .whenCompleteAsync(
@@ -165,10 +218,27 @@ public final class QuotaGuard {
         return meter;
     }
 
+    /**
+     * Only a count tells whether a bucket has more own keys than are free. So a key adds nothing while the bucket is within its quota and
+     * had few writes since its count. Otherwise it passes for a file until the next count, and gets spare room.
+     */
+    private CompletableFuture<Tally> admitOwn(QuotaMeter meter, Quota quota, PutTarget put) {
+        long mostFiles = quota.files().orElse(Long.MAX_VALUE);
+        Quota withSpare = quota.withFiles(LongMath.saturatedAdd(mostFiles, SpareFiles.FOR_EMPTY_FILES));
+        return meter.refresh().thenCompose(fresh -> {
+            boolean isFree = meter.used().files() <= mostFiles && meter.used().writes() < SpareFiles.FOR_EMPTY_FILES;
+            return loop.onLoop(isFree ? completedFuture(Tally.ofWrite(0, 0)) : growth(put, 0, true))
+                    .thenCompose(growth -> meter.admit(withSpare, growth, true)
+                            .thenCompose(hasRoom -> hasRoom
+                                    ? completedFuture(growth)
+                                    : failedFuture(refusal(put.register(), quota, meter.used(), growth))));
+        });
+    }
+
     /** Completes with what the write adds, if there is room for that. */
     private CompletableFuture<Tally> admit(
             QuotaMeter meter, Quota quota, PutTarget put, long sizeBytes, boolean reserves) {
-        return loop.onLoop(growth(put, sizeBytes))
+        return loop.onLoop(growth(put, sizeBytes, false))
                 .thenCompose(growth -> limitFor(meter, quota, put, growth, sizeBytes, !reserves && sizeBytes == 0)
                         .thenCompose(limit -> meter.admit(limit, growth, reserves))
                         .thenCompose(hasRoom -> hasRoom
@@ -196,7 +266,7 @@ public final class QuotaGuard {
      * A refusal says that nothing was changed. So an earlier attempt that may still be on its way is settled first. If it may have
      * happened, the repetition adds nothing, and its commit tells the outcome.
      */
-    private CompletableFuture<Tally> growth(PutTarget put, long sizeBytes) {
+    private CompletableFuture<Tally> growth(PutTarget put, long sizeBytes, boolean isOwn) {
         RegisterKey register = put.register();
         PutOptions options = put.options();
         if (options.isRetry() && !put.isFast()) {
@@ -207,7 +277,7 @@ public final class QuotaGuard {
                             BallotWindow.ANY,
                             put.call().left())
                     .thenCompose(earlier -> earlier.fate() == WriteFateResult.Fate.NEVER
-                            ? growthOver(earlier.current(), put, sizeBytes)
+                            ? growthOver(earlier.current(), put, sizeBytes, isOwn)
                             : completedFuture(Tally.ofWrite(0, 0)));
         }
         if (!replaces(register) && !options.isRetry()) {
@@ -216,11 +286,11 @@ public final class QuotaGuard {
         return (put.isFast()
                         ? versions.local(register)
                         : versions.newest(register, put.call().left()))
-                .thenCompose(value -> growthOver(value, put, sizeBytes));
+                .thenCompose(value -> growthOver(value, put, sizeBytes, isOwn));
     }
 
-    /** An overwrite adds only the difference, and the repetition of a write that is stored adds nothing. */
-    private CompletableFuture<Tally> growthOver(RegisterValue value, PutTarget put, long sizeBytes) {
+    /** An overwrite of a counted file adds only the difference, and the repetition of a write that is stored adds nothing. */
+    private CompletableFuture<Tally> growthOver(RegisterValue value, PutTarget put, long sizeBytes, boolean isOwn) {
         RegisterKey register = put.register();
         return find(
                         register,
@@ -229,7 +299,9 @@ public final class QuotaGuard {
                 .thenCompose(earlier -> earlier.isPresent()
                         ? completedFuture(Tally.ofWrite(0, 0))
                         : find(register, value, replaces(register) ? Optional.of(VersionId.NONE) : Optional.empty())
-                                .thenApply(replaced -> replaced.map(old -> Tally.ofWrite(
+                                .thenApply(replaced -> replaced.filter(
+                                                old -> isOwn || !OwnKeys.isOwn(register.key(), old))
+                                        .map(old -> Tally.ofWrite(
                                                 sizeBytes - old.manifest().sizeBytes(), 0))
                                         .orElseGet(() -> Tally.ofWrite(sizeBytes, filesIn(register)))));
     }

@@ -2,16 +2,20 @@ package io.keplerfs.files.usage;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.keplerfs.FileInfo;
 import io.keplerfs.ListOptions;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.files.context.PutTarget;
+import io.keplerfs.files.format.OwnKeys;
 import io.keplerfs.files.format.PartUploadName;
 import io.keplerfs.files.lookup.Lister;
 import io.keplerfs.text.ReservedKeys;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /**
- * Tells by how many files a write may exceed a quota, so that a full bucket does not break the rules of its file systems. Thread-safe.
+ * Tells by how many files a write may exceed a quota, so that a full bucket does not break the rules of its file systems. This is for the
+ * keys that count because they are no {@link OwnKeys}, as those of a wrapper that adds metadata. Thread-safe.
  *
  * <ul>
  *   <li>The marker of a directory that has keys must be written before its last file is deleted.
@@ -30,26 +34,32 @@ record SpareFiles(Lister lister) {
                 && !PartUploadName.isPart(put.register())
                 && (beginsUpload
                         || put.options().onlyIfAbsent()
-                        || ReservedKeys.isLease(put.register().key()));
+                        || ReservedKeys.hasLeaseName(put.register().key()));
     }
 
     /** Never fails. If the listing does, the write gets none. */
     CompletableFuture<Integer> of(PutTarget put, long sizeBytes) {
         String key = put.register().key();
         if (ReservedKeys.isReserved(key)) {
-            boolean isRenewal = ReservedKeys.isLease(key)
+            boolean isRenewal = ReservedKeys.hasLeaseName(key)
+                    && lister.buckets().known(put.register().bucket()).keepsVersions()
                     && sizeBytes == 0
                     && put.options().ifMatch().isPresent();
             return completedFuture(isRenewal ? FOR_EMPTY_FILES : 0);
         } else if (key.endsWith("/") && sizeBytes == 0) {
-            return count(put, ListOptions.prefix(key).withPageSize(1))
+            return count(put, ListOptions.prefix(key).withPageSize(1), any -> true)
                     .thenApply(keys -> keys > 0 ? FOR_EMPTY_FILES : 0);
         }
-        return count(put, ListOptions.prefix(ReservedKeys.RESERVATIONS));
+        return count(
+                put,
+                ListOptions.prefix(ReservedKeys.RESERVATIONS),
+                file -> file.sizeBytes() == 0 && !OwnKeys.isOwn(file));
     }
 
-    private CompletableFuture<Integer> count(PutTarget put, ListOptions keys) {
+    private CompletableFuture<Integer> count(PutTarget put, ListOptions keys, Predicate<FileInfo> counts) {
         return lister.list(BucketNames.bucketOf(put.register().bucket()), keys)
-                .handle((page, failure) -> page == null ? 0 : page.files().size());
+                .handle((page, failure) -> page == null
+                        ? 0
+                        : (int) page.files().stream().filter(counts).count());
     }
 }

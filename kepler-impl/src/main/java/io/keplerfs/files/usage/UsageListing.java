@@ -7,6 +7,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.BucketUsage;
 import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.files.format.OwnKeys;
 import io.keplerfs.files.format.PartUploadName;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.Lister;
@@ -31,7 +32,7 @@ record UsageListing(Lister lister, String bucket, BucketRecord record) {
         ListOptions all = ListOptions.prefix("").withPageSize(ListOptions.MAX_PAGE_SIZE);
         return partBytes("", 0, afterPage)
                 .thenApply(bytes -> new BucketUsage.Count(bytes, 0, 0, 0, bytes, begun))
-                .thenCompose(parts -> addVersions(all, Optional.empty(), parts, afterPage));
+                .thenCompose(parts -> addVersions(all, Optional.empty(), parts, 0, afterPage));
     }
 
     private CompletableFuture<Long> partBytes(String after, long before, Runnable afterPage) {
@@ -54,18 +55,44 @@ record UsageListing(Lister lister, String bucket, BucketRecord record) {
     }
 
     private CompletableFuture<BucketUsage.Count> addVersions(
-            ListOptions options, Optional<VersionId> afterVersion, BucketUsage.Count before, Runnable afterPage) {
+            ListOptions options,
+            Optional<VersionId> afterVersion,
+            BucketUsage.Count before,
+            long ownBefore,
+            Runnable afterPage) {
         return lister.inTurn(() -> new VersionLister(
-                                lister.loop(), lister.reader(), lister.versions(), bucket, record, options)
+                                lister.loop(),
+                                lister.reader(),
+                                lister.versions(),
+                                bucket,
+                                record,
+                                options,
+                                (key, version) -> false)
                         .run(afterVersion))
                 .thenCompose(page -> {
                     afterPage.run();
-                    BucketUsage.Count sum = add(before, page.versions());
+                    List<FileVersion> ofUsers = page.versions().stream()
+                            .filter(version -> !OwnKeys.isOwn(version.file()))
+                            .toList();
+                    long own = ownBefore + page.versions().size() - ofUsers.size();
+                    BucketUsage.Count sum = add(before, ofUsers);
                     Optional<VersionId> nextVersion = page.nextVersion();
                     return page.next()
-                            .map(next -> addVersions(options.withAfter(next), nextVersion, sum, afterPage))
-                            .orElseGet(() -> completedFuture(sum));
+                            .map(next -> addVersions(options.withAfter(next), nextVersion, sum, own, afterPage))
+                            .orElseGet(() -> completedFuture(withOwnKeys(sum, own)));
                 });
+    }
+
+    /** Anybody can imitate the keys of a file system, so only a limited number is free. Each file may have a directory of its own. */
+    static BucketUsage.Count withOwnKeys(BucketUsage.Count ofUsers, long ownKeys) {
+        long free = SpareFiles.FOR_EMPTY_FILES + ofUsers.files();
+        return new BucketUsage.Count(
+                ofUsers.bytes(),
+                ofUsers.files() + Math.max(0, ownKeys - free),
+                ofUsers.olderBytes(),
+                ofUsers.olderVersions(),
+                ofUsers.partBytes(),
+                ofUsers.countedAt());
     }
 
     private static BucketUsage.Count add(BucketUsage.Count before, List<FileVersion> versions) {

@@ -133,7 +133,10 @@ public record FilePut(
                     () -> compression.toStore(content).thenCompose(stored -> commit(put, version, stored));
             return room.require(put, sizeBytes)
                     .thenCompose(enough -> inline.inTurn(
-                            node.loop(), sizeBytes, put.call().deadline, () -> quotas.commit(put, sizeBytes, commit)));
+                            node.loop(),
+                            sizeBytes,
+                            put.call().deadline,
+                            () -> quotas.commitInline(put, sizeBytes, commit)));
         });
     }
 

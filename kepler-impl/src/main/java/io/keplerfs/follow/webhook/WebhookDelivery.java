@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.Change;
 import io.keplerfs.ChangePage;
+import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
@@ -99,7 +100,6 @@ public final class WebhookDelivery implements Delivery {
         ToldVersions told = ToldVersions.parse(memo, start);
         List<Change> changes = page.changes().stream()
                 .filter(change -> options.entries().stream().anyMatch(entry -> entry.hasKey(change.key())))
-                .filter(change -> !change.key().startsWith(ReservedKeys.RESERVATIONS))
                 .filter(change -> !told.has(change))
                 .toList();
         return new Selection(changes, told.after(page, changes).toText());
@@ -143,12 +143,21 @@ public final class WebhookDelivery implements Delivery {
         Optional<FileVersion> newest = versions.find(change.key(), Optional.empty());
         if (newest.isPresent()) {
             return newest.map(FileVersion::file)
+                    .filter(file -> !isImplicitMarker(file))
                     .map(file -> new Event(change.key(), file.version(), newest, file.modifiedAt(), sequence));
         }
         return change.deleted()
                 ? Optional.of(new Event(
                         change.key(), change.version(), newest, link.clock().wall(), sequence))
                 : Optional.empty();
+    }
+
+    /** Such a marker tells of nothing new, because its directory has existed before. */
+    private static boolean isImplicitMarker(FileInfo file) {
+        return file.key().endsWith("/")
+                && file.sizeBytes() == 0
+                && file.metadata().isEmpty()
+                && file.notes().pairs().entrySet().containsAll(ReservedKeys.IMPLICIT_MARKER_NOTES.entrySet());
     }
 
     private void confirm(int status) throws IOException {

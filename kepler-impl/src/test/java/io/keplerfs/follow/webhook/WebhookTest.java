@@ -35,6 +35,7 @@ import io.keplerfs.gateway.s3.S3Answer;
 import io.keplerfs.gateway.s3.S3Client;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.nio.KeplerFileSystems;
+import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.values.Target;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
@@ -42,8 +43,10 @@ import java.io.InputStream;
 import java.lang.reflect.Method;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -184,6 +187,21 @@ class WebhookTest {
         Files.copy(InputStream.nullInputStream(), file);
 
         assertThat(eventsSoFar()).containsExactly("a");
+    }
+
+    @Test
+    void ofTheKeysOfAFileSystemNoneHasAnEventButAFileWithSuchANameHas() throws Exception {
+        bucket.put("d/a", new byte[1]);
+        mirrors.addWebhook(name, "hook", ALL);
+        Path file = KeplerFileSystems.of(bucket).getPath("d/a");
+
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+            assertThat(channel.lock().isValid()).isTrue();
+        }
+        Files.delete(file);
+        bucket.put(ReservedKeys.reservationOf("b"), new byte[1]);
+
+        assertThat(eventsSoFar()).containsExactlyInAnyOrder("d/a", ReservedKeys.reservationOf("b"));
     }
 
     @Test

@@ -222,6 +222,11 @@ final class Inspection {
         eraseDestroyed(Pool.BUCKET);
         pool.insist("a file cannot be deleted", home, connection -> {
             Bucket bucket = connection.cluster.bucket(Pool.BUCKET);
+            versions(bucket, "").stream()
+                    .filter(version -> !version.marker()
+                            && ReservedKeys.hasLeaseName(version.file().key())
+                            && version.file().metadata().containsKey("lease-token"))
+                    .forEach(lease -> world.violation("a listing shows a lease: " + lease));
             remove(bucket, Pool::isFile);
             Files.deleteIfExists(connection.fileSystem(bucket).getPath("/" + Pool.DIRECTORY));
             remove(bucket, Pool.DIRECTORY::equals);
@@ -235,12 +240,7 @@ final class Inspection {
                 List<String> left = versions(bucket, "").stream()
                         .map(version -> version.file().key())
                         .toList();
-                if (left.isEmpty() || !left.stream().allMatch(Inspection::isOfFileSystem)) {
-                    throw new PreconditionFailedException(notEmpty.getMessage() + ": " + left);
-                }
-                KnownFault.OWN_KEYS_STAY.met(world, "something is left behind: " + left);
-                remove(bucket, Inspection::isOfFileSystem);
-                requireFreeAndDelete(connection);
+                throw new PreconditionFailedException(notEmpty.getMessage() + ": " + left);
             }
             return true;
         });
@@ -262,10 +262,6 @@ final class Inspection {
         } catch (NotFoundException deleted) {
             // An earlier attempt has lost its answer.
         }
-    }
-
-    private static boolean isOfFileSystem(String key) {
-        return key.equals(Tenant.FOLDER) || key.contains(ReservedKeys.DIRECTORY + "/");
     }
 
     private void eraseDestroyed(String name) {
@@ -297,8 +293,10 @@ final class Inspection {
     /** Removes the versions, conflicts and uploads of these keys. */
     private void remove(Bucket bucket, Predicate<String> keys) throws KeplerException {
         List<Deletion> deletions = new ArrayList<>();
-        for (FileVersion version :
-                Iterables.concat(versions(bucket, Tenant.FOLDER), versions(bucket, ReservedKeys.DIRECTORY))) {
+        for (FileVersion version : Iterables.concat(
+                versions(bucket, Tenant.FOLDER),
+                versions(bucket, ReservedKeys.DIRECTORY),
+                versions(bucket, Tenant.FOLDER + ReservedKeys.DIRECTORY))) {
             FileInfo file = version.file();
             if (keys.test(file.key())) {
                 if (file.notes().hold().legal()) {

@@ -12,9 +12,7 @@ enum KnownFault {
     /** A slow caller's change that must win a race by etag never ends beside a restless appender. The appender rests for it. */
     STARVED_BY_APPENDS,
     /** The source of a move through a wrapper keeps its claim when its delete marker is removed, so the next access deletes it again. */
-    WRAPPED_CLAIM_STAYS,
-    /** The markers and reservations that a file system has written by itself count as files, and block the delete of the bucket. */
-    OWN_KEYS_STAY;
+    WRAPPED_CLAIM_STAYS;
 
     boolean isSkipped() {
         return !name().matches(System.getProperty("sim.find", ""));

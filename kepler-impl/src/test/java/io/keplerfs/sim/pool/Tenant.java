@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * Wraps a bucket as an application does that gives each tenant a folder. It adds the folder to each key, takes it from each result, and
  * limits the timeout of each call that has one. It knows only the public interfaces, and passes cursors and tags on unread.
  */
-final class Tenant {
+public final class Tenant {
     static final String FOLDER = "tenant/";
 
     private static final Duration LIMIT = Duration.ofSeconds(15);
@@ -40,7 +40,7 @@ final class Tenant {
 
     private Tenant() {}
 
-    static Bucket of(Bucket bucket) {
+    public static Bucket of(Bucket bucket) {
         return wrap(Bucket.class, bucket);
     }
 
