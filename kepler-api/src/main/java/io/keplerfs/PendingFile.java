@@ -1,6 +1,6 @@
 package io.keplerfs;
 
-import io.keplerfs.work.EmbeddedUpload;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.work.PartBuffer;
 import java.io.IOException;
 import java.io.InputStream;
@@ -186,7 +186,7 @@ public final class PendingFile extends OutputStream {
         requireOpen();
         if (sender == null) {
             PartUpload upload = bucket.beginParts(key, inParts());
-            isEmbedded = upload instanceof EmbeddedUpload;
+            isEmbedded = InnerBucket.of(bucket).filter(InnerBucket::isEmbedded).isPresent();
             sender = new PartSender(upload, toString(), time, () -> {});
         }
         return sender;

@@ -1,6 +1,7 @@
 package io.keplerfs.admin;
 
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.inner.OldReleases;
 import io.keplerfs.text.Description;
 import io.keplerfs.values.Target;
 import java.io.IOException;
@@ -25,6 +26,10 @@ import java.util.function.Consumer;
 public interface MirrorCopy extends AutoCloseable {
     /**
      * Sends no request yet.
+     *
+     * <p>If the application wraps the buckets of the cluster, the key and the MAC of each encrypted copy are checked with a multipart upload
+     * of one byte, which is then aborted. A wrapper that changes the tag of that upload or of its part leaves the MAC {@linkplain
+     * Finding#lacksMac unchecked}.
      *
      * @param cluster embedded or remote. It stays open
      * @param bucket the bucket in that cluster. {@link Target#bucket()} names the one at the target, if that has another name
@@ -127,14 +132,14 @@ public interface MirrorCopy extends AutoCloseable {
      */
     record Finding(String key, Outcome outcome, long sizeBytes, String detail, boolean ofBackup) {
         /** The beginning of the detail if {@link #lacksMac}. */
-        public static final String WITHOUT_MAC = "no MAC was checked";
+        public static final String WITHOUT_MAC = OldReleases.WITHOUT_MAC;
 
         /**
          * Whether the copy is encrypted with a key of the nodes and was accepted without a MAC, so that a forgery would not show. The
          * copies of release c786ab62 and earlier have none. See {@link RestoreOptions#withRequireMac}.
          */
         public boolean lacksMac() {
-            return !outcome.needsALook() && detail.startsWith(WITHOUT_MAC);
+            return !outcome.needsALook() && OldReleases.isDetailWithoutMac(detail);
         }
 
         /** Makes the finding of one file. */

@@ -31,6 +31,12 @@ public interface InnerBucket extends Bucket {
         return inner.isPresent() ? inner.get().changePage(query) : bucket.changePage(query.cursor());
     }
 
+    /** Whether a node of this process serves it. Its caller then needs no access key, and may choose the tags of parts. */
+    boolean isEmbedded();
+
+    /** Writes nothing, and so needs no quota. A remote caller needs all rights for the bucket, and a node that has the route. */
+    CompletableFuture<KeyCheck.Result> checkKeyAsync(KeyCheck check);
+
     /** As {@link Bucket#changePage}, but the node may leave out other keys, and may wait for a change. */
     default ChangePage changePage(FeedQuery query) throws KeplerException {
         CompletableFuture<ChangePage> page =

@@ -12,6 +12,8 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Translates between typed requests and the texts in which releases up to format level 5 hide them. A node reads those texts for old
@@ -21,12 +23,27 @@ public final class OldReleases {
     private static final String WAIT = "wait.";
     private static final String ONLY = "only.";
 
+    /** Begins the detail of a finding. The public record of a finding has no field for this, and cannot grow. */
+    public static final String WITHOUT_MAC = "no MAC was checked";
+
+    private static final Pattern MAC_QUESTION = Pattern.compile("kepler\\.mac:([0-9a-f]{64}):([0-9a-f]{16})");
+    private static final String MAC_VALID = "kepler.mac:valid";
+    private static final String MAC_INVALID = "kepler.mac:invalid";
+
     private OldReleases() {}
 
     /** Whether a remote call has failed because its node is older than the route. The node has then done nothing. */
     public static boolean lacksRoute(Throwable failure) {
+        // A blocking call throws a new exception, whose cause is that of the async call.
         return unwrap(failure) instanceof UnavailableException outage
-                && outage.getCause() instanceof UnsupportedOperationException;
+                && outage.getCause() != null
+                && (outage.getCause() instanceof UnsupportedOperationException || lacksRoute(outage.getCause()));
+    }
+
+    /** Whether a remote call has failed because its node is older than a query parameter. Such a node sends no type for that. */
+    public static boolean lacksParameter(Throwable failure) {
+        return unwrap(failure) instanceof InvalidRequestException refused
+                && String.valueOf(refused.getMessage()).contains("unknown query parameter");
     }
 
     /**
@@ -99,6 +116,54 @@ public final class OldReleases {
             throw new InvalidRequestException(
                     "the prefixes before the cursor are invalid: " + malformed.getMessage(), malformed);
         }
+    }
+
+    /** Writes the question about a MAC as the tag of a trial upload. */
+    public static String asTag(KeyCheck.Seal seal) {
+        return "kepler.mac:" + seal.digest() + ":" + seal.mac();
+    }
+
+    /** Writes the answer as the tag of a part of that upload. */
+    public static String asTag(KeyCheck.Mac mac) {
+        return mac == KeyCheck.Mac.VALID ? MAC_VALID : MAC_INVALID;
+    }
+
+    /** Empty if the tag is no question. */
+    public static Optional<KeyCheck.Seal> sealIn(String tagOfUpload) {
+        return Optional.of(MAC_QUESTION.matcher(tagOfUpload))
+                .filter(Matcher::matches)
+                .map(asked -> new KeyCheck.Seal(asked.group(1), asked.group(2)));
+    }
+
+    /** A node that is older than MACs ignores the question. */
+    public static KeyCheck.Mac macIn(String tagOfPart) {
+        return switch (tagOfPart) {
+            case MAC_VALID -> KeyCheck.Mac.VALID;
+            case MAC_INVALID -> KeyCheck.Mac.INVALID;
+            default -> KeyCheck.Mac.UNCHECKED;
+        };
+    }
+
+    /** Writes the detail of a finding whose copy was accepted without a MAC. */
+    public static String detailWithoutMac(String reason) {
+        return WITHOUT_MAC + ": " + reason;
+    }
+
+    public static boolean isDetailWithoutMac(String detail) {
+        return detail.startsWith(WITHOUT_MAC);
+    }
+
+    /** Reads the sentence in which an old node tells its work. The advice about files that are set aside differs between releases. */
+    public static NodeWork workIn(String sentence) {
+        return switch (sentence) {
+            case "" -> NodeWork.NONE;
+            case "has a full disk" -> NodeWork.FULL_DISK;
+            case "cannot store its view" -> NodeWork.VIEW_NOT_STORED;
+            case "repairs damaged metadata" -> NodeWork.DAMAGED_METADATA;
+            case "has an outage of its chunk storage" -> NodeWork.STORAGE_OUTAGE;
+            case "waits until the files that one node alone had are copied" -> NodeWork.AWAITS_HOLDER;
+            default -> sentence.startsWith("has set aside files") ? NodeWork.FILES_SET_ASIDE : NodeWork.BUSY;
+        };
     }
 
     /** Sends each query of the feed in the newest form that the nodes of a remote bucket understand. Thread-safe. */

@@ -56,7 +56,7 @@ public final class RestorePlan {
             Map.entry(S3Notes.LOCK, "object lock"),
             Map.entry(REGION, "region"));
 
-    /** Why the operator's flag does not change a setting. A released record cannot grow, so the text of a difference ends with it. */
+    /** Why the operator's flag does not change a setting. The text of a difference ends with it. */
     private enum Fixed {
         POLICY("A bucket with another name never gets the policy"),
         ENCRYPTION("A restore never turns it off"),
@@ -187,6 +187,17 @@ public final class RestorePlan {
 
     /** Says for each setting to report, by its name for people, how it differs from the backup, and why no flag changes that. */
     public Map<String, String> differences(BucketSettings after) {
+        Map<String, String> differing = backup.settings.isPresent() ? compare(original, after) : new TreeMap<>();
+        fixed(after).forEach((setting, why) -> differing.computeIfPresent(setting, (same, how) -> how + why.ending));
+        return differing;
+    }
+
+    /** Whether the operator's flag would remove one of the {@link #differences}. */
+    public boolean canApply(BucketSettings after) {
+        return !fixed(after).keySet().containsAll(differences(after).keySet());
+    }
+
+    private Map<String, Fixed> fixed(BucketSettings after) {
         Map<String, Fixed> reasons = new HashMap<>();
         if (hasOtherName) {
             reasons.put(nameOf(S3Notes.POLICY), Fixed.POLICY);
@@ -199,14 +210,7 @@ public final class RestorePlan {
         }
         BucketSettings nearest = only(withVersioning(original, after), original, note -> true);
         compare(original, nearest).forEach((fixed, how) -> reasons.put(fixed, Fixed.VERSIONING));
-        Map<String, String> differing = backup.settings.isPresent() ? compare(original, after) : new TreeMap<>();
-        reasons.forEach((setting, why) -> differing.computeIfPresent(setting, (same, how) -> how + why.ending));
-        return differing;
-    }
-
-    /** Whether the operator's flag removes a difference that a restore has reported. Names of files in it must be in quotes. */
-    public static boolean canApply(String difference) {
-        return Stream.of(Fixed.values()).noneMatch(fixed -> difference.endsWith(fixed.ending));
+        return reasons;
     }
 
     /** The notes of the backup that the bucket lacks, or has in another form. A rebuild reports them as lost. */

@@ -8,9 +8,9 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
 import io.keplerfs.base.async.CallbackExecutor;
-import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.ThreadState;
+import io.keplerfs.inner.OldReleases;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Duration;
@@ -286,11 +286,9 @@ final class GatewayClient implements AutoCloseable {
     <T> CompletableFuture<T> page(
             Callable<GatewayRequest> request, ResponseReader<T> reader, Supplier<CompletableFuture<T>> fromWhole) {
         return fetch(request, reader)
-                .exceptionallyCompose(
-                        failure -> CompletionFailures.unwrap(failure) instanceof InvalidRequestException refused
-                                        && String.valueOf(refused.getMessage()).contains("unknown query parameter")
-                                ? fromWhole.get()
-                                : CompletableFuture.failedFuture(failure));
+                .exceptionallyCompose(failure -> OldReleases.lacksParameter(failure)
+                        ? fromWhole.get()
+                        : CompletableFuture.failedFuture(failure));
     }
 
     /** Builds a write, or refuses its arguments. */

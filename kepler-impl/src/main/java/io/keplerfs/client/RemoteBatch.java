@@ -14,6 +14,7 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Futures;
+import io.keplerfs.inner.OldReleases;
 import io.keplerfs.json.CopyJson;
 import io.keplerfs.json.DeletionJson;
 import io.keplerfs.values.VersionId;
@@ -68,8 +69,7 @@ record RemoteBatch<T, R>(
                 })
                 .exceptionallyCompose(Futures.recover(
                         KeplerException.class,
-                        failure -> failure instanceof UnavailableException
-                                        && failure.getCause() instanceof UnsupportedOperationException
+                        failure -> OldReleases.lacksRoute(failure)
                                 ? oneByOne.apply(batch) // a gateway of an earlier release
                                 : completedFuture(IntStream.range(0, batch.size())
                                         .mapToObj(at -> kind.failure(

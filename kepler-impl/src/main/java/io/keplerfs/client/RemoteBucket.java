@@ -38,6 +38,7 @@ import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.expiry.ExpiryDryRun;
 import io.keplerfs.client.memory.ReplayableStream;
 import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.KeyCheck;
 import io.keplerfs.inner.OldReleases;
 import io.keplerfs.inner.OwnHandle;
 import io.keplerfs.json.FileJson;
@@ -225,6 +226,16 @@ final class RemoteBucket extends OwnHandle implements Bucket, InnerBucket, Waiti
         json.addProperty("bucket", bucket);
         json.addProperty("key", key);
         return json;
+    }
+
+    @Override
+    public boolean isEmbedded() {
+        return false;
+    }
+
+    @Override
+    public CompletableFuture<KeyCheck.Result> checkKeyAsync(KeyCheck check) {
+        return client.fetch(() -> requests.checkKey(name, check), as(FileJson.KEY_CHECK_RESULT));
     }
 
     @Override

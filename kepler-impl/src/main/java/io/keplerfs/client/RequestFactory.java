@@ -16,8 +16,10 @@ import io.keplerfs.admin.Quota;
 import io.keplerfs.base.wire.BytesHeader;
 import io.keplerfs.base.wire.InheritHeader;
 import io.keplerfs.base.wire.PercentEncoding;
+import io.keplerfs.inner.KeyCheck;
 import io.keplerfs.json.CopyJson;
 import io.keplerfs.json.DeletionJson;
+import io.keplerfs.json.FileJson;
 import io.keplerfs.json.NotesJson;
 import io.keplerfs.json.UsageJson;
 import io.keplerfs.values.NodeId;
@@ -262,6 +264,15 @@ final class RequestFactory {
                 parameter(url, "wait", "true");
             }
             return url.build();
+        });
+    }
+
+    GatewayRequest checkKey(String bucket, KeyCheck check) throws InvalidRequestException {
+        return checked("check a data key for " + bucket, what -> {
+            JsonObject json = FileJson.KEY_CHECK.tree(check).getAsJsonObject();
+            Request post = call("POST", ApiUrls.ofBucket("v1/key-checks/", bucket), json)
+                    .build();
+            return GatewayRequest.read(what, post, PutOptions.DEFAULT_TIMEOUT);
         });
     }
 

@@ -34,6 +34,7 @@ import io.keplerfs.files.lookup.ChangeFeed;
 import io.keplerfs.files.write.FileJoiner;
 import io.keplerfs.files.write.FilePut;
 import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.KeyCheck;
 import io.keplerfs.inner.OldReleases;
 import io.keplerfs.inner.OwnHandle;
 import io.keplerfs.work.Batches;
@@ -142,6 +143,16 @@ final class EmbeddedBucket extends OwnHandle implements Bucket, InnerBucket, Asy
 
     private CompletableFuture<List<CopyResult>> copyEach(List<Copy> batch) {
         return InnerBucket.super.copyBatchAsync(batch);
+    }
+
+    @Override
+    public boolean isEmbedded() {
+        return true;
+    }
+
+    @Override
+    public CompletableFuture<KeyCheck.Result> checkKeyAsync(KeyCheck check) {
+        return async.read(() -> services.encryption.check(name, check));
     }
 
     @Override

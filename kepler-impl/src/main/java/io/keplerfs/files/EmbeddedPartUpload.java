@@ -32,7 +32,6 @@ import io.keplerfs.files.write.PartCompletion;
 import io.keplerfs.files.write.PartUploadRecord;
 import io.keplerfs.files.write.PartUploadRecords;
 import io.keplerfs.values.VersionId;
-import io.keplerfs.work.EmbeddedUpload;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -48,7 +47,7 @@ import java.util.function.Function;
  * @param name as the caller has given it, with the name of the bucket in place of its space
  */
 record EmbeddedPartUpload(PartUploadName name, FileServices services, AsyncCalls async)
-        implements PartUpload, EmbeddedUpload, Waiting.Direct<PartUpload> {
+        implements PartUpload, Waiting.Direct<PartUpload> {
     private static final Duration TIMEOUT = PutOptions.DEFAULT_TIMEOUT;
 
     @Override

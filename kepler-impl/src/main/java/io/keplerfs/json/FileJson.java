@@ -30,6 +30,7 @@ import io.keplerfs.PartUploadPage;
 import io.keplerfs.Receipt;
 import io.keplerfs.VersionPage;
 import io.keplerfs.base.wire.Codec;
+import io.keplerfs.inner.KeyCheck;
 import io.keplerfs.values.VersionId;
 import java.time.Instant;
 import java.util.List;
@@ -83,6 +84,16 @@ public record FileJson(UnaryOperator<Notes> shown) {
             json.field("cursor", ChangePage::cursor, TEXT),
             json.field("more", ChangePage::more, BOOLEAN),
             json.optional("caughtUpAt", ChangePage::caughtUpAt, TIME)));
+
+    private static final Codec<KeyCheck.Seal> SEAL = object(json -> new KeyCheck.Seal(
+            json.field("digest", KeyCheck.Seal::digest, TEXT), json.field("mac", KeyCheck.Seal::mac, TEXT)));
+
+    public static final Codec<KeyCheck> KEY_CHECK = object(json -> new KeyCheck(
+            json.field("wrappedKey", KeyCheck::wrappedKey, TEXT), json.optional("seal", KeyCheck::seal, SEAL)));
+
+    public static final Codec<KeyCheck.Result> KEY_CHECK_RESULT = object(json -> new KeyCheck.Result(
+            json.optional("obstacle", KeyCheck.Result::obstacle, TEXT),
+            json.field("mac", KeyCheck.Result::mac, word(KeyCheck.Mac.class))));
 
     public static final Codec<PartInfo> PART = object(json -> {
         int number = json.field("part", PartInfo::number, INT);

@@ -5,11 +5,10 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.Waiting;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.NodeMaintenance;
+import io.keplerfs.inner.FleetingSnapshot;
 import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.OwnHandle;
 import io.keplerfs.text.ContentHeaders;
-import io.keplerfs.work.EmbeddedUpload;
-import io.keplerfs.work.FleetingSnapshot;
 import io.micrometer.observation.Observation;
 import java.io.InputStream;
 import java.lang.reflect.InvocationHandler;
@@ -41,7 +40,6 @@ record ObservedHandle(Class<?> type, Object target, Spans spans, Subject subject
                         InnerBucket.class,
                         Waiting.Direct.class,
                         FleetingSnapshot.class,
-                        EmbeddedUpload.class,
                         ContentHeaders.Holder.class)
                 .filter(candidate -> candidate.isInstance(target))
                 .filter(candidate -> candidate != InnerBucket.class || !OwnHandle.isImitation(target))

@@ -14,7 +14,7 @@ import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.work.FleetingSnapshot;
+import io.keplerfs.inner.FleetingSnapshot;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

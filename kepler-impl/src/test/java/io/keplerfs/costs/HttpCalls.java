@@ -83,6 +83,7 @@ final class HttpCalls {
                         node -> "/v1/copies/box",
                         "{\"files\":[{\"key\":\"copy\",\"source\":\"chunked\"}]}",
                         200),
+                route("POST /v1/key-checks/{bucket}", node -> "/v1/key-checks/box", "{\"wrappedKey\":\"none\"}", 200),
                 route("GET /v1/changes/{bucket}", node -> "/v1/changes/box?cursor=" + node.recentCursor(), "", 200),
                 route("GET /v1/conflicts/{bucket}", "?limit=10"),
                 route("GET /v1/conflicts/{bucket}/{key}", HttpCalls::conflict, "", 200),

@@ -52,7 +52,7 @@ class LayersTest {
             entry("admin", List.of("values")),
             entry("lock", List.of("values")),
             entry("nio", List.of("values", "folder", "lock")),
-            entry("restore", List.of()),
+            entry("restore", List.of("admin")),
             entry("folder", List.of("values", "restore")),
             entry("profile", List.of()),
             entry("jdbc", List.of()));
@@ -75,7 +75,7 @@ class LayersTest {
                     "cluster.register.value",
                     "BallotWindow ChangeFunction ChangeResult HybridClock ListResult ReadResult RegisterValue SeenWrites Summary"
                             + " WriteFateResult"),
-            entry("cluster.repair.audit", "ManifestAudit Scrub VersionChunks"),
+            entry("cluster.repair.audit", "ManifestAudit PeriodicWalk Scrub VersionChunks"),
             entry("cluster.repair.compare", "AntiEntropy"),
             entry("cluster.repair.context", "RepairContext RetentionTimes UploadNeedCheck"),
             entry(

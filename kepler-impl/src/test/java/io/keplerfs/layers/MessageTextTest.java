@@ -26,20 +26,13 @@ class MessageTextTest {
     private static final String COMPARISON = "\\.(contains|startsWith|endsWith|matches|indexOf|equals)\\(\\s*";
 
     private static final Map<String, String> ALLOWED = Map.ofEntries(
-            Map.entry("GatewayClient.java", "older servers send no type for an unknown parameter"),
+            Map.entry("OldReleases.java", "old nodes and a released record have only a text"),
             Map.entry("GatewayTrust.java", "the JDK has no type for a server without TLS"),
             Map.entry("WatchedDisk.java", "the JDK has no type for a full or broken disk"),
             Map.entry("LibraryFamily.java", "the JDK names a missing class only in the message"),
             Map.entry("XmlParser.java", "the JDK has no type for its limits"),
             Map.entry("ErrorReport.java", "shortens the text of a server for display"),
-            Map.entry(
-                    "MirrorCopy.java",
-                    "a released record cannot grow, so a constant of its own marks the detail of a copy without a MAC"),
             Map.entry("RebuildCommand.java", "does not print the name of a file twice"),
-            Map.entry(
-                    "RestorePlan.java",
-                    "a released record cannot grow, so the end of its sentence tells whether a flag would apply a setting"),
-            Map.entry("RedundancyCheck.java", "released nodes tell their work as a sentence"),
             Map.entry("NodeSettings.java", "spells the names of settings as variables"),
             Map.entry("PropertyNames.java", "spells the names of settings as properties"));
 

@@ -16,13 +16,13 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
+import io.keplerfs.inner.FleetingSnapshot;
+import io.keplerfs.inner.OwnHandle;
 import io.keplerfs.nio.memory.ChannelMemory;
-import io.keplerfs.work.FleetingSnapshot;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.ClosedChannelException;
@@ -139,8 +139,7 @@ class RandomReadsTest {
                 }
             };
         };
-        return Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {FileSnapshot.class, FleetingSnapshot.class}, handler);
+        return OwnHandle.proxy(handler, FileSnapshot.class, FleetingSnapshot.class);
     }
 
     private static ByteBuffer expected(long position, int length) {

@@ -1,10 +1,10 @@
 package io.keplerfs.nio.content;
 
 import io.keplerfs.FileSnapshot;
+import io.keplerfs.inner.FleetingSnapshot;
 import io.keplerfs.nio.memory.BlockCache;
 import io.keplerfs.nio.memory.ChannelMemory;
 import io.keplerfs.nio.memory.LocalBlocks;
-import io.keplerfs.work.FleetingSnapshot;
 import io.keplerfs.work.Interrupts;
 import java.io.Closeable;
 import java.io.IOException;
@@ -99,7 +99,7 @@ final class BlockCursor implements Closeable {
         } finally {
             lock.unlock();
         }
-        if (file instanceof FleetingSnapshot) {
+        if (FleetingSnapshot.of(file).isPresent()) {
             enterIdle();
         }
     }
@@ -145,7 +145,7 @@ final class BlockCursor implements Closeable {
     }
 
     private void leaveIdle() {
-        if (file instanceof FleetingSnapshot) {
+        if (FleetingSnapshot.of(file).isPresent()) {
             synchronized (IDLE) {
                 IDLE.remove(this);
             }

@@ -4,10 +4,10 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.inner.FleetingSnapshot;
 import io.keplerfs.nio.memory.BlockCache;
 import io.keplerfs.nio.memory.ChannelMemory;
 import io.keplerfs.nio.memory.LocalBlocks;
-import io.keplerfs.work.FleetingSnapshot;
 import io.keplerfs.work.Interrupts;
 import java.io.Closeable;
 import java.io.IOException;
@@ -57,7 +57,8 @@ public final class VersionReader implements Closeable {
 
     private VersionReader(FileSnapshot version, Source source) {
         this.info = version.info();
-        this.mayBeEncrypted = version instanceof FleetingSnapshot remote ? remote.isEncrypted() : info.isEncrypted();
+        this.mayBeEncrypted =
+                FleetingSnapshot.of(version).map(FleetingSnapshot::isEncrypted).orElseGet(info::isEncrypted);
         this.source = source;
     }
 
@@ -69,8 +70,9 @@ public final class VersionReader implements Closeable {
 
     /** Whether the bytes of a version can no longer be requested once its file is replaced, as with a node of c786ab62. */
     public static boolean isFleeting(FileSnapshot version) {
-        return version instanceof FleetingSnapshot remote
-                && remote.endsWithVersion()
+        return FleetingSnapshot.of(version)
+                        .filter(FleetingSnapshot::endsWithVersion)
+                        .isPresent()
                 && !version.info().versioned();
     }
 

@@ -16,7 +16,7 @@ import io.keplerfs.cli.console.ExpiryWarning;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Visible;
-import io.keplerfs.restore.RestorePlan;
+import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.settings.Settings;
 import io.keplerfs.text.PathText;
 import io.keplerfs.text.TimeText;
@@ -149,10 +149,12 @@ final class MirrorCopyActions {
             KeplerCluster cluster, String bucket, Target named, TargetsFlag targets, RestoreFlags flags, Output output)
             throws IOException {
         Target target = flags.targetBucket.map(named::withBucket).orElse(named);
-        try (MirrorCopy copy = open(cluster, bucket, target)) {
-            MirrorCopy.Report report = copy.restore(flags.restoreOptions(output), finding -> print(finding, output));
+        try (InnerCopy copy = (InnerCopy) open(cluster, bucket, target)) {
+            InnerCopy.Restored restored =
+                    copy.restoreWithAdvice(flags.restoreOptions(output), finding -> print(finding, output));
+            MirrorCopy.Report report = restored.report();
             int exitCode = show(report, bucket, target, output);
-            showSettings(report, flags, output);
+            showSettings(report, restored.canApplySettings() && !flags.applySettings, output);
             if (report.count(MirrorCopy.Outcome.RESTORED) > 0) {
                 ExpiryWarning.print(cluster, bucket, "restored", output);
             }
@@ -185,15 +187,14 @@ final class MirrorCopyActions {
         }
     }
 
-    private static void showSettings(MirrorCopy.Report report, RestoreFlags flags, Output output) {
+    private static void showSettings(MirrorCopy.Report report, boolean flagHelps, Output output) {
         if (output.json()) {
             return;
         } else if (!report.appliedSettings().isEmpty()) {
             output.line("set as in the backup: " + Visible.name(String.join(", ", report.appliedSettings())));
         }
         report.differingSettings().forEach((name, how) -> output.line(Visible.name(name + " differs: " + how)));
-        boolean flagHelps = report.differingSettings().values().stream().anyMatch(RestorePlan::canApply);
-        if (flagHelps && !flags.applySettings) {
+        if (flagHelps) {
             output.note("The settings above differ from the backup, so the files may be less protected than they were."
                     + " To take the settings of the backup, run this command again with --apply-settings.");
         }

@@ -8,6 +8,11 @@ import io.keplerfs.Notes;
 import io.keplerfs.PartInfo;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.Waiting;
+import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.KeyCheck;
+import io.keplerfs.inner.OldReleases;
 import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.util.Optional;
@@ -17,54 +22,67 @@ public final class KeyProof {
     private KeyProof() {}
 
     /**
-     * Says why the cluster could not decrypt a file with these notes. It begins an upload with their data key, and has the node encrypt
-     * one byte. That leaves no file, no version and no event.
+     * Says why the cluster could not decrypt a file with these notes. That leaves no file, no version and no event.
      *
      * @return empty if it can, if the file is plain, or if {@link #isOfClient}
      */
     public static Optional<String> obstacle(Bucket bucket, String key, Notes notes) throws IOException {
         return S3Notes.needsKeyOfNode(notes.pairs())
-                ? trial(bucket, key, notes, "").obstacle()
+                ? ask(bucket, key, notes, Optional.empty()).obstacle()
                 : Optional.empty();
     }
 
-    /** What a node has said about a {@link CopyMac}. */
-    public enum Mac {
-        VALID,
-        INVALID,
-        /** The node lacks the key, or runs release c786ab62 or an earlier one. */
-        UNCHECKED
-    }
-
-    /** @param obstacle why the cluster cannot decrypt the file */
-    public record Trial(Optional<String> obstacle, Mac mac) {}
-
-    /** As {@link #obstacle(Bucket, String, Notes)}. With the same requests, the node also checks the MAC of a copy. */
-    public static Trial ofMac(Bucket bucket, String key, Notes notes, String digest, String mac) throws IOException {
+    /** As {@link #obstacle(Bucket, String, Notes)}. With the same request, the node also checks the MAC of a copy. */
+    public static KeyCheck.Result ofMac(Bucket bucket, String key, Notes notes, KeyCheck.Seal seal) throws IOException {
         return S3Notes.needsKeyOfNode(notes.pairs())
-                ? trial(bucket, key, notes, CopyMac.question(digest, mac))
-                : new Trial(Optional.empty(), Mac.INVALID);
+                ? ask(bucket, key, notes, Optional.of(seal))
+                : new KeyCheck.Result(Optional.empty(), KeyCheck.Mac.INVALID);
     }
 
-    private static Trial trial(Bucket bucket, String key, Notes notes, String question) throws IOException {
-        Notes ofKey = Notes.NONE.with(S3Notes.ENCRYPTION, notes.pairs().getOrDefault(S3Notes.ENCRYPTION, ""));
+    /** The answer of a node that cannot unwrap the data key. */
+    public static KeyCheck.Result withoutKey(ForbiddenException lack) {
+        return new KeyCheck.Result(obstacle(lack), KeyCheck.Mac.UNCHECKED);
+    }
+
+    private static KeyCheck.Result ask(Bucket bucket, String key, Notes notes, Optional<KeyCheck.Seal> seal)
+            throws IOException {
+        KeyCheck check = new KeyCheck(notes.pairs().getOrDefault(S3Notes.ENCRYPTION, ""), seal);
+        Optional<InnerBucket> inner = InnerBucket.of(bucket);
+        if (inner.isEmpty()) {
+            return trial(bucket, key, check);
+        }
+        try {
+            return Waiting.forResult(
+                    Waiting.withoutCallbackExecutor(inner.get()).checkKeyAsync(check));
+        } catch (UnavailableException outage) {
+            if (!OldReleases.lacksRoute(outage)) {
+                throw outage;
+            }
+            return trial(bucket, key, check);
+        }
+    }
+
+    /**
+     * Begins an upload with the data key, and has the node encrypt one byte. An old node understands nothing else. A bucket of an
+     * application is asked in this way too, as {@code MirrorCopy.open} documents, because a forgery would otherwise pass there.
+     */
+    private static KeyCheck.Result trial(Bucket bucket, String key, KeyCheck check) throws IOException {
+        Notes notes = Notes.NONE
+                .with(S3Notes.ENCRYPTION, check.wrappedKey())
+                .withTag(check.seal().map(OldReleases::asTag).orElse(""));
         PartUpload trial =
-                bucket.beginParts(key, PutOptions.defaults().withStoredBytes().withNotes(ofKey.withTag(question)));
+                bucket.beginParts(key, PutOptions.defaults().withStoredBytes().withNotes(notes));
         try {
             // A remote client sends an array at once. For a stream it first awaits the node's consent.
             PartInfo part = trial.put(1, new byte[1]);
-            return new Trial(
+            return new KeyCheck.Result(
                     Optional.empty(),
-                    switch (SaltedTag.parse(part.tag()).name()) {
-                        case CopyMac.VALID -> Mac.VALID;
-                        case CopyMac.INVALID -> Mac.INVALID;
-                        default -> Mac.UNCHECKED;
-                    });
+                    OldReleases.macIn(SaltedTag.parse(part.tag()).name()));
         } catch (ForbiddenException refused) {
             if (refused.isQuotaExceeded()) {
                 throw refused;
             }
-            return new Trial(obstacle(refused), Mac.UNCHECKED);
+            return withoutKey(refused);
         } finally {
             abort(trial);
         }

@@ -10,9 +10,12 @@ import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.encryption.CopyMac;
 import io.keplerfs.base.encryption.DataKey;
 import io.keplerfs.base.encryption.DecryptedSnapshot;
 import io.keplerfs.base.encryption.FileKey;
+import io.keplerfs.base.encryption.KeyProof;
 import io.keplerfs.base.encryption.Keystream;
 import io.keplerfs.base.encryption.WrappedKey;
 import io.keplerfs.base.encryption.WrappingKey;
@@ -20,6 +23,7 @@ import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.inner.KeyCheck;
 import io.keplerfs.text.EncryptionRule;
 import io.keplerfs.text.KeyNames;
 import io.keplerfs.text.S3Notes;
@@ -293,6 +297,19 @@ public final class FileEncryption {
                 + (wrapped.get().isOfCustomer()
                         ? "it is encrypted with a key of an S3 client (SSE-C). Only an S3 request can bring that key"
                         : keys.reportLack(wrapped.get().name()))));
+    }
+
+    /** Answers whether this node can unwrap a data key, and whether a MAC was made with it. */
+    public CompletableFuture<KeyCheck.Result> check(String bucket, KeyCheck check) {
+        Notes notes = Notes.NONE.with(S3Notes.ENCRYPTION, check.wrappedKey());
+        return keyOf("a file of bucket '" + bucket + "'", notes)
+                .thenApply(key -> new KeyCheck.Result(
+                        Optional.empty(),
+                        check.seal()
+                                .map(seal -> CopyMac.check(seal, notes, key.orElseThrow()))
+                                .orElse(KeyCheck.Mac.UNCHECKED)))
+                .exceptionallyCompose(
+                        Futures.recover(ForbiddenException.class, lack -> completedFuture(KeyProof.withoutKey(lack))));
     }
 
     /** Gives a reader the content, unless it has asked for the stored bytes. */

@@ -41,6 +41,7 @@ import io.keplerfs.files.format.PartUploadName;
 import io.keplerfs.files.lookup.Lister;
 import io.keplerfs.files.usage.KeptRanges;
 import io.keplerfs.files.write.ChunkedPut.CommitGate;
+import io.keplerfs.inner.OldReleases;
 import io.keplerfs.spi.RegisterKey;
 import java.time.Duration;
 import java.time.Instant;
@@ -114,7 +115,14 @@ public record Parts(
                                                 .thenApply(salt -> new PartCipher(
                                                         Optional.of(Keystream.of(key.get(), salt)),
                                                         salt,
-                                                        tag -> CopyMac.answer(tag, record.notes(), key.get())))));
+                                                        tag -> tagOrAnswer(tag, record.notes(), key.get())))));
+    }
+
+    /** An old client asks about a MAC with the tag of an upload, and reads the answer from the tag of a part. */
+    private static String tagOrAnswer(String tag, Notes ofUpload, DataKey key) {
+        return OldReleases.sealIn(ofUpload.tag())
+                .map(seal -> OldReleases.asTag(CopyMac.check(seal, ofUpload, key)))
+                .orElse(tag);
     }
 
     public CompletableFuture<PartInfo> join(

@@ -6,12 +6,13 @@ import io.keplerfs.Bucket;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
-import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.base.encryption.CopyMac;
 import io.keplerfs.base.encryption.CopyNotes;
 import io.keplerfs.base.encryption.KeyProof;
 import io.keplerfs.base.encryption.WrappedKey;
 import io.keplerfs.base.encryption.WrappingKeys;
+import io.keplerfs.inner.KeyCheck;
+import io.keplerfs.inner.OldReleases;
 import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.util.List;
@@ -29,7 +30,7 @@ import java.util.Optional;
  * Of the wrapped data key, the description has only the kind here. So a rewrap leaves the seal valid.
  */
 final class CopySeal {
-    private static final String HAS_NONE = MirrorCopy.Finding.WITHOUT_MAC + ": the copy has none";
+    private static final String HAS_NONE = OldReleases.detailWithoutMac("the copy has none");
 
     private static final int VERSION_DIGITS = 8;
 
@@ -115,15 +116,15 @@ final class CopySeal {
             return new Verdict(KeyProof.obstacle(bucket, key, notes), false, remarkOn(copy, notes));
         }
         Origin origin = copy.origin().orElseThrow();
-        KeyProof.Trial trial =
-                KeyProof.ofMac(bucket, key, notes, digest(origin, copy.key(), content), origin.sealDigits());
-        return switch (trial.mac()) {
+        KeyCheck.Result answer = KeyProof.ofMac(
+                bucket, key, notes, new KeyCheck.Seal(digest(origin, copy.key(), content), origin.sealDigits()));
+        return switch (answer.mac()) {
             case VALID -> new Verdict(Optional.empty(), true, "");
             case UNCHECKED ->
                 new Verdict(
-                        trial.obstacle(),
+                        answer.obstacle(),
                         false,
-                        MirrorCopy.Finding.WITHOUT_MAC + ": the node runs an earlier release, which cannot check it");
+                        OldReleases.detailWithoutMac("the node runs an earlier release, which cannot check it"));
             case INVALID ->
                 throw new CorruptFileException("the copy of '" + copy.key()
                         + "' does not match its MAC, so it was damaged or changed at the target");

@@ -56,8 +56,8 @@ public final class FileWalk extends BulkRun {
     }
 
     /** Finds the files of a call, and submits them. */
-    public interface Plan {
-        MirrorCopy.Report submitTo(FileWalk walk) throws IOException;
+    public interface Plan<R> {
+        R submitTo(FileWalk walk) throws IOException;
     }
 
     private FileWalk(TargetLink link, int workers, Consumer<MirrorCopy.Finding> listener) {
@@ -66,8 +66,8 @@ public final class FileWalk extends BulkRun {
         this.listener = listener;
     }
 
-    public static MirrorCopy.Report execute(
-            TargetLink link, int workers, Consumer<MirrorCopy.Finding> listener, Plan plan) throws IOException {
+    public static <R> R execute(TargetLink link, int workers, Consumer<MirrorCopy.Finding> listener, Plan<R> plan)
+            throws IOException {
         FileWalk walk = new FileWalk(link, workers, listener);
         return walk.runToEnd(() -> plan.submitTo(walk));
     }

@@ -9,6 +9,7 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.follow.targets.FollowClock;
+import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.RestorePlan;
 import java.io.IOException;
@@ -23,7 +24,7 @@ record MirrorRestore(
         FileWalk walk,
         MirrorCopy.RestoreOptions options,
         FollowClock clock) {
-    MirrorCopy.Report run() throws IOException {
+    InnerCopy.Restored run() throws IOException {
         if (options.time().isPresent() && !walk.insist(site::keepsVersions)) {
             throw new InvalidRequestException(site.whyNoVersions() + ", so no earlier state can be restored");
         }
@@ -43,7 +44,7 @@ record MirrorRestore(
     }
 
     /** @param refusal why the site has not given its claim */
-    private MirrorCopy.Report run(Optional<MirrorClaim> claim, Optional<String> refusal, BackupProof proof)
+    private InnerCopy.Restored run(Optional<MirrorClaim> claim, Optional<String> refusal, BackupProof proof)
             throws IOException {
         RestoreDestination destination = new RestoreDestination(cluster, name);
         Optional<BucketInfo> found = walk.insist(destination::find);
@@ -85,8 +86,10 @@ record MirrorRestore(
         BucketSettings after = walk.insist(() -> destination.change(plan::afterFiles));
         Map<String, String> differing = plan.differences(after);
         grants.difference().ifPresent(how -> differing.put("ACL of files", how));
-        return new MirrorCopy.Report(
-                report.counts(), report.bytes(), report.completeAt(), differing, plan.applied(after));
+        return new InnerCopy.Restored(
+                new MirrorCopy.Report(
+                        report.counts(), report.bytes(), report.completeAt(), differing, plan.applied(after)),
+                plan.canApply(after) || grants.difference().isPresent());
     }
 
     private boolean mayExist(String bucket) throws IOException {

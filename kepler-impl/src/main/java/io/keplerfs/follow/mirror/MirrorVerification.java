@@ -13,6 +13,7 @@ import io.keplerfs.ListPage;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.base.encryption.KeyProof;
 import io.keplerfs.base.notes.FollowRule;
+import io.keplerfs.inner.OldReleases;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -195,7 +196,7 @@ final class MirrorVerification {
         }
     }
 
-    /** The check begins an upload. If the caller may not write, the file stands in for its copy, which has the same data key. */
+    /** If the caller lacks the rights for the check, the file stands in for its copy, which has the same data key. */
     private CopySeal.Verdict checkKey(String key, Site.Entry copy, Site.Content content, Optional<FileSnapshot> file)
             throws IOException {
         try {
@@ -206,8 +207,7 @@ final class MirrorVerification {
                             ? Optional.empty()
                             : KeyProof.obstacle(source, file.get().info()),
                     false,
-                    MirrorCopy.Finding.WITHOUT_MAC + ": the check needs to begin an upload, and "
-                            + mayNotWrite.getMessage());
+                    OldReleases.detailWithoutMac("the node has refused the check: " + mayNotWrite.getMessage()));
         }
     }
 }

@@ -9,12 +9,12 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.ClusterAdmin;
-import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.RestorePlan;
 import java.io.IOException;
@@ -23,7 +23,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /** Does what an operator asks of the copy of one bucket at one site. It runs in the operator's process, and needs no follower. */
-public final class SiteCopy implements MirrorCopy {
+public final class SiteCopy implements InnerCopy {
     private static final int WORKERS = 8;
 
     private final KeplerCluster cluster;
@@ -53,12 +53,12 @@ public final class SiteCopy implements MirrorCopy {
     }
 
     @Override
-    public Report restore(RestoreOptions options, Consumer<Finding> listener) throws IOException {
+    public Restored restoreWithAdvice(RestoreOptions options, Consumer<Finding> listener) throws IOException {
         return walk(listener, walk -> new MirrorRestore(cluster, bucket, site, walk, options, link.clock()).run());
     }
 
     /** A policy or a disabled KMS key may refuse a whole folder. That costs only these files, while the site lists its copies. */
-    private Report walk(Consumer<Finding> listener, FileWalk.Plan plan) throws IOException {
+    private <R> R walk(Consumer<Finding> listener, FileWalk.Plan<R> plan) throws IOException {
         return FileWalk.execute(link, WORKERS, listener, walk -> {
             walk.continueWhile(
                     () -> site.list(Optional.empty()),

@@ -7,18 +7,24 @@ import static io.keplerfs.follow.mirror.TwoSites.text;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.common.hash.Hashing;
+import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Change;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.Notes;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.DataKeys;
 import io.keplerfs.admin.MirrorCopy.Finding;
@@ -26,10 +32,12 @@ import io.keplerfs.admin.MirrorCopy.Outcome;
 import io.keplerfs.admin.MirrorCopy.Report;
 import io.keplerfs.admin.MirrorCopy.RestoreOptions;
 import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.admin.Quota;
 import io.keplerfs.base.encryption.CopyNotes;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.follow.s3.S3Site;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.nio.Intercepted;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.Target;
 import io.keplerfs.values.VersionId;
@@ -63,8 +71,10 @@ class CopyMacTest {
     private volatile List<SecretKey> keys = List.of(key(1));
     private volatile List<SecretKey> keysOfTarget = List.of(key(1));
 
-    private final KeplerNode node = KeplerNode.start(
-            inMemory("a").encryptionKeys(() -> Map.of("default", keys)).build());
+    private final KeplerNode node = KeplerNode.start(inMemory("a")
+            .httpPort(0)
+            .encryptionKeys(() -> Map.of("default", keys))
+            .build());
     private final TwoSites two = new TwoSites(node.cluster());
 
     CopyMacTest() throws IOException {
@@ -157,6 +167,67 @@ class CopyMacTest {
         assertThat(two.restore(restored, RESTORE.withRequireMac(true)).isClean())
                 .isTrue();
         assertThat(text(two.cluster.bucket(restored), "pay 100")).isEqualTo("pay 100");
+    }
+
+    private void assertFindsForgery(KeplerCluster through) throws IOException {
+        two.findings.clear();
+        new SiteCopy(through, two.source.name(), two.site, two.link()).verify(true, two.findings::add);
+
+        assertThat(two.keys(Outcome.EQUAL)).containsExactly("intact");
+        assertThat(two.findings)
+                .noneMatch(Finding::lacksMac)
+                .anyMatch(found -> found.detail().contains("its MAC"));
+    }
+
+    /** Only its MAC tells this copy from the file. */
+    private void mirrorWithOneWrongMac() throws IOException {
+        two.mirror("forged", "intact");
+        Origin sent =
+                two.site.stat("forged", Optional.empty()).orElseThrow().origin().orElseThrow();
+        StoredContent copy = stored(two.copies, "forged");
+        Notes notes = copy.description()
+                .notes()
+                .with(
+                        CopyNotes.ORIGIN,
+                        sent.withSeal(Origin.Seal.MAC, "0".repeat(16)).toText());
+        replace(two.copies, "forged", copy.description().withNotes(notes), bytesOf(copy));
+    }
+
+    @Test
+    @Tag("long")
+    void aMacIsCheckedAtAFullQuota() throws IOException {
+        mirrorWithOneWrongMac();
+        two.cluster
+                .admin()
+                .quotas()
+                .set(two.source.name(), Quota.NONE.withBytes(1).withFiles(1));
+        await().untilAsserted(() -> assertThatThrownBy(() ->
+                        two.source.beginParts("more", PutOptions.defaults()).put(1, new byte[1]))
+                .isInstanceOf(ForbiddenException.class));
+
+        assertFindsForgery(two.cluster);
+        try (KeplerCluster remote =
+                KeplerCluster.connect(node.httpUri().orElseThrow().toString())) {
+            assertFindsForgery(remote);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aMacIsCheckedAtAnOldNodeAndBehindAWrapper(boolean isOldNode) throws IOException {
+        mirrorWithOneWrongMac();
+        Intercepted lacksRoute = (name, arguments, call) -> {
+            if (name.equals("checkKeyAsync")) {
+                throw new UnavailableException("there is no such route", new UnsupportedOperationException());
+            }
+            return call.run();
+        };
+        UnaryOperator<Bucket> wrap = isOldNode ? lacksRoute::wrapInner : lacksRoute::wrap;
+
+        assertFindsForgery(Reflection.newProxy(KeplerCluster.class, (self, method, arguments) -> {
+            Object result = method.invoke(two.cluster, arguments);
+            return result instanceof Bucket bucket ? wrap.apply(bucket) : result;
+        }));
     }
 
     @Test

@@ -26,6 +26,7 @@ import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.folder.FileResult;
 import io.keplerfs.folder.FolderOptions;
 import io.keplerfs.folder.PastFolder;
+import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.text.S3Notes;
 import java.io.IOException;
@@ -165,6 +166,15 @@ class RestoredSettingsTest {
         assertThat(left.get("policy")).contains("another name");
         assertThat(left.get("expiry")).contains("point-in-time");
         assertThat(left.get("versioning")).contains("cannot be undone");
+        assertThat(wouldFlagHelp(other, KEEP.withTime(then))).isFalse();
+        two.cluster.changeBucket(other, settings -> settings.withNote("shape", "round"));
+        assertThat(wouldFlagHelp(other, KEEP.withTime(then))).isTrue();
+    }
+
+    private boolean wouldFlagHelp(String bucket, RestoreOptions options) throws IOException {
+        return ((InnerCopy) two.copyOf(bucket))
+                .restoreWithAdvice(options, finding -> {})
+                .canApplySettings();
     }
 
     @Test

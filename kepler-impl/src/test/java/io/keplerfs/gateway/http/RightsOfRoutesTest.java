@@ -48,6 +48,7 @@ class RightsOfRoutesTest {
             case "/v1/notes/{bucket}/{key}", "/v1/buckets/{bucket}/settings", "/v1/buckets/{bucket}/expiry" ->
                 reads ? "read box" : "several rights";
             case "/v1/appends/{bucket}/{key}" -> "several rights";
+            case "/v1/key-checks/{bucket}" -> "several rights";
             case "/v1/uploads/{bucket}" -> "read box";
             case "/v1/uploads/{bucket}/{key}", "/v1/upload-links", "/v1/deletes/{bucket}" -> "write box";
             case "/v1/copies" -> "a key"; // PartRoutesTest checks the buckets of its body

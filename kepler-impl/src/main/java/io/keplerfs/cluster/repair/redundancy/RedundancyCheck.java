@@ -9,9 +9,11 @@ import io.keplerfs.cluster.repair.loss.MissingFilesRpc;
 import io.keplerfs.cluster.repair.redundancy.RedundancyMessages.Answer;
 import io.keplerfs.cluster.repair.redundancy.RedundancyMessages.Confirmation;
 import io.keplerfs.cluster.repair.redundancy.RedundancyMessages.Question;
+import io.keplerfs.cluster.repair.redundancy.RedundancyMessages.Work;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewMember;
+import io.keplerfs.inner.NodeWork;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Message;
 import io.keplerfs.values.NodeId;
@@ -37,16 +39,6 @@ public final class RedundancyCheck {
     private static final int FEWEST_COPIES = 3;
     /** A health check must answer within a second, also while a member is silent. */
     private static final Duration TIMEOUT = Duration.ofMillis(500);
-
-    private static final String FULL = "has a full disk";
-    private static final String BEHIND = "cannot store its view";
-    private static final String DAMAGE = "repairs damaged metadata";
-    private static final String OUTAGE = "has an outage of its chunk storage";
-
-    private static final String SET_ASIDE = UniqueData.Kind.SET_ASIDE_ROWS.activity();
-    private static final Set<String> NEEDS_OPERATOR = Set.of(FULL, OUTAGE, BEHIND, SET_ASIDE);
-
-    private static final String AWAITS_HOLDER = "waits until the files that one node alone had are copied";
 
     private final RepairContext node;
     private final AntiEntropy antiEntropy;
@@ -112,58 +104,60 @@ public final class RedundancyCheck {
         return stopping;
     }
 
-    /** What this node still does before it has all its copies and owes none. Empty if nothing. */
-    private CompletableFuture<String> unfinished(long epoch, Supplier<CompletableFuture<List<UniqueData.Kind>>> held) {
+    /** What this node still does before it has all its copies and owes none. */
+    private CompletableFuture<Work> unfinished(long epoch, Supplier<CompletableFuture<List<UniqueData.Kind>>> held) {
         if (node.views()
                 .ownership()
                 .filter(now -> isOutside(node.self(), now.current()))
                 .isPresent()) {
-            return held.get().thenApply(kinds -> activity(kinds).orElse(""));
+            return held.get().thenApply(kinds -> activity(kinds).orElse(Work.NONE));
         } else if (stopping) {
-            return CompletableFuture.completedFuture("is stopping");
+            return CompletableFuture.completedFuture(Work.busy("is stopping"));
         } else if (node.views().reasonToBeBehind().isPresent()) {
-            return CompletableFuture.completedFuture(BEHIND);
+            return CompletableFuture.completedFuture(Work.BEHIND);
         } else if (node.store().usage().isFull()) {
-            return CompletableFuture.completedFuture(FULL);
+            return CompletableFuture.completedFuture(Work.FULL);
         } else if (node.store().outage().isPresent()) {
-            return CompletableFuture.completedFuture(OUTAGE);
+            return CompletableFuture.completedFuture(Work.OUTAGE);
         } else if (node.store().awaitsRepair()) {
-            return CompletableFuture.completedFuture(DAMAGE);
+            return CompletableFuture.completedFuture(Work.DAMAGE);
         } else if (antiEntropy.informedEpoch() != epoch) {
-            return CompletableFuture.completedFuture("asks which chunks it should have");
+            return CompletableFuture.completedFuture(Work.busy("asks which chunks it should have"));
         } else if (antiEntropy.comparedEpoch() != epoch) {
-            return CompletableFuture.completedFuture("compares its files with the other owners");
+            return CompletableFuture.completedFuture(Work.busy("compares its files with the other owners"));
         }
         return node.store()
                 .read(tables -> tables.copiesQueued(Set.of(node.self()), 1) > 0)
                 .thenCompose(fetches -> fetches
-                        ? CompletableFuture.completedFuture("fetches chunks that it lacks")
+                        ? CompletableFuture.completedFuture(Work.busy("fetches chunks that it lacks"))
                         : held.get()
                                 .thenApply(kinds -> activity(kinds)
                                         .or(this::bucketCopies)
                                         .or(this::awaitedHolder)
-                                        .orElse("")));
+                                        .orElse(Work.NONE)));
     }
 
-    private Optional<String> bucketCopies() {
-        return lacksBucketCopies.getAsBoolean() ? Optional.of("copies the settings of the buckets") : Optional.empty();
+    private Optional<Work> bucketCopies() {
+        return lacksBucketCopies.getAsBoolean()
+                ? Optional.of(Work.busy("copies the settings of the buckets"))
+                : Optional.empty();
     }
 
     /** Says what only this node has. Empty if nothing. */
     public CompletableFuture<String> ownData() {
-        return unique.held().thenApply(held -> activity(held).orElse(""));
+        return unique.held().thenApply(held -> activity(held).orElse(Work.NONE).text());
     }
 
-    private static Optional<String> activity(List<UniqueData.Kind> held) {
-        return held.stream().findFirst().map(UniqueData.Kind::activity);
+    private static Optional<Work> activity(List<UniqueData.Kind> held) {
+        return held.stream().findFirst().map(Work::holding);
     }
 
     /** While this node takes a member for a sole holder, it would not evict that member. With one replica that never ends. */
-    private Optional<String> awaitedHolder() {
+    private Optional<Work> awaitedHolder() {
         return node.settledView()
                 .filter(view -> !SoleHolders.hasOneReplica(view))
                 .flatMap(view -> soleHolders.known().stream().findFirst())
-                .map(holder -> AWAITS_HOLDER);
+                .map(holder -> Work.AWAITS_HOLDER);
     }
 
     /** A member without data or a drained node is in no view. It still takes writes, and keeps the hints for them. */
@@ -207,9 +201,12 @@ public final class RedundancyCheck {
                 Answer answer = answers.get(member.id());
                 if (answer != null
                         && (member.draining()
-                                ? !answer.work().isEmpty()
-                                : answer.work().equals(SET_ASIDE))) {
-                    text.append("; ").append(member.label()).append(' ').append(answer.work());
+                                ? !answer.work().isDone()
+                                : answer.work().kind() == NodeWork.FILES_SET_ASIDE)) {
+                    text.append("; ")
+                            .append(member.label())
+                            .append(' ')
+                            .append(answer.work().text());
                 } else if (answer == null && member.draining()) {
                     text.append("; ").append(silence(member));
                 }
@@ -248,8 +245,11 @@ public final class RedundancyCheck {
                         Answer answer = answers.get(member.id());
                         if (answer == null) {
                             text.append("; ").append(silence(member));
-                        } else if (Set.of(BEHIND, FULL, DAMAGE).contains(answer.work())) {
-                            text.append("; ").append(member.label()).append(' ').append(answer.work());
+                        } else if (answer.work().kind().holdsUpMove()) {
+                            text.append("; ")
+                                    .append(member.label())
+                                    .append(' ')
+                                    .append(answer.work().text());
                         }
                     }
                     return Optional.of(text.toString());
@@ -295,8 +295,8 @@ public final class RedundancyCheck {
             Answer answer = answers.get(id);
             if (answer == null) {
                 return Optional.of("no answer from " + node.rpc().nameOf(id));
-            } else if (isOutside(id, view) && !answer.work().isEmpty()) {
-                return Optional.of(node.rpc().nameOf(id) + " " + answer.work());
+            } else if (isOutside(id, view) && !answer.work().isDone()) {
+                return Optional.of(node.rpc().nameOf(id) + " " + answer.work().text());
             } else if (answer.hasHints()) {
                 return Optional.of(node.rpc().nameOf(id) + " " + UniqueData.Kind.HINTS.activity());
             } else if (answer.doubt().isPresent()) {
@@ -333,12 +333,12 @@ public final class RedundancyCheck {
             Answer answer = answers.get(member.id());
             if (answer == null) {
                 stuck.add(silence(member));
-            } else if (answer.epoch() != view.epoch() || !answer.work().isEmpty()) {
-                String work = answer.epoch() == view.epoch() || answer.work().equals(BEHIND)
-                        ? answer.work()
+            } else if (answer.epoch() != view.epoch() || !answer.work().isDone()) {
+                String work = answer.epoch() == view.epoch() || answer.work().kind() == NodeWork.VIEW_NOT_STORED
+                        ? answer.work().text()
                         : "has not settled " + view;
-                List<String> minor = answer.work().equals(AWAITS_HOLDER) ? waiting : busy;
-                (NEEDS_OPERATOR.contains(answer.work()) ? stuck : minor).add(member.label() + " " + work);
+                List<String> minor = answer.work().kind() == NodeWork.AWAITS_HOLDER ? waiting : busy;
+                (answer.work().kind().needsOperator() ? stuck : minor).add(member.label() + " " + work);
             }
         }
         busy.addAll(waiting);

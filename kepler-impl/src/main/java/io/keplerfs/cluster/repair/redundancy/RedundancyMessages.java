@@ -4,6 +4,8 @@ import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.inner.NodeWork;
+import io.keplerfs.inner.OldReleases;
 import io.keplerfs.spi.Message;
 import io.keplerfs.values.NodeId;
 import java.util.List;
@@ -20,7 +22,7 @@ import java.util.Optional;
  * answer    long epoch of the settled view, 0 while ownership moves | text what the node still does, empty if nothing | rest
  *
  * 0 state   nothing
- *   answer  optional doubt | bool has hints | list of uuid writer outside the view
+ *   answer  optional doubt | bool has hints | list of uuid writer outside the view | [ u8 {@link NodeWork} that the text describes ]
  * 1 demand  long id
  *   answer  bool the node has compared since the demand first arrived, and lacks nothing. The text is empty
  *
@@ -51,27 +53,63 @@ final class RedundancyMessages {
         }
     }
 
+    /**
+     * What a node still does. The kind decides, and the text follows the name of the node in a report. Old nodes decide by the texts of
+     * these constants, so those must stay.
+     */
+    record Work(NodeWork kind, String text) {
+        static final Work NONE = new Work(NodeWork.NONE, "");
+        static final Work FULL = new Work(NodeWork.FULL_DISK, "has a full disk");
+        static final Work BEHIND = new Work(NodeWork.VIEW_NOT_STORED, "cannot store its view");
+        static final Work DAMAGE = new Work(NodeWork.DAMAGED_METADATA, "repairs damaged metadata");
+        static final Work OUTAGE = new Work(NodeWork.STORAGE_OUTAGE, "has an outage of its chunk storage");
+        static final Work AWAITS_HOLDER =
+                new Work(NodeWork.AWAITS_HOLDER, "waits until the files that one node alone had are copied");
+
+        static Work busy(String text) {
+            return new Work(NodeWork.BUSY, text);
+        }
+
+        static Work holding(UniqueData.Kind held) {
+            return new Work(
+                    held == UniqueData.Kind.SET_ASIDE_ROWS ? NodeWork.FILES_SET_ASIDE : NodeWork.BUSY, held.activity());
+        }
+
+        private static Work read(String text, WireReader rest) {
+            if (rest.remaining() == 0) {
+                return new Work(OldReleases.workIn(text), text);
+            }
+            int position = rest.u8();
+            List<NodeWork> known = List.of(NodeWork.values());
+            return position < known.size() ? new Work(known.get(position), text) : busy(text);
+        }
+
+        boolean isDone() {
+            return kind == NodeWork.NONE;
+        }
+    }
+
     /** What a member answers about its state. See {@link ComparisonDemands.State} for the writers. */
-    record Answer(long epoch, String work, Optional<Doubt> doubt, boolean hasHints, List<NodeId> writersOutside) {
+    record Answer(long epoch, Work work, Optional<Doubt> doubt, boolean hasHints, List<NodeId> writersOutside) {
         static Answer read(WireReader in) {
             long epoch = in.int64();
-            String work = in.text();
-            return in.remaining() == 0
-                    ? new Answer(epoch, work, Optional.empty(), false, List.of())
-                    : new Answer(
-                            epoch,
-                            work,
-                            in.optional(doubt -> new Doubt(doubt.constant(Doubt.Awaited.class), doubt.node())),
-                            in.bool(),
-                            in.list(WireReader::node));
+            String text = in.text();
+            if (in.remaining() == 0) {
+                return new Answer(epoch, Work.read(text, in), Optional.empty(), false, List.of());
+            }
+            Optional<Doubt> doubt = in.optional(known -> new Doubt(known.constant(Doubt.Awaited.class), known.node()));
+            boolean hasHints = in.bool();
+            List<NodeId> writers = in.list(WireReader::node);
+            return new Answer(epoch, Work.read(text, in), doubt, hasHints, writers);
         }
 
         Message toMessage() {
-            return head(epoch, work)
+            return head(epoch, work.text())
                     .optional(
                             doubt, (out, known) -> out.constant(known.awaited()).node(known.owner()))
                     .bool(hasHints)
                     .list(writersOutside, WireWriter::node)
+                    .constant(work.kind())
                     .toMessage();
         }
 
@@ -79,9 +117,9 @@ final class RedundancyMessages {
         Message toMessageOfOlderRelease(Rpc names) {
             return head(
                             epoch,
-                            work.isEmpty()
+                            work.isDone()
                                     ? doubt.map(known -> known.activity(names)).orElse("")
-                                    : work)
+                                    : work.text())
                     .toMessage();
         }
     }

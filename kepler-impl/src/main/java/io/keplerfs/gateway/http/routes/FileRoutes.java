@@ -1,16 +1,21 @@
 package io.keplerfs.gateway.http.routes;
 
+import com.google.gson.JsonObject;
 import io.keplerfs.Bucket;
 import io.keplerfs.Consistency;
 import io.keplerfs.ListOptions;
+import io.keplerfs.access.AccessJson;
 import io.keplerfs.gateway.http.call.Exchange;
+import io.keplerfs.gateway.http.call.NoteRights;
 import io.keplerfs.gateway.http.call.OptionsParser;
 import io.keplerfs.gateway.http.call.QueryParameters;
 import io.keplerfs.gateway.http.call.RequestTarget;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.gateway.web.message.Reply;
 import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.KeyCheck;
 import io.keplerfs.json.FileJson;
+import io.keplerfs.json.NotesJson;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.FeedQuery;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -52,6 +57,20 @@ record FileRoutes(VersionRoutes versions) {
                         .map(inner -> inner.changePageAsync(query))
                         .orElseGet(() -> bucket.changePageAsync(query.cursor())),
                 FileJson.CHANGES);
+    }
+
+    /** Only a caller that may write data keys gets an answer, because the answer lets a forger test a guess. */
+    void checkKey(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
+        target.query().allowOnly();
+        new NoteRights(exchange.caller, target.bucket()).requireAll("checking a data key");
+        AccessJson.allowOnly(body, "wrappedKey", "seal");
+        Optional<KeyCheck.Seal> seal = Optional.of(NotesJson.object(body, "seal"))
+                .filter(json -> body.has("seal"))
+                .map(json -> new KeyCheck.Seal(AccessJson.required(json, "digest"), AccessJson.required(json, "mac")));
+        KeyCheck check = new KeyCheck(AccessJson.required(body, "wrappedKey"), seal);
+        InnerBucket bucket =
+                InnerBucket.of(exchange.cluster().bucket(target.bucket())).orElseThrow();
+        exchange.answer(bucket.checkKeyAsync(check), FileJson.KEY_CHECK_RESULT);
     }
 
     void conflicts(Exchange exchange, RequestTarget target) throws RefusedRequestException {

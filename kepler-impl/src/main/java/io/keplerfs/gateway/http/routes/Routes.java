@@ -101,6 +101,7 @@ public final class Routes {
                 new Route("POST", "/v1/copies", COPY, longJson(copies::serve)),
                 new Route("POST", "/v1/copies/{bucket}", WRITE, longJson(copies::serveBatch)),
                 new Route("GET", "/v1/changes/{bucket}", READ, noBody(files::changes)),
+                new Route("POST", "/v1/key-checks/{bucket}", WRITE, longJson(files::checkKey)),
                 new Route("GET", "/v1/conflicts/{bucket}", READ, noBody(files::conflicts)),
                 new Route("GET", "/v1/conflicts/{bucket}/{key}", READ, noBody(downloads::serveConflict)),
                 new Route("DELETE", "/v1/conflicts/{bucket}/{key}", WRITE, noBody(files::dropConflict)),

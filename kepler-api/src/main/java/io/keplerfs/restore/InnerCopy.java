@@ -1,0 +1,22 @@
+package io.keplerfs.restore;
+
+import io.keplerfs.admin.MirrorCopy;
+import java.io.IOException;
+import java.util.function.Consumer;
+
+/** Tells the command line more about a restore than the released report can hold. Each result of {@link MirrorCopy#open} implements it. */
+public interface InnerCopy extends MirrorCopy {
+    /**
+     * The end of a restore.
+     *
+     * @param canApplySettings whether {@link RestoreOptions#withApplySettings} would remove one of the differences in the report
+     */
+    record Restored(Report report, boolean canApplySettings) {}
+
+    Restored restoreWithAdvice(RestoreOptions options, Consumer<Finding> listener) throws IOException;
+
+    @Override
+    default Report restore(RestoreOptions options, Consumer<Finding> listener) throws IOException {
+        return restoreWithAdvice(options, listener).report();
+    }
+}
