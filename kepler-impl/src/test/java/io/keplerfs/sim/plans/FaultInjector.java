@@ -46,6 +46,7 @@ public final class FaultInjector {
     private final Map<WholeNode, Long> sizesOfSmallDisks = new LinkedHashMap<>();
     private @Nullable Consumer<WholeNode> atNextAck;
     private final Queue<Consumer<WholeNode>> atNextMove = new ArrayDeque<>();
+    private final Queue<Consumer<WholeNode>> atNextDrain = new ArrayDeque<>();
     private long calmFromNanos;
     private long stoppedNanos;
     private int twins;
@@ -56,9 +57,19 @@ public final class FaultInjector {
         world.network().gate = (from, to, kind) -> {
             if (kind == MessageKind.SYNC_PULL.code() && !atNextMove.isEmpty()) {
                 world.nodes(node -> node.id().equals(from)).forEach(atNextMove.remove());
+            } else if (!atNextDrain.isEmpty() && !run.isOver()) {
+                world.nodes(node -> node.id().equals(from) && isAboutToLeave(node)).stream()
+                        .findFirst()
+                        .ifPresent(node -> atNextDrain.remove().accept(node));
             }
             return false;
         };
+    }
+
+    private static boolean isAboutToLeave(WholeNode node) {
+        return node.lastOwnership()
+                .filter(known -> known.next().isEmpty() && known.current().isDraining(node.id()))
+                .isPresent();
     }
 
     void inject(Fault fault, Duration time) {
@@ -66,8 +77,9 @@ public final class FaultInjector {
         if (up.isEmpty() || run.isOver()) {
             return;
         }
-        if (run.plan.strikesMoves) {
-            atNextMove.add(node -> world.loop.after(0, () -> strike(fault, node, time)));
+        if (run.plan.strikesMoves || run.plan.strikesDrains) {
+            (run.plan.strikesMoves ? atNextMove : atNextDrain)
+                    .add(node -> world.loop.after(0, () -> strike(fault, node, time)));
             return;
         }
         WholeNode node = world.anyOf(up);

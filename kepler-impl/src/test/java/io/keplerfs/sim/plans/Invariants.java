@@ -53,6 +53,7 @@ public final class Invariants {
     private final Map<String, View> decided = new HashMap<>();
     private final Map<WholeNode, View> newestViews = new HashMap<>();
     private final Set<UUID> ended = new HashSet<>();
+    private final Set<NodeId> everDrained = new HashSet<>();
     private final @Nullable MixedLevels levels;
     private int fewestOwners = World.REPLICATION;
     private boolean hasEvicted;
@@ -91,6 +92,8 @@ public final class Invariants {
                         .anyMatch(id ->
                                 !known.newest().has(id) && !known.current().isDraining(id));
                 hasEvicted |= lacksDrainingMemberOf(before, known.newest());
+                everDrained.addAll(known.current().departed());
+                everDrained.addAll(known.newest().departed());
                 agree(node, known.current());
                 agree(node, known.newest());
             });
@@ -118,6 +121,14 @@ public final class Invariants {
     public boolean hasEvicted() {
         observeViews();
         return hasEvicted;
+    }
+
+    /** Checks the report that a drain has ended. Without a view that says so it is untrue, even if the node has nothing that others lack. */
+    void isCalledDrained(WholeNode node) {
+        observeViews();
+        if (!everDrained.contains(node.id())) {
+            world.violation("a drain is reported as finished, but no view has ended it: " + node.name());
+        }
     }
 
     /** Whether this cluster has agreed to join another one. */

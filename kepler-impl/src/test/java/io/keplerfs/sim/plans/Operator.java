@@ -437,6 +437,7 @@ public final class Operator {
     private void wipeDrained(WholeNode node, String source) {
         if (!node.destroyed && (run.isOver() || !run.plan.wipesLate)) {
             world.note("all-clear", "for " + node.name() + " from " + source);
+            run.invariants.isCalledDrained(node);
             run.losses.believeDrain(node, leaving.getOrDefault(node, 0L));
             wipe(node);
         }
@@ -471,6 +472,10 @@ public final class Operator {
             world.note("stop for an eviction", member.name());
             run.faults.crash(member, DEAD_AFTER.plus(time));
             run.overlaps.begin(Fault.CRASH, () -> !member.isUp() && !member.destroyed);
+            if (run.plan.has(Order.DRAIN) && world.oneIn(2)) {
+                // The operator tries a drain first, which cannot end while the node is down.
+                drain(world.someNode(), member);
+            }
         }
         world.loop.after(
                 DEAD_AFTER,

@@ -46,6 +46,9 @@ public final class Plan {
     /** Whether each fault waits until a node begins to fetch its new registers, and then strikes that node. */
     boolean strikesMoves;
 
+    /** Whether each fault waits until a draining node owns nothing any more but has not left yet, and then strikes that node. */
+    boolean strikesDrains;
+
     /** See {@code SimLoop.pageTime}. */
     Duration pageTime = Duration.ZERO;
 
@@ -95,6 +98,9 @@ public final class Plan {
             plan.orders.remove(Order.UPDATE);
         }
         plan.orders.remove(Order.MERGE);
+        plan.strikesDrains = !plan.strikesMoves
+                && (plan.has(Order.SHRINK) || plan.has(Order.MIGRATE))
+                && plan.dice("drains").nextInt(6) == 0;
         // Clusters need about 15 s to find each other, and the orders must go on after that.
         return count > 1 ? plan.with(Order.MERGE).seconds(45) : plan;
     }
@@ -207,6 +213,8 @@ public final class Plan {
                         orderMillis,
                         pageTime.toSeconds(),
                         limits,
-                        (cleansUp ? ", clean-up" : "") + (strikesMoves ? ", strikes moves" : ""));
+                        (cleansUp ? ", clean-up" : "")
+                                + (strikesMoves ? ", strikes moves" : "")
+                                + (strikesDrains ? ", strikes drains" : ""));
     }
 }

@@ -34,10 +34,10 @@ class PlantedWorldBugsTest {
     static Stream<Arguments> drawnBugs() {
         return RecordedSeeds.countedBugs().isEmpty()
                 ? Stream.of(
-                        arguments("DRAIN_FORGETS_FORMER_CLUSTER", "MERGE DRAIN|SHRINK|MIGRATE|CANCEL"),
-                        arguments("EVICTION_COUNTS_AS_HANDOVER", "SHRINK|MIGRATE|CANCEL"),
-                        arguments("FORCED_VIEW_DROPS_GAINED_REGISTERS", "DISK_LOSS|ROLLBACK"),
-                        arguments("DAMAGED_REGISTER_STAYS", "DAMAGED_ROW"),
+                        arguments("DRAIN_FORGETS_FORMER_CLUSTER", "MERGE SHRINK pages"),
+                        arguments("EVICTION_COUNTS_AS_HANDOVER", "DRAIN EVICT large"),
+                        arguments("FORCED_VIEW_DROPS_GAINED_REGISTERS", "SHRINK DISK_LOSS drains"),
+                        arguments("DAMAGED_REGISTER_STAYS", "SHRINK DAMAGED_ROW"),
                         arguments("CHANGE_DROPS_A_FAST_PUT", "FAST_WRITES"),
                         arguments("REPEATED_APPEND_HAPPENS_TWICE", "APPENDS"))
                 : RecordedSeeds.countedBugs().stream().map(bug -> arguments(bug, ""));
@@ -50,7 +50,7 @@ class PlantedWorldBugsTest {
     void aDrawnPlanFindsTheBug(String bug, String needs) {
         RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
         PatchedCode planted = Patch.named(bug).plant().inPlace();
-        seeds.hunt(MOST_SEEDS, seed -> hasAll(Plan.of(seed), needs), seed -> {
+        seeds.hunt(MOST_SEEDS, seed -> needs.isEmpty() || isPromising(Plan.of(seed), needs), seed -> {
             List<String> found = planted.call(() -> new Simulation(Plan.of(seed)).run());
             if (!found.isEmpty()) {
                 SeedRuns.check(seed);
@@ -59,12 +59,36 @@ class PlantedWorldBugsTest {
         });
     }
 
-    private static boolean hasAll(Plan plan, String needs) {
-        return needs.isEmpty()
-                || Stream.of(needs.split(" "))
-                        .allMatch(need -> Plan.subjects().stream()
+    /** Further faults and orders hide a bug or excuse its loss, and they and the slow features prolong the search. */
+    private static boolean isPromising(Plan plan, String needs) {
+        List<String> names = List.of(needs.split(" ", -1));
+        long others = Stream.concat(plan.faults.stream(), plan.orders.stream())
+                .filter(subject -> !names.contains(subject.name()))
+                .count();
+        return others <= 3
+                && !plan.cleansUp
+                && plan.features.stream().noneMatch(Feature::isSlow)
+                && plan.has(Order.MERGE) == names.contains("MERGE")
+                && names.stream().allMatch(name -> switch (name) {
+                    case "pages" ->
+                        plan.pageTime.toSeconds() > 2
+                                && plan.limits.thresholds().pageRows() < 5
+                                && shrinksOnlyAfterMerge(plan);
+                    case "large" -> plan.clusters.get(0) > 3;
+                    case "drains" -> plan.strikesDrains;
+                    default ->
+                        Plan.subjects().stream()
                                 .anyMatch(subject ->
-                                        plan.has(subject) && subject.name().matches(need)));
+                                        plan.has(subject) && subject.name().matches(name));
+                });
+    }
+
+    private static boolean shrinksOnlyAfterMerge(Plan plan) {
+        return plan.script().stream()
+                .filter(step -> step.subject() == Order.SHRINK)
+                .findFirst()
+                .filter(first -> first.at().toSeconds() >= 25)
+                .isPresent();
     }
 
     /** The plan has only what brings the bug out, so that a search for a seed is short. */

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
 import java.util.stream.LongStream;
@@ -36,10 +37,12 @@ public final class RecordedSeeds implements Serializable {
 
         /** Takes the promising seeds in their order. */
         static Search inOrder(LongPredicate isPromising) {
-            return (missing, tried) -> LongStream.iterate(firstToSearch(), seed -> seed + 1)
+            // A tried seed stays tried, so each search goes on where the last one has ended.
+            AtomicLong last = new AtomicLong(firstToSearch());
+            return (missing, tried) -> last.updateAndGet(from -> LongStream.iterate(from, seed -> seed + 1)
                     .filter(seed -> !tried.contains(seed) && isPromising.test(seed))
                     .findFirst()
-                    .orElseThrow();
+                    .orElseThrow());
         }
     }
 
