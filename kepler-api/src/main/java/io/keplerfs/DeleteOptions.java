@@ -34,7 +34,7 @@ public final class DeleteOptions {
 
     /** The options of a delete that takes the place of a put, with its durability, timeout, conditions and id. */
     static DeleteOptions like(PutOptions put) throws InvalidRequestException {
-        if (put.onlyIfAbsent() || put.ifNotTag().isPresent()) {
+        if (put.onlyIfAbsent() || put.ifNotTag().isPresent() || put.onlyIfUnclaimed()) {
             throw new InvalidRequestException("a delete cannot have the conditions ifAbsent and ifNotTag");
         }
         DeleteOptions options = defaults().withDurability(put.durability()).withTimeout(put.timeout());
@@ -67,7 +67,25 @@ public final class DeleteOptions {
 
     /** As {@link #withIfPresent()}, and the current version must have this {@linkplain FileInfo#hasTag tag}. */
     public DeleteOptions withIfTag(String tag) {
+        if (values.ifClaimed.isPresent()) {
+            throw new IllegalArgumentException(PutOptions.TAG_OR_CLAIM);
+        }
         return withIfPresent().with(changed -> changed.ifTag = Optional.of(tag));
+    }
+
+    /**
+     * As {@link #withIfPresent()}, and a {@code Files.move} must have claimed the version that {@link #ifMatch()} names, or must not have.
+     * The file system of a bucket sets this condition, so a wrapper of the bucket passes it on.
+     *
+     * @throws IllegalArgumentException without an etag, and after {@link #withIfTag}
+     */
+    public DeleteOptions withIfClaimed(boolean isClaimed) {
+        if (values.ifTag.isPresent()) {
+            throw new IllegalArgumentException(PutOptions.TAG_OR_CLAIM);
+        } else if (values.ifMatch.orElse("*").equals("*")) {
+            throw new IllegalArgumentException("a claim is on one version, so name that with ifMatch first");
+        }
+        return withIfPresent().with(changed -> changed.ifClaimed = Optional.of(isClaimed));
     }
 
     /** Lets {@link Versions#delete} remove a version in spite of a retention of the mode {@link Hold.Mode#GOVERNANCE}. */
@@ -126,6 +144,11 @@ public final class DeleteOptions {
         return values.onlyIfPresent;
     }
 
+    /** See {@link #withIfClaimed}. Empty for no such condition. */
+    public Optional<Boolean> ifClaimed() {
+        return values.ifClaimed;
+    }
+
     /** The tag that the current version must have. Empty for no such condition. */
     public Optional<String> ifTag() {
         return values.ifTag;
@@ -173,6 +196,7 @@ public final class DeleteOptions {
                 .with("ifMatch", values.ifMatch)
                 .with("onlyIfPresent", values.onlyIfPresent)
                 .with("ifTag", values.ifTag)
+                .with("ifClaimed", values.ifClaimed)
                 .with("overridesHold", values.overridesHold)
                 .with("fencingToken", values.fencingToken)
                 .with("version", values.version)
@@ -193,6 +217,7 @@ public final class DeleteOptions {
         Optional<String> ifMatch = Optional.empty();
         boolean onlyIfPresent;
         Optional<String> ifTag = Optional.empty();
+        Optional<Boolean> ifClaimed = Optional.empty();
         boolean overridesHold;
         OptionalLong fencingToken = OptionalLong.empty();
         Optional<VersionId> version = Optional.empty();
@@ -206,6 +231,7 @@ public final class DeleteOptions {
             ifMatch = from.ifMatch;
             onlyIfPresent = from.onlyIfPresent;
             ifTag = from.ifTag;
+            ifClaimed = from.ifClaimed;
             overridesHold = from.overridesHold;
             fencingToken = from.fencingToken;
             version = from.version;
@@ -215,7 +241,16 @@ public final class DeleteOptions {
 
         List<Object> all() {
             return List.of(
-                    durability, ifMatch, onlyIfPresent, ifTag, overridesHold, fencingToken, version, retry, timeout);
+                    durability,
+                    ifMatch,
+                    onlyIfPresent,
+                    ifTag,
+                    ifClaimed,
+                    overridesHold,
+                    fencingToken,
+                    version,
+                    retry,
+                    timeout);
         }
     }
 }

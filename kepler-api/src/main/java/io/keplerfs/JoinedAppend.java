@@ -1,8 +1,8 @@
 package io.keplerfs;
 
+import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.text.AttributeNotes;
 import io.keplerfs.text.ClientDigests;
-import io.keplerfs.text.MoveNote;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Backoff;
@@ -99,8 +99,7 @@ final class JoinedAppend {
                                 .filter(etag -> !etag.equals("*"))
                                 .orElse(base.get().etag())
                                 .equals(base.get().etag())
-                        && !MoveNote.refusesAppend(
-                                asked.ifNotTag(), base.get().notes().pairs());
+                        && !(asked.onlyIfUnclaimed() && asked.ifMatch().isEmpty() && MoveClaim.isOpenIn(base.get()));
         return holds
                 ? Optional.empty()
                 : Optional.of(new PreconditionFailedException(name + " does not meet the condition of the append"));
@@ -209,9 +208,9 @@ final class JoinedAppend {
         String etag = base.get().etag();
         PutOptions same = options.withIfMatch(etag).withInheritance();
         PutOptions tagged = asked.ifTag().map(same::withIfTag).orElse(same);
-        return asked.ifNotTag()
-                .map(tag -> tagged.withIfNotTag(MoveNote.forCommit(tag, etag)))
-                .orElse(tagged);
+        return asked.onlyIfUnclaimed()
+                ? tagged.withIfUnclaimed()
+                : asked.ifNotTag().map(tagged::withIfNotTag).orElse(tagged);
     }
 
     private PutOptions described(PutOptions options, Optional<FileInfo> base) {

@@ -5,7 +5,9 @@ import io.keplerfs.ChangePage;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerException;
 import io.keplerfs.Notes;
+import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
+import io.keplerfs.values.VersionId;
 import io.keplerfs.work.FeedQuery;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -56,4 +58,20 @@ public interface InnerBucket extends Bucket {
      * not make it fail. It neither compares nor changes the notes that {@link CurrentNotes#withoutKey} leaves out.
      */
     CompletableFuture<FileInfo> replaceCurrentNotesAsync(FileInfo seen, Notes notes, boolean overridesHold);
+
+    /**
+     * Lets the node move, delete or describe the current version of a file, in turn with its appends. The node checks what a file system
+     * would check. It happens at most once for each id.
+     *
+     * @param options only their id and timeout count
+     * @return the id, which is the version of the target after a move
+     * @throws io.keplerfs.PreconditionFailedException if the node declines, and has changed nothing. It leaves to the file system all that
+     *     is no file, would fail, meets another move, or needs a new marker
+     */
+    default VersionId changePath(String key, PathChange change, PutOptions options) throws KeplerException {
+        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).changePathAsync(key, change, options));
+    }
+
+    /** Async twin of {@link #changePath}. */
+    CompletableFuture<VersionId> changePathAsync(String key, PathChange change, PutOptions options);
 }

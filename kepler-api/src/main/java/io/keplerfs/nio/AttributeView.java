@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.inner.CurrentNotes;
+import io.keplerfs.inner.PathChange;
 import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.work.Interrupts;
 import java.io.IOException;
@@ -118,6 +120,12 @@ record AttributeView(BucketPath path, String name) implements PosixFileAttribute
 
     /** Tells whether the path exists. Empty if somebody else has changed it meanwhile. */
     private Optional<Boolean> trySet(Map<String, String> notes) throws IOException {
+        if (!notes.isEmpty()
+                && path.getFileSystem()
+                        .offerToNode(path, new PathChange.SetAttributes(notes))
+                        .isPresent()) {
+            return Optional.of(true);
+        }
         Optional<Entry> entry = FileTree.find(path);
         // The root has no key. It must not refuse, because programs that copy a tree set its attributes too.
         if (entry.isEmpty() || path.isRoot() || notes.isEmpty()) {
@@ -149,9 +157,7 @@ record AttributeView(BucketPath path, String name) implements PosixFileAttribute
 
     private void annotate(FileInfo file, Notes notes) throws IOException {
         if (!notes.equals(file.notes())) {
-            path.getFileSystem()
-                    .repeats()
-                    .untilKnown(() -> path.bucket().versions().replaceNotes(file, notes, false));
+            path.getFileSystem().repeats().untilKnown(() -> CurrentNotes.replace(path.bucket(), file, notes));
         }
     }
 

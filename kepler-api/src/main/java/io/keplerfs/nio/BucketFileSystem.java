@@ -2,12 +2,15 @@ package io.keplerfs.nio;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.IndeterminateException;
+import io.keplerfs.inner.PathChange;
 import io.keplerfs.nio.protocol.AtomicMoves;
 import io.keplerfs.nio.protocol.Environment;
 import io.keplerfs.nio.protocol.FileLocks;
+import io.keplerfs.nio.protocol.NodeCalls;
 import io.keplerfs.nio.protocol.Repeats;
 import io.keplerfs.nio.protocol.Reservations;
 import io.keplerfs.text.Glob;
+import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.net.URI;
@@ -25,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -47,6 +51,7 @@ final class BucketFileSystem extends FileSystem {
     private final FileStore store;
     private final Repeats repeats;
     private final FileLocks locks;
+    private final NodeCalls node;
     private final Reservations reservations;
 
     /** Counts the writes of this file system. */
@@ -78,6 +83,7 @@ final class BucketFileSystem extends FileSystem {
         this.label = new UriLabel(label, bucket.name(), this);
         this.watchFeed = new WatchFeed(bucket);
         this.repeats = new Repeats(environment);
+        this.node = new NodeCalls(bucket, repeats);
         this.locks = new FileLocks(bucket, repeats);
         this.reservations = new Reservations(bucket, repeats);
         this.bucket = bucket;
@@ -98,6 +104,13 @@ final class BucketFileSystem extends FileSystem {
 
     AtomicMoves moves() {
         return new AtomicMoves(bucket(), repeats);
+    }
+
+    /** See {@link NodeCalls#offer}. A node changes no directory, so it is not asked about a path that was one. */
+    Optional<VersionId> offerToNode(BucketPath path, PathChange wanted) throws IOException {
+        return !open || path.isRoot() || hints.hadMarker(path)
+                ? Optional.empty()
+                : change(() -> node.offer(path.key(), wanted));
     }
 
     ListedDirectories listed() {

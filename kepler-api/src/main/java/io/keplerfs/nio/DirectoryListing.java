@@ -3,7 +3,7 @@ package io.keplerfs.nio;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
-import io.keplerfs.nio.protocol.MoveClaim;
+import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Interrupts;

@@ -17,10 +17,11 @@ import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.inner.MoveClaim;
+import io.keplerfs.inner.PathChange;
 import io.keplerfs.lock.file.Takeover;
 import io.keplerfs.nio.protocol.AtomicMoves;
 import io.keplerfs.nio.protocol.FileNotes;
-import io.keplerfs.nio.protocol.MoveClaim;
 import io.keplerfs.nio.protocol.Repeats;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Interrupts;
@@ -62,20 +63,32 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
         boolean isAtomic = options.contains(ATOMIC_MOVE);
         boolean replace = isAtomic || options.contains(REPLACE_EXISTING);
         Takeover watch = new Takeover();
-        Moved moved = from.getFileSystem().repeats().untilWon(from, () -> tryMove(from, to, isAtomic, replace, watch));
+        Moved moved;
+        try {
+            moved = from.getFileSystem().repeats().untilWon(from, () -> tryMove(from, to, isAtomic, replace, watch));
+        } catch (IndeterminateException unfinished) {
+            // The caller is told that a look at the source completes the move.
+            from.getFileSystem().listed().remove(to.directory());
+            throw unfinished;
+        }
         if (!writers.isEmpty() && !moved.copy.equals(moved.source)) {
             // A writer can only store to its own bucket, so it stays behind if the copy is not there.
             Optional<FileInfo> copy =
                     from.bucket().find(to.key()).filter(file -> file.version().equals(moved.copy));
             if (copy.isPresent() || from.getFileSystem().equals(to.getFileSystem())) {
                 for (OpenFile writer : writers) {
-                    writer.follow(to, moved.source, copy);
+                    writer.follow(
+                            to,
+                            copy.flatMap(MoveClaim::behind)
+                                    .map(MoveClaim::source)
+                                    .orElse(moved.source),
+                            copy);
                 }
             }
         }
     }
 
-    /** The versions before and after a copy. They are equal for a directory, and if nothing was to do. */
+    /** The versions before and after a copy. They are equal for a directory, and if nothing was to do. A node does not tell the source. */
     private record Moved(VersionId source, VersionId copy) {
         static final Moved NO_FILE = new Moved(VersionId.NONE, VersionId.NONE);
     }
@@ -93,6 +106,12 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
      */
     private static Optional<Moved> tryMove(
             BucketPath from, BucketPath to, boolean isAtomic, boolean replace, Takeover watch) throws IOException {
+        Optional<VersionId> byNode = from.getFileSystem().equals(to.getFileSystem())
+                ? from.getFileSystem().offerToNode(from, new PathChange.Move(to.key(), replace))
+                : Optional.empty();
+        if (byNode.isPresent()) {
+            return Optional.of(new Moved(VersionId.NONE, byNode.get()));
+        }
         Retry.Call<Optional<Entry>> atTarget = FileTree.startFindToWrite(
                 to, LookupHints.Write.MOVE, to.getFileSystem().hints().expectsNewName(LookupHints.Write.MOVE));
         Entry source = FileTree.requireToMove(from);
@@ -188,13 +207,7 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
         BucketFileSystem files = from.getFileSystem();
         Repeats.Race<Moved> move = () -> files.change(() -> files.moves().tryMove(file, to.key(), replaced))
                 .map(copy -> new Moved(file.version(), copy));
-        try {
-            return FileTree.takeOut(from, isKept, move);
-        } catch (IndeterminateException unfinished) {
-            // The caller is told that a look at the source completes the move.
-            files.listed().remove(to.directory());
-            throw unfinished;
-        }
+        return FileTree.takeOut(from, isKept, move);
     }
 
     private static boolean isSameDirectory(BucketPath from, BucketPath to) {
@@ -272,7 +285,8 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
         FileInfo version = source.stored().orElseThrow();
         Notes wanted = notesOfCopy(version);
         boolean inherits = wanted.equals(version.notes());
-        Optional<Notes> own = inherits ? Optional.empty() : FileNotes.forCopy(wanted);
+        Optional<Notes> own =
+                inherits ? Optional.empty() : FileNotes.forCopy(MoveClaim.forCopyOf(version.version(), wanted));
         FileInfo copy;
         try {
             PutOptions described = own.map(

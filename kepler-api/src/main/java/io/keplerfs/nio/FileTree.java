@@ -8,8 +8,9 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.inner.MoveClaim;
+import io.keplerfs.inner.PathChange;
 import io.keplerfs.nio.protocol.FileNotes;
-import io.keplerfs.nio.protocol.MoveClaim;
 import io.keplerfs.nio.protocol.Repeats;
 import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.values.VersionId;
@@ -228,7 +229,9 @@ final class FileTree {
     /** Deletes what a path names. The writers that this file system has open for it store nothing any more. */
     static void delete(BucketPath path) throws IOException {
         List<OpenFile> writers = path.getFileSystem().writersOf(path);
-        boolean existed = deleteIf(path, any -> true);
+        boolean existed =
+                path.getFileSystem().offerToNode(path, new PathChange.Delete()).isPresent()
+                        || deleteIf(path, any -> true);
         if (!existed && !path.getFileSystem().reservations().cancel(path.key()) && writers.isEmpty()) {
             throw new NoSuchFileException(path.toString());
         }

@@ -1,6 +1,6 @@
 package io.keplerfs.nio;
 
-import io.keplerfs.nio.protocol.MoveClaim;
+import io.keplerfs.inner.MoveClaim;
 import java.util.LinkedHashSet;
 import java.util.Set;
 

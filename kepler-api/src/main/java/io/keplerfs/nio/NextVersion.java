@@ -6,10 +6,10 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.nio.content.Draft;
 import io.keplerfs.nio.protocol.FileLocks;
 import io.keplerfs.nio.protocol.FileNotes;
-import io.keplerfs.nio.protocol.MoveClaim;
 import io.keplerfs.nio.protocol.Repeats;
 import io.keplerfs.text.ClientDigests;
 import io.keplerfs.text.MoveNote;
@@ -84,7 +84,7 @@ record NextVersion(
     FileInfo append(Draft draft) throws IOException {
         PutOptions noted = description.withNotes(FileNotes.with(Notes.NONE, newAttributes));
         PutOptions options = request.creates() ? noted : noted.withIfPresent();
-        PutOptions outsideMoves = options.withIfNotTag(MoveNote.IN_MOVE_TAG);
+        PutOptions outsideMoves = options.withIfUnclaimed();
         synchronized (path.getFileSystem().appendTurn(path)) {
             Optional<FileInfo> first = tryAppend(draft, outsideMoves);
             return first.isPresent()

@@ -149,7 +149,9 @@ record ProblemResponse(boolean fromGateway, String type, String detail) {
             return new IndeterminateException(
                     message, version(response, request.write().get()));
         }
-        return new UnavailableException(message, lacksRoute() ? new UnsupportedOperationException(detail) : null);
+        // A proxy may pass only the routes that it was told of.
+        boolean isUnknown = lacksRoute() || (!fromGateway && (response.code() == 404 || response.code() == 405));
+        return new UnavailableException(message, isUnknown ? new UnsupportedOperationException(detail) : null);
     }
 
     private static ProblemResponse parsed(Response response) {

@@ -41,8 +41,11 @@ import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.KeyCheck;
 import io.keplerfs.inner.OldReleases;
 import io.keplerfs.inner.OwnHandle;
+import io.keplerfs.inner.PathChange;
 import io.keplerfs.json.FileJson;
+import io.keplerfs.json.PathChangeJson;
 import io.keplerfs.text.FileKinds;
+import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Batches;
 import io.keplerfs.work.FeedQuery;
 import io.keplerfs.work.StreamPair;
@@ -236,6 +239,11 @@ final class RemoteBucket extends OwnHandle implements Bucket, InnerBucket, Waiti
     @Override
     public CompletableFuture<KeyCheck.Result> checkKeyAsync(KeyCheck check) {
         return client.fetch(() -> requests.checkKey(name, check), as(FileJson.KEY_CHECK_RESULT));
+    }
+
+    @Override
+    public CompletableFuture<VersionId> changePathAsync(String key, PathChange change, PutOptions options) {
+        return client.write(() -> requests.changePath(name, key, change, options), as(PathChangeJson.ANSWER));
     }
 
     @Override

@@ -17,10 +17,13 @@ import io.keplerfs.base.wire.BytesHeader;
 import io.keplerfs.base.wire.InheritHeader;
 import io.keplerfs.base.wire.PercentEncoding;
 import io.keplerfs.inner.KeyCheck;
+import io.keplerfs.inner.OldReleases;
+import io.keplerfs.inner.PathChange;
 import io.keplerfs.json.CopyJson;
 import io.keplerfs.json.DeletionJson;
 import io.keplerfs.json.FileJson;
 import io.keplerfs.json.NotesJson;
+import io.keplerfs.json.PathChangeJson;
 import io.keplerfs.json.UsageJson;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.RepairJob;
@@ -365,8 +368,20 @@ final class RequestFactory {
             }
             HttpUrl.Builder url =
                     writeUrl(target.get(), options.durability(), options.onlyIfPresent(), options.ifTag());
-            options.ifNotTag().ifPresent(tag -> parameter(url, "ifNotTag", tag));
+            OldReleases.ifNotTag(options).ifPresent(tag -> parameter(url, "ifNotTag", tag));
             Request request = request(url, headers).method(method, body).build();
+            return GatewayRequest.write(what, request, version, true, options.timeout());
+        });
+    }
+
+    GatewayRequest changePath(String bucket, String key, PathChange change, PutOptions options)
+            throws InvalidRequestException {
+        VersionId version = options.version().orElseGet(this::newVersion);
+        return checked("change " + bucket + "/" + key, what -> {
+            HttpUrl url = ApiUrls.ofKey(PathChangeJson.routeOf(change), bucket, key);
+            Request request = request(url.newBuilder(), headers(options.timeout(), version, options.isRetry()))
+                    .post(body(PathChangeJson.of(change)))
+                    .build();
             return GatewayRequest.write(what, request, version, true, options.timeout());
         });
     }
@@ -377,7 +392,7 @@ final class RequestFactory {
             Headers.Builder headers = headers(options.timeout(), version, options.isRetry());
             conditions(headers, options.ifMatch(), options.fencingToken());
             HttpUrl.Builder url =
-                    writeUrl(target.get(), options.durability(), options.onlyIfPresent(), options.ifTag());
+                    writeUrl(target.get(), options.durability(), options.onlyIfPresent(), OldReleases.ifTag(options));
             return GatewayRequest.write(what, request(url, headers).delete().build(), version, true, options.timeout());
         });
     }

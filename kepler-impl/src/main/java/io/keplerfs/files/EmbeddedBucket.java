@@ -24,8 +24,10 @@ import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
 import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.async.LostRaces;
 import io.keplerfs.base.expiry.ExpiryDryRun;
 import io.keplerfs.files.admission.Demand;
+import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.files.context.CallerThread;
 import io.keplerfs.files.context.PutContent;
@@ -33,10 +35,13 @@ import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.lookup.ChangeFeed;
 import io.keplerfs.files.write.FileJoiner;
 import io.keplerfs.files.write.FilePut;
+import io.keplerfs.files.write.PathChanges;
 import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.KeyCheck;
 import io.keplerfs.inner.OldReleases;
 import io.keplerfs.inner.OwnHandle;
+import io.keplerfs.inner.PathChange;
+import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Batches;
 import io.keplerfs.work.FeedQuery;
 import java.io.IOException;
@@ -50,7 +55,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Serves a bucket from this node. Thread-safe. */
-final class EmbeddedBucket extends OwnHandle implements Bucket, InnerBucket, AsyncAppends, Waiting.Direct<Bucket> {
+final class EmbeddedBucket extends OwnHandle
+        implements Bucket, InnerBucket, AsyncAppends, LostRaces, Waiting.Direct<Bucket> {
     private final String name;
     private final FileServices services;
     private final AsyncCalls async;
@@ -101,7 +107,11 @@ final class EmbeddedBucket extends OwnHandle implements Bucket, InnerBucket, Asy
 
     private CompletableFuture<FileInfo> put(AsyncCalls calls, String key, PutContent content, PutOptions options) {
         Demand demand = services.put.demandOf(name, key, content, options);
-        return calls.put(demand, content, call -> services.put.run(name, key, content, options, call));
+        return calls.put(
+                demand,
+                content,
+                call -> services.rightOfWay.afterPause(
+                        call, options, false, () -> services.put.run(name, key, content, options, call)));
     }
 
     @Override
@@ -118,7 +128,11 @@ final class EmbeddedBucket extends OwnHandle implements Bucket, InnerBucket, Asy
     private CompletableFuture<FileInfo> append(
             AsyncCalls calls, String key, PutContent content, PutOptions options, Guard guard) {
         Demand demand = Demand.of(Demand.Kind.STREAM, options).named("put", name, key);
-        return calls.put(demand, content, call -> services.appender.run(name, key, content, options, guard, call));
+        return calls.put(
+                demand,
+                content,
+                call -> services.rightOfWay.afterPause(
+                        call, options, true, () -> services.appender.run(name, key, content, options, guard, call)));
     }
 
     @Override
@@ -129,8 +143,12 @@ final class EmbeddedBucket extends OwnHandle implements Bucket, InnerBucket, Asy
                     FileJoiner.refuseFast(options);
                     FilePut.check(name, key, options);
                     NameRules.checkPieces(fixed);
-                    return services.joiner.join(
+                    CompletableFuture<FileInfo> joined = services.joiner.join(
                             name, key, fixed, options.isRetry() ? options : options.withVersion(version), call);
+                    // A patch inherits, and is not repeated.
+                    return options.inherits()
+                            ? joined
+                            : services.rightOfWay.watchIfOfPath(name, key, WriteCondition.of(options), joined);
                 });
     }
 
@@ -156,6 +174,19 @@ final class EmbeddedBucket extends OwnHandle implements Bucket, InnerBucket, Asy
     }
 
     @Override
+    public CompletableFuture<VersionId> changePathAsync(String key, PathChange change, PutOptions options) {
+        return async.write(
+                PathChanges.demandOf(name, key, change, options),
+                options.version(),
+                (id, call) -> services.paths.run(name, key, change, options, id, call));
+    }
+
+    @Override
+    public void lostRace(String key, VersionId seen) {
+        services.rightOfWay.refused(name, key, seen);
+    }
+
+    @Override
     public PartUploads partUploads() {
         return new EmbeddedPartUploads(name, services, async.ordinary());
     }
@@ -177,7 +208,11 @@ final class EmbeddedBucket extends OwnHandle implements Bucket, InnerBucket, Asy
         return async.write(
                 Demand.delete(name, key, options),
                 options.version(),
-                (version, call) -> services.files.delete(name, key, options, version, call));
+                (version, call) -> services.rightOfWay.watchIfOfPath(
+                        name,
+                        key,
+                        WriteCondition.of(options),
+                        services.files.delete(name, key, options, version, call)));
     }
 
     /** Only the end of the whole call needs a thread for callbacks. */

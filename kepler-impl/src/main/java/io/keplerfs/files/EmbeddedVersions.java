@@ -129,7 +129,9 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
 
     @Override
     public CompletableFuture<FileInfo> replaceNotesAsync(FileInfo seen, Notes notes, boolean overrideHold) {
-        return replaceNotes(seen, notes, overrideHold, false);
+        CompletableFuture<FileInfo> changed = replaceNotes(seen, notes, overrideHold, false);
+        services.rightOfWay.watch(bucket, seen.key(), seen.version(), changed);
+        return changed;
     }
 
     CompletableFuture<FileInfo> replaceCurrentNotes(FileInfo seen, Notes notes, boolean overridesHold) {

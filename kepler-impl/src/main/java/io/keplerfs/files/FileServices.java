@@ -15,6 +15,7 @@ import io.keplerfs.files.commit.FileCommit;
 import io.keplerfs.files.commit.FileEdits;
 import io.keplerfs.files.commit.FileQueues;
 import io.keplerfs.files.commit.HistoryWriter;
+import io.keplerfs.files.commit.RightOfWay;
 import io.keplerfs.files.commit.WriteForwarder;
 import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.content.PartLists;
@@ -55,6 +56,7 @@ import io.keplerfs.files.write.InlineCompression;
 import io.keplerfs.files.write.InlineFiles;
 import io.keplerfs.files.write.PartUploadRecords;
 import io.keplerfs.files.write.Parts;
+import io.keplerfs.files.write.PathChanges;
 import io.keplerfs.files.write.PrefixCheck;
 import io.keplerfs.files.write.RoomCheck;
 import io.keplerfs.spi.RegisterKey;
@@ -96,6 +98,8 @@ public final class FileServices {
     final FileQueues queues;
     final FileEdits edits;
     final FileAppender appender;
+    final RightOfWay rightOfWay;
+    final PathChanges paths;
     final Lister lister;
     final ChangeFeed changes;
     final PartUploadRecords partUploads;
@@ -186,9 +190,11 @@ public final class FileServices {
         joiner = new FileJoiner(node, versions, buckets, put, partLists);
         queues = new FileQueues(loop, forwarder);
         edits = new FileEdits(buckets, historyWriter, versions, queues);
-        appender = new FileAppender(
-                put, joiner, queues, (register, file, call) -> CompletableFuture.completedFuture(file));
         setAsideContents = new SetAsideContents(node, registerReader, historyReader, new PrefixCheck(joiner));
+        rightOfWay = new RightOfWay(node, buckets, versions, otherNodes);
+        rightOfWay.serve();
+        paths = new PathChanges(node, files, joiner, edits, lister, rightOfWay);
+        appender = new FileAppender(put, joiner, queues, paths);
         partUploads = new PartUploadRecords(
                 loop, registers, registerReader, limits.longestUpload(), versions, buckets, committer);
         parts = new Parts(loop, registerReader, partUploads, put, joiner, lister);

@@ -77,6 +77,17 @@ final class HttpCalls {
                         "PUT /v1/notes/{bucket}/{key}",
                         node -> "/v1/notes/history/key?version=" + node.oldVersion(),
                         "{\"tag\":\"new\"}"),
+                route(
+                        "POST /v1/moves/{bucket}/{key}",
+                        node -> "/v1/moves/box/" + node.newFile(),
+                        "{\"to\":\"moved\",\"replace\":true}",
+                        200),
+                route("POST /v1/unlinks/{bucket}/{key}", node -> "/v1/unlinks/box/" + node.newFile(), "{}", 200),
+                route(
+                        "POST /v1/attributes/{bucket}/{key}",
+                        node -> "/v1/attributes/box/" + node.newFile(),
+                        "{\"pairs\":{\"nio-owner\":\"ann\"}}",
+                        200),
                 route("POST /v1/copies", node -> "/v1/copies", COPY, 200),
                 route(
                         "POST /v1/copies/{bucket}",

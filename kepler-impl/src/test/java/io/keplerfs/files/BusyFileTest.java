@@ -13,7 +13,7 @@ import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.wire.FormatLevel;
-import io.keplerfs.nio.protocol.MoveClaim;
+import io.keplerfs.inner.MoveClaim;
 import java.io.ByteArrayInputStream;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -14,6 +14,7 @@ import io.keplerfs.IndeterminateException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.inner.OldReleases;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InputStream;
@@ -104,9 +105,9 @@ class RacingStepsTest {
             if (name.equals("delete")
                     && arguments.length > 1
                     && arguments[1] instanceof DeleteOptions options
-                    && options.ifTag().isPresent()) {
+                    && OldReleases.ifTag(options).isPresent()) {
                 throw new PreconditionFailedException(
-                        "its tag is not " + options.ifTag().get());
+                        "its tag is not " + OldReleases.ifTag(options).get());
             }
             return call.run();
         });

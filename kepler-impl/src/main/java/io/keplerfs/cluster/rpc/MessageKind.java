@@ -84,6 +84,8 @@ public enum MessageKind {
     FORWARD(70),
     /** Return whether the callers of these forwarded writes still wait. */
     STILL_WAITING(71),
+    /** Hold back the appends and plain puts of this file for a moment, because another change keeps losing to them. */
+    GIVE_WAY(120),
     /** The new record of a bucket, for the cache of another node. */
     BUCKET_CHANGED(37),
     /** Here are the fingerprints of my encryption keys, return yours. */

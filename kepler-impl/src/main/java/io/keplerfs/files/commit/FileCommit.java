@@ -15,7 +15,7 @@ import io.keplerfs.files.commit.CommitOutcome.Forward;
 import io.keplerfs.files.commit.CommitOutcome.Returned;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.lookup.BucketCatalog;
-import io.keplerfs.text.MoveNote;
+import io.keplerfs.inner.OldReleases;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -68,7 +68,7 @@ public final class FileCommit {
     private boolean isUnderstoodByOwners() {
         WriteCondition condition = request.condition();
         return request.origin() != FileChange.Origin.PATCH
-                && !condition.ifNotTag().equals(Optional.of(MoveNote.IN_MOVE_TAG))
+                && !OldReleases.wantsNoMove(condition.ifNotTag())
                 && (!condition.namesState()
                         || history.committer.views().releases().allKnowSharedUploads());
     }

@@ -3,10 +3,13 @@ package io.keplerfs.files.commit;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
 import io.keplerfs.KeplerException;
+import io.keplerfs.Notes;
 import io.keplerfs.base.async.Deadline;
 import io.keplerfs.cluster.register.Terms;
+import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.context.CallContext;
+import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.BucketCatalog;
@@ -31,6 +34,30 @@ public record FileEdits(
         return change.version().isPresent() ? commit.get() : queues.inTurn(key, seen -> commit.get());
     }
 
+    /**
+     * Changes the notes of the current version, unless any write has followed the value that was read. The caller has the turn of the
+     * file. Completes with the stored value.
+     */
+    public CompletableFuture<RegisterValue> changeNotesAfter(
+            RegisterKey key, RegisterValue read, VersionId write, Notes notes, Terms terms) {
+        HistoryEdit edit = new HistoryEdit() {
+            @Override
+            public History apply(RegisterValue current, History before) throws KeplerException {
+                if (!current.id().equals(read.id())) {
+                    throw ManifestCommitter.refusal(key, "another write was first", current);
+                }
+                return FileRules.apply(
+                        history.stateOf(key, current, before, buckets), FileChange.NewNotes.ofCurrent(file -> notes));
+            }
+
+            @Override
+            public boolean isLikelyToWrite() {
+                return true;
+            }
+        };
+        return commit(key, write, edit, terms).thenApply(ChangeResult.Done::value);
+    }
+
     /** Completes with the removed version, if this request has found it. */
     public CompletableFuture<Optional<FileVersion>> remove(
             RegisterKey key, VersionId write, FileChange.Removal change, Terms terms) {
@@ -39,7 +66,8 @@ public record FileEdits(
     }
 
     /** The version may be a pending fast write, or be replaced by one. */
-    private CompletableFuture<?> commit(RegisterKey key, VersionId write, HistoryEdit edit, Terms terms) {
+    private CompletableFuture<ChangeResult.Done> commit(
+            RegisterKey key, VersionId write, HistoryEdit edit, Terms terms) {
         return versions.pending()
                 .deliverFirst(key, terms.timeout())
                 .thenCompose(left -> history.commitInTurn(key, write, edit, terms.then(false, terms.route(), left)));

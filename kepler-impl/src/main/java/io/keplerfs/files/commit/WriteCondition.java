@@ -11,8 +11,8 @@ import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.inner.OldReleases;
 import io.keplerfs.spi.RegisterKey;
-import io.keplerfs.text.MoveNote;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
@@ -56,7 +56,7 @@ public record WriteCondition(
                 options.fencingToken(),
                 options.onlyIfPresent(),
                 options.ifTag(),
-                options.ifNotTag());
+                OldReleases.ifNotTag(options));
     }
 
     public static WriteCondition of(DeleteOptions options) {
@@ -65,7 +65,7 @@ public record WriteCondition(
                 false,
                 options.fencingToken(),
                 options.onlyIfPresent(),
-                options.ifTag(),
+                OldReleases.ifTag(options),
                 Optional.empty());
     }
 
@@ -136,10 +136,7 @@ public record WriteCondition(
 
     /** A version also has a tag that tells whether a file system has claimed it for a move. */
     private static boolean hasTag(FileInfo file, String tag) {
-        return file.hasTag(tag)
-                || MoveNote.refusesAppend(Optional.of(tag), file.notes().pairs())
-                || tag.equals(
-                        MoveNote.tagOf(file.key(), file.etag(), file.notes().pairs()));
+        return file.hasTag(tag) || OldReleases.describes(tag, file);
     }
 
     private Optional<String> violatedBy(OptionalLong stored) {

@@ -36,6 +36,11 @@ public final class CallContext implements Patience {
         this.client = client;
     }
 
+    /** Returns the context of another write that this call makes first. Its commit is not the commit of this call. */
+    public CallContext beside(Demand other) {
+        return new CallContext(calls, loop, other, Patience.ENDLESS);
+    }
+
     /** The timeout for the next step. */
     public Duration left() {
         return deadline.left();

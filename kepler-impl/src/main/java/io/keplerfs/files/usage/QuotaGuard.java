@@ -18,6 +18,7 @@ import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.WriteFateResult;
 import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.PutTarget;
+import io.keplerfs.files.context.QuotaCredit;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.OwnKeys;
 import io.keplerfs.files.format.PartUploadName;
@@ -172,6 +173,10 @@ public final class QuotaGuard {
     }
 
     private static Quota withCredit(Quota quota, PutTarget put) {
+        if (put.credit().limit() == QuotaCredit.Limit.TWICE_THE_QUOTA) {
+            return quota.withBytes(LongMath.saturatedMultiply(quota.bytes().orElse(Long.MAX_VALUE), 2))
+                    .withFiles(LongMath.saturatedMultiply(quota.files().orElse(Long.MAX_VALUE), 2));
+        }
         return quota.bytes().isEmpty()
                 ? quota
                 : quota.withBytes(LongMath.saturatedAdd(
@@ -204,10 +209,11 @@ public final class QuotaGuard {
         CompletableFuture<BucketRecord> bucket = put.isFast()
                 ? buckets.requireLocal(BucketNames.bucketOf(space), put.call().left())
                 : completedFuture(buckets.known(space));
-        return bucket.thenCompose(record -> record.quota().isNone()
-                ? unlimited.get()
-                : completedFuture(record.quota())
-                        .thenComposeAsync(quota -> limited.apply(quota, meter(space)), loop::execute));
+        return bucket.thenCompose(record ->
+                record.quota().isNone() || put.credit().limit() == QuotaCredit.Limit.UNCHECKED
+                        ? unlimited.get()
+                        : completedFuture(record.quota())
+                                .thenComposeAsync(quota -> limited.apply(quota, meter(space)), loop::execute));
     }
 
     private QuotaMeter meter(String space) {

@@ -7,9 +7,9 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.inner.OldReleases;
 import io.keplerfs.text.AttributeNotes;
 import io.keplerfs.text.ClientDigests;
-import io.keplerfs.text.MoveNote;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.util.HashMap;
@@ -48,9 +48,10 @@ final class AppendOptions {
             return same.withIfTag(WriteCondition.stateTag(base.manifest()));
         }
         PutOptions tagged = asked.ifTag().map(same::withIfTag).orElse(same);
-        return asked.ifNotTag()
-                .map(tag -> tagged.withIfNotTag(MoveNote.forCommit(tag, etag)))
-                .orElse(tagged);
+        Optional<String> ifNotTag = OldReleases.ifNotTag(asked);
+        return OldReleases.wantsNoMove(ifNotTag)
+                ? tagged.withIfUnclaimed()
+                : ifNotTag.map(tagged::withIfNotTag).orElse(tagged);
     }
 
     /** The result has the old data key in its notes, which tells {@link FileEncryption} how to encrypt. */

@@ -46,6 +46,7 @@ import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.lookup.CurrentVersionReader;
 import io.keplerfs.files.usage.QuotaGuard;
+import io.keplerfs.inner.OldReleases;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.text.MoveNote;
@@ -139,7 +140,7 @@ public record FileCommitter(
     private static FileChange.Origin originOf(PutTarget put, WriteCondition condition) {
         if (put.options().inherits()
                 && condition.ifMatch().isPresent()
-                && condition.ifNotTag().equals(condition.ifMatch().map(MoveNote::claimedTag))
+                && condition.ifNotTag().equals(condition.ifMatch().map(OldReleases::claimedTag))
                 && !put.options().notes().pairs().containsKey(MoveNote.NAME)) {
             return FileChange.Origin.PATCH;
         }

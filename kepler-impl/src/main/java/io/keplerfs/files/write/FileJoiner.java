@@ -41,6 +41,8 @@ import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.lookup.CurrentVersionReader;
 import io.keplerfs.files.write.ChunkedPut.CommitGate;
+import io.keplerfs.inner.MoveClaim;
+import io.keplerfs.inner.OldReleases;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.text.MoveNote;
 import io.keplerfs.text.ReservedKeys;
@@ -90,9 +92,13 @@ public final class FileJoiner {
         CompletableFuture<FileInfo> written = pieces.size() == 1
                 ? find(pieces.get(0), call.left())
                         .thenCompose(source -> unlessMoveIsReleased(key, source, options))
-                        .thenCompose(source -> describe(bucket, key, source, options)
-                                .thenCompose(
-                                        described -> Futures.start(() -> copy(bucket, key, source, described, call))))
+                        .thenCompose(source -> copy(
+                                bucket,
+                                key,
+                                source,
+                                options,
+                                creditOf(bucket, source, options, QuotaCredit.RENAME),
+                                call))
                         .exceptionallyCompose(Futures.recover(
                                 ForbiddenException.class,
                                 refused -> failedFuture(explained(refused, bucket, key, pieces.get(0)))))
@@ -105,6 +111,30 @@ public final class FileJoiner {
                                 : failedFuture(failure)));
     }
 
+    /** Copies a version that this node has just claimed for a move, and will delete. */
+    CompletableFuture<FileInfo> rename(
+            String bucket, String key, StoredRange claimed, PutOptions options, CallContext call) {
+        return copy(bucket, key, claimed, options, creditOf(bucket, claimed, options, QuotaCredit.FREE), call);
+    }
+
+    /**
+     * A file system deletes the source of a move, and a hidden file once it is copied to its name.
+     *
+     * @param ofMove the credit of a move whose source does not stay as an older version
+     */
+    private QuotaCredit creditOf(String bucket, StoredRange source, PutOptions options, QuotaCredit ofMove) {
+        if (!BucketNames.bucketOf(source.register().bucket()).equals(bucket)) {
+            return QuotaCredit.NONE;
+        }
+        boolean isMove = MoveClaim.in(source.manifest().notes())
+                .filter(claim -> claim.source().equals(source.version())
+                        && options.version().equals(Optional.of(claim.id())))
+                .isPresent();
+        return isMove && !buckets.known(source.register().bucket()).keepsVersions()
+                ? ofMove
+                : new QuotaCredit(ReservedKeys.isDraft(source.register().key()) ? source.length() : 0, 0);
+    }
+
     /**
      * A file system that has read the claim of a move may send its copy after the mover has given up. A later claim may have replaced
      * the released one by then. The sender can undo a copy to a new name, but not a copy that has replaced a file.
@@ -113,12 +143,13 @@ public final class FileJoiner {
             String key, StoredRange source, PutOptions options) {
         String sourceKey = source.register().key();
         boolean isReplacingMove = !sourceKey.equals(key)
-                && options.ifNotTag().filter(MoveNote::isTagOfClaim).isPresent();
+                && OldReleases.unclaimedVersion(Optional.empty(), OldReleases.ifNotTag(options))
+                        .isPresent();
         boolean isReleased = MoveNote.in(source.manifest().notes().pairs())
                 .filter(note -> options.version().map(VersionId::toString).equals(Optional.of(note.id()))
                         ? !note.isOpen()
                         : isReplacingMove
-                                && note.hasSource(sourceKey, source.version().toString()))
+                                && note.source().equals(source.version().toString()))
                 .isPresent();
         return isReleased
                 ? failedFuture(new PreconditionFailedException(
@@ -243,7 +274,13 @@ public final class FileJoiner {
     }
 
     private CompletableFuture<FileInfo> copy(
-            String bucket, String key, StoredRange source, PutOptions options, CallContext call)
+            String bucket, String key, StoredRange source, PutOptions given, QuotaCredit credit, CallContext call) {
+        return describe(bucket, key, source, given)
+                .thenCompose(options -> Futures.start(() -> copyDescribed(bucket, key, source, options, credit, call)));
+    }
+
+    private CompletableFuture<FileInfo> copyDescribed(
+            String bucket, String key, StoredRange source, PutOptions options, QuotaCredit credit, CallContext call)
             throws InvalidRequestException {
         NameRules.checkDescription(options);
         return buckets.require(bucket, call.left()).thenCompose(target -> {
@@ -259,22 +296,24 @@ public final class FileJoiner {
                         + bucket + "' blocks SSE-C. Copy it over S3 with that key"));
             }
             if (keepsKey) {
-                Function<PutOptions, CompletableFuture<FileInfo>> asStored = shared ->
-                        copy(register, source, shared, new FileEncryption.Write(shared, Optional.empty()), call);
+                Function<PutOptions, CompletableFuture<FileInfo>> asStored = shared -> copy(
+                        register, source, shared, new FileEncryption.Write(shared, Optional.empty()), credit, call);
                 return put.encryption().forCopy(bucket, source.manifest().notes(), target, options, asStored);
             }
             return put.encryption()
-                    .forNew(bucket, target, options, anew -> copy(register, source, options, anew, call));
+                    .forNew(bucket, target, options, anew -> copy(register, source, options, anew, credit, call));
         });
     }
 
     private CompletableFuture<FileInfo> copy(
-            RegisterKey register, StoredRange source, PutOptions given, FileEncryption.Write target, CallContext call) {
-        // The file system deletes a hidden file once it is copied to its name.
-        boolean isDraft = source.register().bucket().equals(register.bucket())
-                && ReservedKeys.isDraft(source.register().key());
+            RegisterKey register,
+            StoredRange source,
+            PutOptions given,
+            FileEncryption.Write target,
+            QuotaCredit credit,
+            CallContext call) {
         PutOptions options = forCommit(target.options(), register.equals(source.register()));
-        PutTarget to = new PutTarget(register, options, call, new QuotaCredit(isDraft ? source.length() : 0, 0));
+        PutTarget to = new PutTarget(register, options, call, credit);
         if (source.manifest().content() instanceof Manifest.Inline inline
                 && target.key().isEmpty()
                 && !PieceReader.needsDecryption(source, given)) {
@@ -295,7 +334,9 @@ public final class FileJoiner {
                                 || ReservedKeys.isDraft(source.register().key())))) {
             return completedFuture(given);
         }
-        PutOptions options = hasNotes ? withNotesOfS3(source.manifest(), given) : inherit(source.manifest(), given);
+        PutOptions options = hasNotes
+                ? withNotesOfS3(source.manifest(), given)
+                : inherit(source.manifest(), source.version(), given);
         if (!CopyAccess.hasGrants(options.notes())) {
             return completedFuture(options);
         }
@@ -319,12 +360,12 @@ public final class FileJoiner {
                 new Notes(given.notes().tag(), pairs, given.notes().hold()));
     }
 
-    private static PutOptions inherit(Manifest source, PutOptions given) {
+    private static PutOptions inherit(Manifest source, VersionId version, PutOptions given) {
         PutOptions typed = given.contentType().equals(FileInfo.DEFAULT_CONTENT_TYPE)
                 ? given.withContentType(source.contentType())
                 : given;
         return typed.withMetadata(given.metadata().isEmpty() ? source.metadata() : Map.of())
-                .withNotes(source.notes().withHold(Hold.NONE));
+                .withNotes(MoveClaim.forCopyOf(version, source.notes()).withHold(Hold.NONE));
     }
 
     /** Writes the file that a join builds. */

@@ -118,9 +118,9 @@ class FileRulesTest {
             case "multipart" -> write(ifSeen, Origin.STORED_FILES);
             case "append" -> new FileChange.Extension(WriteCondition.of(fenced), Optional.empty());
             case "appended" -> write(ifSeen.withIfTag(WriteCondition.stateTag(manifest(SEEN))), Origin.CALLER);
-            case "patch" -> write(ifSeen.withIfNotTag(MoveNote.claimedTag(SEEN.toString())), Origin.PATCH);
+            case "patch" -> write(ifSeen.withIfUnclaimed(), Origin.PATCH);
             case "delete" -> delete(plain);
-            case "pathDelete" -> delete(plain.withIfNotTag(MoveNote.IN_MOVE_TAG));
+            case "pathDelete" -> delete(plain.withIfUnclaimed());
             case "expiry" -> delete(ifSeen);
             case "notes" -> FileChange.NewNotes.ofCurrent(colour);
             case "namedNotes" -> new FileChange.NewNotes(Optional.of(SEEN), colour, false, false);

@@ -47,8 +47,11 @@ class RightsOfRoutesTest {
             // See NoteRightsTest.
             case "/v1/notes/{bucket}/{key}", "/v1/buckets/{bucket}/settings", "/v1/buckets/{bucket}/expiry" ->
                 reads ? "read box" : "several rights";
-            case "/v1/appends/{bucket}/{key}" -> "several rights";
             case "/v1/key-checks/{bucket}" -> "several rights";
+            case "/v1/appends/{bucket}/{key}",
+                    "/v1/moves/{bucket}/{key}",
+                    "/v1/unlinks/{bucket}/{key}",
+                    "/v1/attributes/{bucket}/{key}" -> "several rights";
             case "/v1/uploads/{bucket}" -> "read box";
             case "/v1/uploads/{bucket}/{key}", "/v1/upload-links", "/v1/deletes/{bucket}" -> "write box";
             case "/v1/copies" -> "a key"; // PartRoutesTest checks the buckets of its body

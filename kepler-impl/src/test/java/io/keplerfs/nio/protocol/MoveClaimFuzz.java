@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.keplerfs.Notes;
 import io.keplerfs.fuzz.Parsers;
+import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.text.MoveNote;
 import io.keplerfs.values.VersionId;
 import java.util.List;
@@ -20,24 +21,26 @@ public final class MoveClaimFuzz {
 
     public static void check(byte[] input) {
         String text = new String(input, UTF_8);
-        Notes notes = Notes.NONE.with(MoveClaim.NOTE, text);
+        Notes notes = Notes.NONE.with(MoveNote.NAME, text);
         Optional<MoveClaim> found = MoveClaim.in(notes);
         found.ifPresentOrElse(
                 claim -> {
                     requireReadBack(claim);
                     require(
-                            isClaimedAtNodes(claim.sourceKey(), claim.source(), notes) == claim.isOpen(),
+                            isClaimedAtNodes(claim.source(), notes) == claim.isOpen(),
                             "nodes and file systems agree on a claim");
-                    require(!isClaimedAtNodes(claim.sourceKey() + "/", claim.source(), notes), "a claim is on one key");
+                    require(
+                            !isClaimedAtNodes(claim.source().equals(COPY) ? SOURCE : COPY, notes),
+                            "a claim is on one version");
                 },
-                () -> require(!isClaimedAtNodes("a", SOURCE, notes), "a foreign note claims nothing"));
+                () -> require(!isClaimedAtNodes(SOURCE, notes), "a foreign note claims nothing"));
         if (!text.isEmpty()) {
             requireReadBack(new MoveClaim(true, text, SOURCE, text, VersionId.NONE, COPY));
         }
     }
 
-    private static boolean isClaimedAtNodes(String key, VersionId version, Notes notes) {
-        return MoveNote.isTagOfClaim(MoveNote.tagOf(key, version.toString(), notes.pairs()));
+    private static boolean isClaimedAtNodes(VersionId version, Notes notes) {
+        return MoveNote.claims(version.toString(), notes.pairs());
     }
 
     private static void requireReadBack(MoveClaim claim) {
@@ -47,7 +50,7 @@ public final class MoveClaimFuzz {
     public static List<byte[]> seeds() {
         MoveClaim claim = new MoveClaim(true, "a", SOURCE, "in box/é+%", VersionId.NONE, COPY);
         return Parsers.utf8(
-                claim.addTo(Notes.NONE).pairs().get(MoveClaim.NOTE),
-                claim.released().addTo(Notes.NONE).pairs().get(MoveClaim.NOTE));
+                claim.addTo(Notes.NONE).pairs().get(MoveNote.NAME),
+                claim.released().addTo(Notes.NONE).pairs().get(MoveNote.NAME));
     }
 }

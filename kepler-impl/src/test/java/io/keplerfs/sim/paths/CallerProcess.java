@@ -25,7 +25,14 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class CallerProcess extends VirtualEnvironment implements Intercepted {
     private static final Set<String> WRITES = Set.of(
-            "put", "append", "join", "delete", "Versions.replaceNotes", "Versions.delete", "PartUpload.complete");
+            "put",
+            "changePath",
+            "append",
+            "join",
+            "delete",
+            "Versions.replaceNotes",
+            "Versions.delete",
+            "PartUpload.complete");
     private static final Set<String> PARALLEL_READS = Set.of("findAsync", "listPageAsync");
     /** A simulated node that gives no answer for this long may still carry the call out. */
     private static final Duration GIVEN_UP_AFTER = Duration.ofSeconds(40);
@@ -67,7 +74,9 @@ final class CallerProcess extends VirtualEnvironment implements Intercepted {
         this.site = site;
         this.connection = connection;
         this.real = connection.cluster().bucket(bucket);
-        this.bucket = wrapInner(real);
+        // Half of the file systems take the steps of a move themselves, and race with those that leave it to their
+        // node.
+        this.bucket = random.nextBoolean() ? wrapInner(real) : wrap(real);
         this.random = random;
         this.rates = rates;
     }

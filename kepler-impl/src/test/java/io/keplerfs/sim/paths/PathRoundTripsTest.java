@@ -59,7 +59,7 @@ class PathRoundTripsTest {
                         "write", 2L,
                         "read", 1L,
                         "createTempFile", 3L,
-                        "move", 6L,
+                        "move", 4L,
                         "delete", 2L,
                         "delete of a new file", 3L,
                         "createDirectory", 1L,

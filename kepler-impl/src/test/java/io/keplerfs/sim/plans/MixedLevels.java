@@ -47,6 +47,7 @@ final class MixedLevels {
             MessageKind.LEVEL_PROMISE.code(),
             MessageKind.SURVEY.code(),
             MessageKind.SOLE_HOLDERS.code(),
+            MessageKind.GIVE_WAY.code(),
             MessageKind.RECALL.code(),
             MessageKind.PENDING_DELETE.code());
 

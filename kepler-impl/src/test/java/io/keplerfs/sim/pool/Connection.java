@@ -15,6 +15,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
 import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.inner.OldReleases;
 import io.keplerfs.nio.Intercepted.Killed;
 import io.keplerfs.nio.VirtualEnvironment;
 import io.keplerfs.sim.SimProcess;
@@ -217,7 +218,8 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         if (id == null) {
             return first;
         }
-        boolean isPlain = Stream.of(arguments).anyMatch(any -> any instanceof PutOptions options && isPlain(options));
+        boolean isPlain = !method.getName().equals("changePathAsync")
+                && Stream.of(arguments).anyMatch(any -> any instanceof PutOptions options && isPlain(options));
         boolean isAtOnce = isPlain && world.oneIn(3);
         if (!isAtOnce && failureOf(first) != null) {
             return first;
@@ -275,7 +277,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
 
     private static boolean isPlain(PutOptions options) {
         return options.ifMatch().isEmpty()
-                && options.ifNotTag().isEmpty()
+                && OldReleases.ifNotTag(options).isEmpty()
                 && options.fencingToken().isEmpty()
                 && !options.onlyIfAbsent()
                 && !options.onlyIfPresent();

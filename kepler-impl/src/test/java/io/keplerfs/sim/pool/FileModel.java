@@ -86,7 +86,6 @@ final class FileModel {
     static Optional<String> violation(FilePair pair, Records records, Set<KnownFault> allowed) {
         FileModel model = new FileModel(pair, records, allowed);
         pair.calls.forEach(model::add);
-        pair.calls(Call::mayHaveChanged).forEach(model::addKnownFaults);
         if (Linearizability.holds(new State(List.of(File.NEW, File.NEW), Map.of()), model.operations)) {
             return Optional.empty();
         }
@@ -120,21 +119,6 @@ final class FileModel {
             }
         } else {
             add(call, call.outcome == Outcome.DONE && !mayHaveLost(call), state -> after(call, state));
-        }
-    }
-
-    private void addKnownFaults(Call call) {
-        if (call.removesNewest
-                && pair.hasWrappedPaths
-                && allowed.contains(KnownFault.WRAPPED_CLAIM_STAYS)
-                && pair.calls(move -> move.kind == Kind.MOVE && move.way == Way.PATH)
-                        .anyMatch(move -> move.file == call.file && move.number < call.number)) {
-            add(
-                    call,
-                    false,
-                    state -> state.of(call).maker == 0
-                            ? state.with(call.file, state.of(call).replaced(call, null, 0))
-                            : null);
         }
     }
 

@@ -44,8 +44,7 @@ import java.util.stream.Stream;
 /** Judges the files of the pool after all callers have stopped, and then deletes them. Its methods let time pass. */
 final class Inspection {
     /** The faults that {@link FileModel} can allow. */
-    private static final List<KnownFault> OF_MODEL =
-            List.of(KnownFault.APPEND_IGNORES_CLAIM, KnownFault.WRAPPED_CLAIM_STAYS);
+    private static final List<KnownFault> OF_MODEL = List.of(KnownFault.APPEND_IGNORES_CLAIM);
 
     /** A busy log has hundreds of versions, so only the bytes of some of its appends are read. */
     private static final int VERSIONS_READ = 4;

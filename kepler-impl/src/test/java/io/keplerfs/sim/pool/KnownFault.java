@@ -8,11 +8,7 @@ import io.keplerfs.sim.whole.World;
  */
 enum KnownFault {
     /** {@code Bucket.append} extends a version that a move has claimed, so the old records end up in both files. */
-    APPEND_IGNORES_CLAIM,
-    /** A slow caller's change that must win a race by etag never ends beside a restless appender. The appender rests for it. */
-    STARVED_BY_APPENDS,
-    /** The source of a move through a wrapper keeps its claim when its delete marker is removed, so the next access deletes it again. */
-    WRAPPED_CLAIM_STAYS;
+    APPEND_IGNORES_CLAIM;
 
     boolean isSkipped() {
         return !name().matches(System.getProperty("sim.find", ""));

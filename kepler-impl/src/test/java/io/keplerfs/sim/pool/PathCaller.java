@@ -11,6 +11,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import io.keplerfs.Bucket;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.nio.Intercepted;
 import io.keplerfs.sim.pool.Call.Outcome;
 import io.keplerfs.sim.pool.Call.Seen;
 import java.io.IOException;
@@ -38,7 +39,11 @@ final class PathCaller extends Caller {
     PathCaller(Pool pool, FilePair pair, Connection connection) {
         super(pool, pair, Way.PATH, connection);
         Bucket bucket = connection.cluster.bucket(pair.bucket);
-        files = connection.fileSystem(pair.hasWrappedPaths ? Tenant.of(bucket) : bucket);
+        // Behind a wrapper that changes nothing, a file system takes the steps of a move itself, and races with the
+        // nodes.
+        Intercepted unchanged = (name, arguments, call) -> call.run();
+        files = connection.fileSystem(
+                pair.hasWrappedPaths ? Tenant.of(bucket) : world.oneIn(3) ? unchanged.wrap(bucket) : bucket);
     }
 
     private Path path(int file) {

@@ -5,7 +5,6 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.nio.Intercepted.Killed;
-import io.keplerfs.sim.pool.Call.Outcome;
 import io.keplerfs.sim.whole.SimThreads;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
@@ -208,7 +207,7 @@ public final class Pool {
                         .filter(buckets::containsKey)
                         .findFirst()
                         .orElse(null);
-                if (home == null || plan.nodesOf(home).isEmpty() || isStarving(pairAt(home, 0))) {
+                if (home == null || plan.nodesOf(home).isEmpty()) {
                     world.threads.sleep(Duration.ofMillis(500));
                     continue;
                 } else if (caller == null || caller.connection.isDead() || caller.pair != pairAt(home, 0)) {
@@ -220,15 +219,6 @@ public final class Pool {
             }
             return true;
         });
-    }
-
-    /** Whether a call that must win a race by etag has tried for so long that the skip lets the appender rest. */
-    private boolean isStarving(FilePair pair) {
-        long longAgo = world.loop.nowNanos() - SLOW_DISTANCE.multipliedBy(10).toNanos();
-        return KnownFault.STARVED_BY_APPENDS.isSkipped()
-                && pair.calls(call -> call.outcome == Outcome.OPEN && call.calledNanos < longAgo)
-                        .anyMatch(call -> call.kind == Kind.NOTES
-                                || (call.way == Way.PATH && (call.kind == Kind.DELETE || call.kind == Kind.MOVE)));
     }
 
     /** Whether the callers of the pool or their file systems write this key. */

@@ -105,6 +105,19 @@ public final class OptionsParser {
         return fencingToken(headers).map(options::withFencingToken).orElse(options);
     }
 
+    /** The id and the timeout of a change that a file system leaves to the node. */
+    public static PutOptions pathChange(HttpHeaders headers) throws RefusedRequestException {
+        refuseDates(headers);
+        for (CharSequence name : List.of(HttpHeaderNames.IF_MATCH, HttpHeaderNames.IF_NONE_MATCH, FENCING_HEADER)) {
+            if (headers.contains(name)) {
+                throw RefusedRequestException.invalid(
+                        "this call changes whichever version is current. Leave out " + name);
+            }
+        }
+        PutOptions options = PutOptions.defaults().withTimeout(timeout(headers));
+        return withVersion(options, headers, options::withVersion, options::retryOf);
+    }
+
     /** The options that all files of a bulk delete share. */
     public static DeleteOptions deleteBatch(HttpHeaders headers, QueryParameters query) throws RefusedRequestException {
         refuseHeadersOfOneFile(headers, "bulk delete");

@@ -51,6 +51,7 @@ public final class Routes {
         FileDownload downloads = new FileDownload(gateway);
         PartRoutes parts = new PartRoutes();
         CopyRoute copies = new CopyRoute(gateway.admission);
+        PathRoutes paths = new PathRoutes(gateway.admission);
         AccessRoutes access = new AccessRoutes(gateway);
         KeysRoute keys = new KeysRoute(gateway);
         ViewRoutes views = new ViewRoutes(admin.views());
@@ -100,6 +101,9 @@ public final class Routes {
                 new Route("DELETE", "/v1/uploads/{bucket}/{key}", WRITE, noBody(parts::abort)),
                 new Route("POST", "/v1/copies", COPY, longJson(copies::serve)),
                 new Route("POST", "/v1/copies/{bucket}", WRITE, longJson(copies::serveBatch)),
+                new Route("POST", "/v1/moves/{bucket}/{key}", WRITE, longJson(paths::move)),
+                new Route("POST", "/v1/unlinks/{bucket}/{key}", WRITE, longJson(paths::delete)),
+                new Route("POST", "/v1/attributes/{bucket}/{key}", WRITE, longJson(paths::setAttributes)),
                 new Route("GET", "/v1/changes/{bucket}", READ, noBody(files::changes)),
                 new Route("POST", "/v1/key-checks/{bucket}", WRITE, longJson(files::checkKey)),
                 new Route("GET", "/v1/conflicts/{bucket}", READ, noBody(files::conflicts)),

@@ -9,6 +9,7 @@ import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.Versions;
 import io.keplerfs.admin.Right;
+import io.keplerfs.base.async.LostRaces;
 import io.keplerfs.base.wire.Codec;
 import io.keplerfs.gateway.http.call.Admission;
 import io.keplerfs.gateway.http.call.Exchange;
@@ -108,6 +109,9 @@ record VersionRoutes(Admission admission) {
         Notes notes = rights.notes(body);
         String seen = OptionsParser.requiredIfMatch(exchange.headers());
         exchange.then(versions(exchange, target).findAsync(target.key(), version(target.query())), found -> {
+            if (found.isEmpty() && exchange.cluster().bucket(target.bucket()) instanceof LostRaces races) {
+                version(target.query()).ifPresent(gone -> races.lostRace(target.key(), gone));
+            }
             FileInfo present = found.map(FileVersion::file)
                     .filter(file ->
                             etag.apply(NoteRights.shown(exchange.caller, file)).equals(seen))

@@ -23,6 +23,8 @@ import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
 import io.keplerfs.gateway.http.RealGateways;
+import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.PathChange;
 import io.keplerfs.json.NotesJson;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -76,6 +78,29 @@ class NoteRightsTest {
                 .credentials();
         clients.add(KeplerCluster.connect(gateways.url(0), key));
         return clients.get(clients.size() - 1);
+    }
+
+    @Test
+    void aNodeChangesAPathOnlyForAKeyThatReadsAndWrites() throws IOException {
+        for (PathChange change : List.of(
+                new PathChange.Move("renamed", false),
+                new PathChange.Delete(),
+                new PathChange.SetAttributes(Map.of("nio-owner", "ann")))) {
+            embedded.put("path", CONTENT, PUT.withNotes(OWN.with("s3.tags", "a=b")));
+            for (Right only : List.of(Right.READ, Right.WRITE)) {
+                InnerBucket bucket =
+                        InnerBucket.of(clientWith(only).bucket("held")).orElseThrow();
+                assertForbidden(() -> bucket.changePath("path", change, PUT));
+            }
+            InnerBucket.of(user.bucket("held")).orElseThrow().changePath("path", change, PUT);
+        }
+
+        assertThat(embedded.find("renamed").orElseThrow().notes().pairs()).containsKey("s3.tags");
+        assertThat(embedded.find("path").orElseThrow().notes().pairs()).containsKeys("s3.tags", "nio-owner");
+        String body = "{\"pairs\":{\"s3.acl\":\"public\"}}";
+        assertThat(gateways.send("POST", gateways.url(0) + "/v1/attributes/held/path", RealGateways.ROOT, body)
+                        .detail())
+                .contains("is no attribute");
     }
 
     private static void assertForbidden(ThrowableAssert.ThrowingCallable call) {

@@ -1,4 +1,4 @@
-package io.keplerfs.nio.protocol;
+package io.keplerfs.inner;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
@@ -16,25 +16,23 @@ import java.util.Optional;
  */
 public record MoveClaim(
         boolean isOpen, String sourceKey, VersionId source, String targetKey, VersionId replaced, VersionId id) {
-    static final String NOTE = MoveNote.NAME;
-
     /** The claim that is on its way to move this very version. */
     public static Optional<MoveClaim> on(FileInfo file) {
         return everOn(file).filter(MoveClaim::isOpen);
     }
 
     /** As {@link #on}, or the claim that was released last. */
-    static Optional<MoveClaim> everOn(FileInfo file) {
+    public static Optional<MoveClaim> everOn(FileInfo file) {
         return in(file.notes())
                 .filter(claim -> claim.source.equals(file.version()) && claim.sourceKey.equals(file.key()));
     }
 
     /** The claim whose copy this version is. */
-    static Optional<MoveClaim> behind(FileInfo file) {
+    public static Optional<MoveClaim> behind(FileInfo file) {
         return in(file.notes()).filter(claim -> claim.isOpen && claim.id.equals(file.version()));
     }
 
-    static Optional<MoveClaim> in(Notes notes) {
+    public static Optional<MoveClaim> in(Notes notes) {
         return MoveNote.in(notes.pairs())
                 .map(note -> new MoveClaim(
                         note.isOpen(),
@@ -50,7 +48,20 @@ public record MoveClaim(
      * content that has moved away, and that content would exist twice.
      */
     public static PutOptions ifUnchanged(PutOptions options, FileInfo file) {
-        return options.withIfMatch(file.etag()).withIfNotTag(MoveNote.claimedTag(file.etag()));
+        return options.withIfMatch(file.etag()).withIfUnclaimed();
+    }
+
+    /** Whether a version has an open claim in its notes, as the source and the copy of a move do. */
+    public static boolean isOpenIn(FileInfo file) {
+        return in(file.notes()).filter(MoveClaim::isOpen).isPresent();
+    }
+
+    /** The notes that a copy takes from this version. It gets no tag of a claim, and no claim of an earlier move. */
+    public static Notes forCopyOf(VersionId version, Notes notes) {
+        Notes untagged = hasTagOfWriter(notes) ? notes : notes.withTag("");
+        return in(notes).filter(claim -> !claim.source.equals(version)).isPresent()
+                ? untagged.without(MoveNote.NAME)
+                : untagged;
     }
 
     /** Whether the notes have a tag that no claim has set. */
@@ -71,23 +82,21 @@ public record MoveClaim(
                 && replaced.equals(other.replaced);
     }
 
-    MoveClaim released() {
+    public MoveClaim released() {
         return new MoveClaim(false, sourceKey, source, targetKey, replaced, id);
     }
 
     /** An open claim also sets the tag, because a node of an older release does not read the note when it checks a condition. */
-    Notes addTo(Notes notes) {
+    public Notes addTo(Notes notes) {
         MoveNote note =
                 new MoveNote(isOpen, sourceKey, source.toString(), targetKey, replaced.toString(), id.toString());
-        Notes noted = notes.with(NOTE, note.text());
-        return hasTagOfWriter(notes) ? noted : noted.withTag(isOpen ? MoveNote.claimedTag(source.toString()) : "");
+        Notes noted = notes.with(MoveNote.NAME, note.text());
+        return hasTagOfWriter(notes) ? noted : noted.withTag(isOpen ? OldReleases.claimedTag(source.toString()) : "");
     }
 
     /** The condition of the copy. It waits for a claim on its target, or two opposite moves could swap their files. */
     PutOptions condition() {
-        return createsTarget()
-                ? PutOptions.ifAbsent()
-                : conditionInRing().withIfNotTag(MoveNote.claimedTag(replaced.toString()));
+        return createsTarget() ? PutOptions.ifAbsent() : conditionInRing().withIfUnclaimed();
     }
 
     /** The condition of the copy that goes first among moves that wait for each other. */

@@ -1,0 +1,366 @@
+package io.keplerfs.inner;
+
+import static io.keplerfs.inner.MoveState.COPIED;
+import static io.keplerfs.inner.MoveState.PENDING;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileInfo;
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * Moves a file within its bucket so that file systems see one step. Nodes and file systems both run this class, and help each other.
+ * Thread-safe.
+ *
+ * <ol>
+ *   <li>The mover claims the source by a change of its notes. Of several movers, one succeeds.
+ *   <li>It copies the source under the id in the claim, if the target is still as the claim says. The id lets that happen once at most.
+ *   <li>It deletes the source, if that is still the same version.
+ * </ol>
+ *
+ * <p>Whoever meets a claim does steps 2 and 3 too, before it goes on. If its copy fails, {@link MoveState} decides. Whoever changes or
+ * deletes a copy first does step 3 for it. So while a claimed source exists, its target shows whether step 2 has happened, however long
+ * ago that was.
+ *
+ * <p>A copy does not replace a claimed target. Its sender completes that other move first. If moves wait for each other in a ring, as
+ * those from a to b and from b to a do, the one with the lowest id replaces its target anyway.
+ */
+public record MoveProtocol(MoveSteps steps) {
+    /** Far longer than a mover tries. A claim of this age that cannot be completed is released, or it would block its file for good. */
+    private static final Duration STUCK_AFTER = Duration.ofMinutes(5);
+
+    /** Each further attempt of a copy follows the end of another move. */
+    private static final int MOST_COPY_ATTEMPTS = 32;
+
+    /** What a mover knows about its claim. */
+    public enum Progress {
+        /** It has just been committed on the current version. */
+        CLAIMED,
+        /** It was sent. It may have missed the current version, or have ended by now. */
+        CLAIM_SENT,
+        /** An earlier request with the same id has made it, and may have sent the copy too. */
+        REPEATED
+    }
+
+    /**
+     * Runs steps 2 and 3 for the mover. Completes with false if source or target have changed, and nothing was moved. Fails as
+     * indeterminate if the move may have happened, or may be completed by the next access.
+     *
+     * @param claimed the source with the claim in its notes
+     */
+    public CompletableFuture<Boolean> finish(MoveClaim claim, FileInfo claimed, Progress progress) {
+        PutOptions options = progress == Progress.REPEATED
+                ? claim.condition().retryOf(claim.id())
+                : claim.condition().withVersion(claim.id());
+        return (progress == Progress.CLAIMED ? completedFuture(true) : isStillOn(claim))
+                .thenCompose(isOn -> isOn ? copyAsMover(claim, claimed, options) : giveUp(claim, claimed))
+                .thenCompose(state -> state.hasArrived() ? act(state, claim, claimed, true) : completedFuture(state))
+                .thenApply(state -> state == COPIED)
+                .exceptionallyCompose(onOutcome(failure -> failedFuture(
+                        failure instanceof UnavailableException || failure instanceof IndeterminateException
+                                ? unfinished(claim, failure)
+                                : failure)));
+    }
+
+    private IndeterminateException unfinished(MoveClaim claim, KeplerException failure) {
+        return new IndeterminateException(
+                "the move of " + steps.bucketName() + "/" + claim.sourceKey() + " to " + claim.targetKey()
+                        + " is unfinished: " + failure.getMessage()
+                        + ". The file is not lost. Look for the source, which completes the move",
+                claim.id(),
+                failure);
+    }
+
+    /** Releases the claim if no copy exists, or will. */
+    private CompletableFuture<MoveState> copyAsMover(MoveClaim claim, FileInfo claimed, PutOptions options) {
+        return copyInTurn(claim, options, 1)
+                .thenCompose(isCopied -> isCopied ? completedFuture(COPIED) : releaseUnlessArrived(claim, claimed))
+                .exceptionallyCompose(onOutcome(failure -> {
+                    if (failure instanceof PreconditionFailedException || failure instanceof NotFoundException) {
+                        return giveUp(claim, claimed);
+                    } else if (failure instanceof IndeterminateException) {
+                        return copiedOr(failure, claim);
+                    } else if (failure instanceof UnavailableException) {
+                        return failedFuture(failure);
+                    }
+                    // Whoever met the claim may have had the right or the room that the mover lacks.
+                    return release(claim, claimed)
+                            .thenCompose(sent -> isStillOn(claim))
+                            .thenCompose(isOn -> isOn
+                                    ? failedFuture(new IndeterminateException(
+                                            String.valueOf(failure.getMessage()), claim.id(), failure))
+                                    : copiedOr(failure, claim));
+                }));
+    }
+
+    private CompletableFuture<MoveState> copiedOr(KeplerException failure, MoveClaim claim) {
+        return wasCopied(claim)
+                .exceptionallyCompose(onOutcome(unanswered -> failedFuture(
+                        unanswered instanceof ForbiddenException || unanswered instanceof InvalidRequestException
+                                ? failure
+                                : unanswered)))
+                .thenCompose(isCopied -> isCopied ? completedFuture(COPIED) : failedFuture(failure));
+    }
+
+    /** Gives the claim up, unless somebody else has made its copy. */
+    private CompletableFuture<MoveState> giveUp(MoveClaim claim, FileInfo claimed) {
+        return wasCopied(claim)
+                .thenCompose(isCopied -> isCopied ? completedFuture(COPIED) : releaseUnlessArrived(claim, claimed))
+                .thenCompose(state -> claim.createsTarget() && !state.hasArrived()
+                        ? stateAfterRelease(claim, state)
+                        : completedFuture(state));
+    }
+
+    private CompletableFuture<MoveState> releaseUnlessArrived(MoveClaim claim, FileInfo claimed) {
+        return stateOf(claim)
+                .thenCompose(state -> state.hasArrived() ? completedFuture(state) : act(state, claim, claimed, true));
+    }
+
+    /**
+     * The file that was in the mover's way may have been deleted, so that whoever met the open claim could still make the copy. The
+     * owners also remember a copy that was undone, so their answer counts only if the source is gone.
+     */
+    private CompletableFuture<MoveState> stateAfterRelease(MoveClaim claim, MoveState before) {
+        return steps.find(claim.targetKey())
+                .thenCompose(target -> target.flatMap(MoveClaim::behind).equals(Optional.of(claim))
+                        ? completedFuture(true)
+                        : find(claim.sourceKey(), claim.source())
+                                .thenCompose(source -> source.isEmpty() ? wasCopied(claim) : completedFuture(false)))
+                .thenApply(isCopied -> isCopied ? COPIED : before);
+    }
+
+    /**
+     * Completes or releases the claim on a file, if it has one.
+     *
+     * @param isLeft tells the claims whose copy this caller does not make
+     * @return what the key has afterwards. That is still claimed if the copy does not exist yet, and this caller has left it or cannot
+     *     write now
+     */
+    public CompletableFuture<Optional<FileInfo>> settle(FileInfo file, Predicate<MoveClaim> isLeft) {
+        Optional<MoveClaim> found = MoveClaim.on(file);
+        if (found.isEmpty()) {
+            return completedFuture(Optional.of(file));
+        }
+        MoveClaim claim = found.get();
+        return stateOf(claim)
+                .thenCompose(state -> {
+                    if (state.hasArrived()) {
+                        return act(state, claim, file, false);
+                    }
+                    return state == PENDING && isLeft.test(claim)
+                            ? leaveToOthers(claim, file)
+                            : help(claim, file, claim.condition());
+                })
+                .thenCompose(state -> steps.find(file.key()).thenCompose(now -> {
+                    if (now.flatMap(MoveClaim::on).equals(found)) {
+                        return completedFuture(now.filter(source -> !state.hasArrived()));
+                    }
+                    return now.isEmpty() ? completedFuture(now) : settle(now.get(), isLeft);
+                }));
+    }
+
+    private CompletableFuture<MoveState> leaveToOthers(MoveClaim claim, FileInfo claimed) {
+        return wasCopied(claim)
+                .thenCompose(isCopied -> act(isCopied ? COPIED : PENDING, claim, claimed, false))
+                .exceptionallyCompose(onOutcome(failure -> {
+                    if (failure instanceof IndeterminateException) {
+                        // Nobody may take over a claim whose fate the owners have forgotten, so it has to end here.
+                        return help(claim, claimed, claim.condition());
+                    }
+                    return failure instanceof ForbiddenException ? completedFuture(PENDING) : failedFuture(failure);
+                }));
+    }
+
+    private CompletableFuture<MoveState> help(MoveClaim claim, FileInfo claimed, PutOptions condition) {
+        return copyInTurn(claim, condition.retryOf(claim.id()), 1)
+                .thenApply(isCopied -> isCopied ? COPIED : PENDING)
+                .exceptionallyCompose(onOutcome(failure -> stateOf(claim)))
+                .thenCompose(state -> act(state, claim, claimed, isStuck(claim)));
+    }
+
+    private boolean isStuck(MoveClaim claim) {
+        Instant made = Instant.ofEpochMilli(claim.id().notBeforeMillis().orElse(0));
+        return Duration.between(made, steps.now()).abs().compareTo(STUCK_AFTER) > 0;
+    }
+
+    /** Takes the step of the table. If that fails, the next access meets the claim, and takes it. */
+    private CompletableFuture<MoveState> act(MoveState state, MoveClaim claim, FileInfo claimed, boolean givesUp) {
+        CompletableFuture<?> step = switch (state.next(givesUp)) {
+            case DELETE_SOURCE -> deleteSource(claim).exceptionallyCompose(onOutcome(left -> completedFuture(false)));
+            case RELEASE -> release(claim, claimed);
+            case LEAVE -> completedFuture(false);
+        };
+        return step.thenApply(taken -> state);
+    }
+
+    private CompletableFuture<Boolean> release(MoveClaim claim, FileInfo claimed) {
+        return steps.replaceNotes(claimed, claim.released().addTo(claimed.notes()))
+                .thenApply(released -> true)
+                .exceptionallyCompose(onOutcome(goneOrLeft -> completedFuture(false)));
+    }
+
+    /** As {@link #copy}, but after the moves that keep the copy from its target. */
+    private CompletableFuture<Boolean> copyInTurn(MoveClaim claim, PutOptions options, int attempt) {
+        return steps.untilKnown(options, sent -> copy(claim, sent)).exceptionallyCompose(onOutcome(failure -> {
+            if (!(failure instanceof PreconditionFailedException)
+                    || claim.createsTarget()
+                    || attempt == MOST_COPY_ATTEMPTS) {
+                return failedFuture(failure);
+            }
+            return clearWay(claim, new LinkedHashMap<>())
+                    .thenCompose(isClear -> isClear ? isStillOn(claim) : completedFuture(false))
+                    .thenCompose(goesOn -> goesOn
+                            ? copyInTurn(claim, options.retryOf(claim.id()), attempt + 1)
+                            : failedFuture(failure));
+        }));
+    }
+
+    /**
+     * Ends one of the moves for which a refused copy waits. Completes with whether that copy is worth another attempt.
+     *
+     * @param awaited the claims that were followed from target to target up to the last one, with their sources
+     */
+    private CompletableFuture<Boolean> clearWay(MoveClaim last, Map<MoveClaim, FileInfo> awaited) {
+        return find(last.targetKey(), last.replaced()).thenCompose(target -> {
+            Optional<MoveClaim> next = target.flatMap(MoveClaim::on);
+            if (next.isEmpty()) {
+                return awaited.isEmpty() ? completedFuture(target.isPresent()) : end(last, awaited, last.condition());
+            } else if (awaited.putIfAbsent(next.get(), target.orElseThrow()) == null) {
+                return clearWay(next.get(), awaited);
+            }
+            MoveClaim first = awaited.keySet().stream()
+                    .dropWhile(beforeRing -> !beforeRing.equals(next.get()))
+                    .min(Comparator.comparing(claim -> claim.id().toString()))
+                    .orElseThrow();
+            return end(first, awaited, first.conditionInRing());
+        });
+    }
+
+    /** Completes or releases a claim. Completes with false if this caller can do neither. */
+    private CompletableFuture<Boolean> end(MoveClaim claim, Map<MoveClaim, FileInfo> sources, PutOptions condition) {
+        return help(claim, Objects.requireNonNull(sources.get(claim)), condition)
+                .thenCompose(state -> isStillOn(claim))
+                .thenApply(isOn -> !isOn);
+    }
+
+    /** Completes with false if the copy came too late, and is undone. */
+    private CompletableFuture<Boolean> copy(MoveClaim claim, PutOptions options) {
+        return steps.copy(claim, options).thenCompose(copy -> {
+            // A target that came and went lets the copy of a released claim pass. Its inherited notes tell.
+            boolean isVoid = claim.createsTarget()
+                    && MoveClaim.in(copy.notes())
+                            .filter(noted -> noted.source().equals(claim.source()) && !noted.equals(claim))
+                            .isPresent();
+            return isVoid ? delete(claim.targetKey(), claim.id()).thenApply(undone -> false) : completedFuture(true);
+        });
+    }
+
+    /** Asks the target, or else its owners. */
+    public CompletableFuture<Boolean> wasCopied(MoveClaim claim) {
+        return stateOf(claim)
+                .thenCompose(state ->
+                        state == COPIED ? completedFuture(true) : steps.hasHappened(claim.targetKey(), claim.id()));
+    }
+
+    private CompletableFuture<MoveState> stateOf(MoveClaim claim) {
+        return steps.find(claim.targetKey()).thenApply(target -> MoveState.of(claim, target));
+    }
+
+    private CompletableFuture<Boolean> isStillOn(MoveClaim claim) {
+        return steps.find(claim.sourceKey())
+                .thenApply(source -> source.flatMap(MoveClaim::on).equals(Optional.of(claim)));
+    }
+
+    private CompletableFuture<Optional<FileInfo>> find(String key, VersionId version) {
+        return steps.find(key)
+                .thenApply(now -> now.filter(file -> file.version().equals(version)));
+    }
+
+    /** Deletes the source of the move that has brought this version, if that is still there. Call it before the version is changed. */
+    public CompletableFuture<Boolean> deleteSourceOf(FileInfo copy) {
+        return MoveClaim.behind(copy)
+                .map(claim -> steps.find(claim.sourceKey())
+                        .thenCompose(source -> source.flatMap(MoveClaim::on)
+                                        .filter(claim::isSameMoveAs)
+                                        .isPresent()
+                                ? deleteSource(claim)
+                                : completedFuture(false)))
+                .orElseGet(() -> completedFuture(false));
+    }
+
+    /** Deletes a version, unless a mover has claimed it. Completes with false if one has, or if the key no longer has this version. */
+    public CompletableFuture<Boolean> deleteUnclaimed(FileInfo seen) {
+        // A node below format level 5 may not know the condition. Unchanged notes prove that no claim was the reason.
+        return delete(
+                seen.key(),
+                seen.version(),
+                false,
+                now -> MoveClaim.on(now).isEmpty() && now.notes().equals(seen.notes()));
+    }
+
+    /**
+     * Spares a source that was brought back after the move, because the node has then removed its note. It repeats a lost delete, because
+     * nobody can tell that the move has happened once a plain put has replaced the copy.
+     */
+    private CompletableFuture<Boolean> deleteSource(MoveClaim claim) {
+        return steps.untilKnown(
+                PutOptions.defaults(),
+                unused -> delete(
+                        claim.sourceKey(),
+                        claim.source(),
+                        true,
+                        now -> MoveClaim.everOn(now).isPresent()));
+    }
+
+    /** @param goesAnyway judges the version if the node has refused the condition on its claim */
+    private CompletableFuture<Boolean> delete(
+            String key, VersionId version, boolean ifClaimed, Predicate<FileInfo> goesAnyway) {
+        return steps.delete(key, DeleteOptions.ifMatch(version.toString()).withIfClaimed(ifClaimed))
+                .exceptionallyCompose(onOutcome(failure -> {
+                    if (failure instanceof PreconditionFailedException) {
+                        return find(key, version)
+                                .thenCompose(now -> now.filter(goesAnyway).isPresent()
+                                        ? delete(key, version)
+                                        : completedFuture(false));
+                    }
+                    return failure instanceof NotFoundException ? completedFuture(false) : failedFuture(failure);
+                }));
+    }
+
+    /** Completes with false if the key no longer has this version. */
+    private CompletableFuture<Boolean> delete(String key, VersionId version) {
+        return steps.delete(key, DeleteOptions.ifMatch(version.toString()))
+                .exceptionallyCompose(onOutcome(failure -> failure instanceof PreconditionFailedException
+                        ? completedFuture(false)
+                        : failedFuture(failure)));
+    }
+
+    /** Handles the documented failures of a call, and passes all others on. */
+    private static <T> Function<Throwable, CompletableFuture<T>> onOutcome(
+            Function<KeplerException, CompletableFuture<T>> handler) {
+        return thrown ->
+                (thrown instanceof CompletionException ? thrown.getCause() : thrown) instanceof KeplerException outcome
+                        ? handler.apply(outcome)
+                        : failedFuture(thrown);
+    }
+}

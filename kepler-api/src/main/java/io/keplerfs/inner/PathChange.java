@@ -1,0 +1,25 @@
+package io.keplerfs.inner;
+
+import io.keplerfs.text.AttributeNotes;
+import io.keplerfs.text.MoveNote;
+import java.util.Map;
+
+/** A change that a file system wants of the current version of a file, whichever that is. See {@link InnerBucket#changePath}. */
+public sealed interface PathChange {
+    /** @param replaces whether the target may exist */
+    record Move(String targetKey, boolean replaces) implements PathChange {}
+
+    record Delete() implements PathChange {}
+
+    /** @param notes are added to those of the file, or replace their namesakes */
+    record SetAttributes(Map<String, String> notes) implements PathChange {
+        public SetAttributes {
+            notes = Map.copyOf(notes);
+            for (String name : notes.keySet()) {
+                if (!AttributeNotes.isOfFileSystem(name) || name.equals(MoveNote.NAME)) {
+                    throw new IllegalArgumentException("the note '" + name + "' is no attribute of a file system");
+                }
+            }
+        }
+    }
+}

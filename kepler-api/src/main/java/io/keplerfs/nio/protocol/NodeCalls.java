@@ -1,0 +1,56 @@
+package io.keplerfs.nio.protocol;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.CorruptFileException;
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.OldReleases;
+import io.keplerfs.inner.PathChange;
+import io.keplerfs.values.VersionId;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Offers the changes of one file system to its node, which runs each as one call. Thread-safe. */
+public final class NodeCalls {
+    /** A node that lacks these calls may have been updated by then. */
+    private static final Duration ASK_AGAIN_AFTER = Duration.ofMinutes(1);
+
+    private final Optional<InnerBucket> node;
+    private final Repeats repeats;
+    private volatile long asksFromNanos;
+
+    public NodeCalls(Bucket bucket, Repeats repeats) {
+        this.node = InnerBucket.of(bucket);
+        this.repeats = repeats;
+        this.asksFromNanos = repeats.environment().nanoTime();
+    }
+
+    /** Returns the id of the change. Empty if nothing was changed, and the caller must take the single steps, which tell why. */
+    public Optional<VersionId> offer(String key, PathChange change) throws IOException {
+        if (node.isEmpty() || repeats.environment().nanoTime() - asksFromNanos < 0) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(repeats.untilKnown(
+                    PutOptions.defaults(), options -> node.get().changePath(key, change, options)));
+        } catch (PreconditionFailedException
+                | ForbiddenException
+                | InvalidRequestException
+                | NotFoundException
+                | CorruptFileException refused) {
+            return Optional.empty();
+        } catch (UnavailableException failure) {
+            if (!OldReleases.lacksRoute(failure)) {
+                throw failure;
+            }
+            asksFromNanos = repeats.environment().nanoTime() + ASK_AGAIN_AFTER.toNanos();
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,315 @@
+package io.keplerfs.files.write;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileInfo;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.ListOptions;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.cluster.register.Terms;
+import io.keplerfs.cluster.register.value.BallotWindow;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.register.value.SeenWrites;
+import io.keplerfs.cluster.register.value.WriteFateResult;
+import io.keplerfs.files.commit.FileQueues;
+import io.keplerfs.files.commit.WriteCondition;
+import io.keplerfs.files.context.CallContext;
+import io.keplerfs.files.context.ManifestCommitter;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.inner.MoveClaim;
+import io.keplerfs.inner.MoveProtocol;
+import io.keplerfs.inner.PathChange;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.text.AttributeNotes;
+import io.keplerfs.text.MoveNote;
+import io.keplerfs.text.ReservedKeys;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Runs one move, delete or change of attributes for a file system. Like an append, it waits for its turn, reads the current version, and
+ * commits on the condition that this is still current. Each step waits for the one before. See
+ * docs/internals/protocol.md#changes-that-a-node-runs.
+ *
+ * <p>The id of the request is that of its first write, so the file tells whether a repeated request has happened. For a move, it is the id
+ * of both the claim and the copy. So one request never makes a second claim.
+ */
+final class PathCall {
+    /** More than the clocks of two nodes usually differ. */
+    private static final Duration CLOCK_MARGIN = Duration.ofSeconds(1);
+
+    private final NodeMoveSteps steps;
+    private final PathChanges paths;
+    private final CallContext call;
+    private final String key;
+    private final RegisterKey register;
+    private final PathChange change;
+    private final PutOptions asked;
+    private final VersionId id;
+    private final RepetitionCheck repetitions;
+
+    /** Such a request may be the copy of one that was declined, and whose caller has taken the single steps since. */
+    private final boolean isLate;
+
+    PathCall(NodeMoveSteps steps, String key, PathChange change, PutOptions asked, VersionId id) {
+        this.steps = steps;
+        this.paths = steps.paths();
+        this.call = steps.call();
+        this.key = key;
+        this.register = steps.register(key);
+        this.change = change;
+        this.asked = asked;
+        this.id = id;
+        this.repetitions = new RepetitionCheck(paths.node(), asked.version(), call.deadline.age());
+        this.isLate = repetitions.isUrgent() && !asked.isRetry();
+    }
+
+    /** A move that replaces its target has the turn of that too. All calls take their two turns in the order of the keys. */
+    CompletableFuture<Boolean> run() {
+        FileQueues queues = paths.edits().queues();
+        if (!isOrdinary(key)
+                || (change instanceof PathChange.Move move
+                        && (!isOrdinary(move.targetKey()) || move.targetKey().equals(key)))) {
+            return decline("a key is that of a directory, of the file system itself, or both source and target");
+        } else if (change instanceof PathChange.Move move && move.replaces()) {
+            RegisterKey target = steps.register(move.targetKey());
+            return key.compareTo(move.targetKey()) < 0
+                    ? queues.inTurn(register, seen -> queues.inTurn(target, ofTarget -> untilWon(seen)))
+                    : queues.inTurn(target, ofTarget -> queues.inTurn(register, this::untilWon));
+        }
+        return queues.inTurn(register, this::untilWon);
+    }
+
+    private static boolean isOrdinary(String key) {
+        return !key.endsWith("/") && !key.contains(ReservedKeys.DIRECTORY + "/");
+    }
+
+    private CompletableFuture<Boolean> untilWon(SeenWrites seen) {
+        if (call.isOver() || call.deadline.isOver()) {
+            return failedFuture(call.demand.refusal("the change of " + ManifestCommitter.name(register)
+                    + " has not had its turn among other writers within "
+                    + asked.timeout().toMillis() + " ms"));
+        }
+        long beganMillis = paths.node().loop().time().millis();
+        CompletableFuture<Boolean> wasKept = isDirectoryKept();
+        CompletableFuture<VersionId> replaced =
+                change instanceof PathChange.Move move ? findReplaced(move) : completedFuture(VersionId.NONE);
+        return paths.files()
+                .versions()
+                .newest(register, call.left())
+                .thenCompose(current -> hasHappened(current, seen)
+                        .thenCompose(hasHappened -> hasHappened
+                                ? completedFuture(true)
+                                : requireReady(current, wasKept, beganMillis)
+                                        .thenCompose(file ->
+                                                replaced.thenCompose(target -> attempt(current, file, target)))))
+                .thenComposeAsync(
+                        hasWon -> hasWon ? completedFuture(true) : untilWon(seen),
+                        paths.node().loop()::execute);
+    }
+
+    /** Whether another request with this id has made the change. It declines a move whose one claim has come to nothing. */
+    private CompletableFuture<Boolean> hasHappened(RegisterValue current, SeenWrites seen) {
+        if (asked.version().isEmpty()) {
+            seen.add(current);
+            return completedFuture(false);
+        }
+        return (asked.isRetry() ? completedFuture(true) : repetitions.look(register, current, seen, call.left()))
+                .thenCompose(inDoubt -> {
+                    if (!inDoubt) {
+                        return completedFuture(false);
+                    } else if (change instanceof PathChange.Move move) {
+                        return paths.node()
+                                .registers()
+                                .resolve(register, id, BallotWindow.ANY, call.left())
+                                .thenCompose(claim -> claim.fate() == WriteFateResult.Fate.NEVER
+                                        ? completedFuture(false)
+                                        : resume(move))
+                                .exceptionallyCompose(Futures.translate(UnavailableException.class, this::inDoubt));
+                    }
+                    return steps.hasHappened(key, id);
+                });
+    }
+
+    private IndeterminateException inDoubt(UnavailableException cause) {
+        return new IndeterminateException(
+                "an earlier attempt may have moved " + ManifestCommitter.name(register)
+                        + ". Look for it, which completes the move",
+                id,
+                cause);
+    }
+
+    /**
+     * Completes with the current version, if the change needs nothing of the file system.
+     *
+     * @param wasKept counts only for a file that is older than that read. A newer one may have brought its directory back without a marker
+     */
+    private CompletableFuture<FileInfo> requireReady(
+            RegisterValue current, CompletableFuture<Boolean> wasKept, long beganMillis) {
+        Optional<FileInfo> file = StoredVersion.current(current).map(version -> version.info(register));
+        if (file.isEmpty() || isLate) {
+            return decline(isLate ? "the request has arrived late" : "it is no file");
+        }
+        boolean isOlder = current.millis() < beganMillis - CLOCK_MARGIN.toMillis();
+        return (isOlder ? wasKept : isDirectoryKept())
+                .thenCompose(isKept -> isKept ? requireSettled(file.get()) : decline("its directory has no marker"));
+    }
+
+    /** Only the file system knows whether it may complete a move, or should take it over. */
+    private CompletableFuture<FileInfo> requireSettled(FileInfo file) {
+        return MoveNote.claims(file.etag(), file.notes().pairs())
+                ? decline("another move has claimed it or its target")
+                : new MoveProtocol(steps).deleteSourceOf(file).thenApply(deleted -> file);
+    }
+
+    /** Whether the directory outlasts the change without a new marker. */
+    private CompletableFuture<Boolean> isDirectoryKept() {
+        String directory = directoryOf(key);
+        boolean leaves = change instanceof PathChange.Move move
+                ? !directoryOf(move.targetKey()).equals(directory)
+                : change instanceof PathChange.Delete;
+        return !leaves || directory.isEmpty() ? completedFuture(true) : exists(directory);
+    }
+
+    /** Completes with the version of the target, or with none if its name is free and its directory exists. */
+    private CompletableFuture<VersionId> findReplaced(PathChange.Move move) {
+        String target = move.targetKey();
+        String directory = directoryOf(target);
+        CompletableFuture<Boolean> isReserved =
+                move.replaces() ? completedFuture(false) : exists(ReservedKeys.reservationOf(target));
+        CompletableFuture<Boolean> hasParent = key.startsWith(directory)
+                ? completedFuture(true)
+                : exists(directory).thenCompose(isMarked -> isMarked ? completedFuture(true) : hasKeys(directory));
+        // Only a new name needs the listing, which asks most nodes. An owner can guess that without a round trip.
+        CompletableFuture<Optional<Boolean>> listed = paths.files()
+                .versions()
+                .seemsAbsent(steps.register(target), paths.node().rpc().self())
+                .thenCompose(isNew ->
+                        isNew ? hasKeys(target + "/").thenApply(Optional::of) : completedFuture(Optional.empty()));
+        return steps.find(target).thenCompose(old -> {
+            if (old.map(FileInfo::version).equals(Optional.of(id))) {
+                // Another request with this id was first.
+                return completedFuture(id);
+            } else if (old.isPresent()) {
+                return move.replaces()
+                        ? requireSettled(old.get()).thenApply(FileInfo::version)
+                        : decline("its target exists");
+            }
+            return listed.thenCompose(early ->
+                            early.map(CompletableFuture::completedFuture).orElseGet(() -> hasKeys(target + "/")))
+                    .thenCombine(isReserved, Boolean::logicalOr)
+                    .thenCombine(hasParent, (isTaken, hasDirectory) -> !isTaken && hasDirectory)
+                    .thenCompose(isFree -> isFree
+                            ? completedFuture(VersionId.NONE)
+                            : decline("its target is a directory, is reserved, or has no directory"));
+        });
+    }
+
+    private CompletableFuture<Boolean> exists(String other) {
+        return steps.find(other).thenApply(Optional::isPresent);
+    }
+
+    private CompletableFuture<Boolean> hasKeys(String prefix) {
+        return paths.lister()
+                .list(steps.bucketName(), ListOptions.prefix(prefix).withPageSize(1))
+                .thenApply(page -> !page.files().isEmpty() || page.next().isPresent());
+    }
+
+    private static String directoryOf(String key) {
+        return key.substring(0, key.lastIndexOf('/') + 1);
+    }
+
+    /** Completes with false if another write was first. */
+    private CompletableFuture<Boolean> attempt(RegisterValue current, FileInfo file, VersionId replaced) {
+        Terms terms = Terms.of(asked, BallotWindow.ANY, call, call.left());
+        Notes notes = file.notes();
+        if (change instanceof PathChange.Move move) {
+            if (replaced.equals(id)) {
+                return resume(move);
+            }
+            MoveClaim claim = new MoveClaim(true, key, file.version(), move.targetKey(), replaced, id);
+            String time = notes.pairs()
+                    .getOrDefault(AttributeNotes.MODIFIED_AT, file.modifiedAt().toString());
+            return race(file, changeNotes(current, claim.addTo(notes.with(AttributeNotes.MODIFIED_AT, time)), terms))
+                    .thenCompose(won -> won.isEmpty() ? completedFuture(false) : finish(move, claim, won.get()));
+        } else if (change instanceof PathChange.SetAttributes set) {
+            Map<String, String> pairs = new HashMap<>(notes.pairs());
+            pairs.putAll(set.notes());
+            return race(file, changeNotes(current, new Notes(notes.tag(), pairs, notes.hold()), terms))
+                    .thenApply(Optional::isPresent);
+        }
+        WriteCondition unclaimed =
+                WriteCondition.of(DeleteOptions.ifMatch(file.etag()).withIfClaimed(false));
+        return race(file, paths.files().delete(register, unclaimed, id, terms))
+                .thenCompose(won -> won.isPresent() ? completedFuture(true) : requireChanged(current));
+    }
+
+    /** An owner below format level 5 may refuse a forwarded delete because it does not know the condition. */
+    private CompletableFuture<Boolean> requireChanged(RegisterValue before) {
+        return paths.files()
+                .versions()
+                .newest(register, call.left())
+                .thenCompose(now ->
+                        now.id().equals(before.id()) ? decline("an owner has refused it") : completedFuture(false));
+    }
+
+    private <T> CompletableFuture<Optional<T>> race(FileInfo file, CompletableFuture<T> commit) {
+        return paths.rightOfWay()
+                .watch(steps.bucketName(), key, file.version(), commit)
+                .thenApply(Optional::of)
+                .exceptionallyCompose(Futures.fallback(PreconditionFailedException.class, Optional.empty()))
+                .exceptionallyCompose(Futures.fallback(NotFoundException.class, Optional.empty()));
+    }
+
+    private CompletableFuture<RegisterValue> changeNotes(RegisterValue current, Notes notes, Terms terms) {
+        return paths.edits().changeNotesAfter(register, current, id, notes, terms);
+    }
+
+    /** @param stored has the claim of another request with this id if that was first */
+    private CompletableFuture<Boolean> finish(PathChange.Move move, MoveClaim claim, RegisterValue stored) {
+        Optional<StoredVersion> source = StoredVersion.current(stored)
+                .filter(version -> MoveClaim.on(version.info(register)).equals(Optional.of(claim)))
+                .map(StoredVersion::detached);
+        if (source.isEmpty()) {
+            return resume(move);
+        }
+        Manifest manifest = source.get().manifest();
+        return new MoveProtocol(
+                        steps.withClaimed(new StoredRange(register, claim.source(), manifest, 0, manifest.sizeBytes())))
+                .finish(claim, source.get().info(register), MoveProtocol.Progress.CLAIMED)
+                .thenCompose(this::requireMoved);
+    }
+
+    /** Ends the move of an earlier request. If its claim is no longer on the source, the target tells what has become of it. */
+    private CompletableFuture<Boolean> resume(PathChange.Move move) {
+        return steps.find(key)
+                .thenCompose(source -> source.flatMap(MoveClaim::everOn)
+                        .filter(claim -> claim.id().equals(id))
+                        .map(claim -> new MoveProtocol(steps)
+                                .finish(claim, source.orElseThrow(), MoveProtocol.Progress.REPEATED))
+                        .orElseGet(() -> steps.hasHappened(move.targetKey(), id)))
+                .exceptionallyCompose(Futures.translate(UnavailableException.class, this::inDoubt))
+                .thenCompose(this::requireMoved);
+    }
+
+    private CompletableFuture<Boolean> requireMoved(boolean hasMoved) {
+        return hasMoved ? completedFuture(true) : decline("it or its target has changed after the claim");
+    }
+
+    private <T> CompletableFuture<T> decline(String why) {
+        return failedFuture(new PreconditionFailedException(
+                ManifestCommitter.name(register) + " is unchanged, because " + why + ". Take the single steps"));
+    }
+}

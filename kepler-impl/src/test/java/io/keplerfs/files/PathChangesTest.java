@@ -1,0 +1,170 @@
+package io.keplerfs.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.FileInfo;
+import io.keplerfs.ListOptions;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.AsyncAppends;
+import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.MoveClaim;
+import io.keplerfs.inner.PathChange;
+import io.keplerfs.text.ReservedKeys;
+import io.keplerfs.values.VersionId;
+import java.io.ByteArrayInputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The moves, deletes and changes of attributes that a node runs for a file system. */
+class PathChangesTest {
+    private static final PathChange MOVE = new PathChange.Move("b", true);
+    private static final byte[] OLD = VirtualCluster.content(1);
+    private static final byte[] NEW = VirtualCluster.content(2);
+
+    private final VirtualCluster cluster = new VirtualCluster(3, FormatLevel.NEWEST);
+
+    private CompletableFuture<VersionId> change(int node, String key, PathChange change, PutOptions options) {
+        return InnerBucket.of(cluster.node(node).bucket()).orElseThrow().changePathAsync(key, change, options);
+    }
+
+    private Optional<FileInfo> find(String key) {
+        return cluster.await(cluster.node(3).bucket().findAsync(key));
+    }
+
+    private List<String> keys() {
+        return cluster.await(cluster.node(3).bucket().listPageAsync(ListOptions.prefix(""))).files().stream()
+                .map(FileInfo::key)
+                .toList();
+    }
+
+    private VersionId newId() {
+        return VersionId.notBefore(cluster.millis(), cluster.loop.nowNanos());
+    }
+
+    private CompletableFuture<FileInfo> append(String key) {
+        return ((AsyncAppends) cluster.node(2).bucket())
+                .appendAsync(key, new ByteArrayInputStream(NEW), PutOptions.defaults(), AsyncAppends.Guard.OPEN);
+    }
+
+    /** Leaves what a mover does that dies after its first step. */
+    private VersionId claim(String prefix, String source, String target) {
+        FileInfo file = find(prefix + source).orElseThrow();
+        VersionId replaced = find(prefix + target).map(FileInfo::version).orElse(VersionId.NONE);
+        MoveClaim claim = new MoveClaim(true, source, file.version(), target, replaced, newId());
+        cluster.await(cluster.node(1).bucket().versions().replaceNotesAsync(file, claim.addTo(file.notes()), false));
+        return claim.id();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRepeatedRequestSucceedsAndSparesTheNextFileOfThatName(boolean isRetry) {
+        for (PathChange change :
+                List.of(MOVE, new PathChange.Delete(), new PathChange.SetAttributes(Map.of("nio-owner", "ann")))) {
+            cluster.put(1, "a", OLD);
+            VersionId id = newId();
+            PutOptions first = PutOptions.defaults().withVersion(id);
+            cluster.await(change(1, "a", change, first));
+            cluster.delete(1, "a");
+            cluster.delete(1, "b");
+            cluster.await(append("a"));
+            Optional<FileInfo> next = find("a");
+
+            assertThat(cluster.await(change(2, "a", change, isRetry ? first.retryOf(id) : first)))
+                    .isEqualTo(id);
+
+            assertThat(find("a")).isEqualTo(next);
+            assertThat(keys()).containsExactly("a");
+        }
+    }
+
+    @Test
+    void twoOverlappingArrivalsOfAMoveBothSucceed() {
+        cluster.network.courier((from, to, kind) -> 4);
+        for (int millis = 0; millis < 40; millis += 2) {
+            cluster.put(1, "a", OLD);
+            PutOptions options = PutOptions.defaults().withVersion(newId());
+            CompletableFuture<VersionId> first = change(1, "a", new PathChange.Move("b", false), options);
+            cluster.pass(Duration.ofMillis(millis));
+
+            assertThat(cluster.await(change(2, "a", new PathChange.Move("b", false), options)))
+                    .isEqualTo(cluster.await(first));
+
+            assertThat(keys()).containsExactly("b");
+            cluster.delete(1, "b");
+        }
+    }
+
+    @Test
+    void aRetryThroughAnotherNodeEndsTheMoveOfANodeThatCrashedAtAnyStep() {
+        cluster.network.courier((from, to, kind) -> 4);
+        for (int millis = 2; millis < 36; millis += 4) {
+            cluster.put(1, "a", OLD);
+            VersionId id = newId();
+            var unused = change(1, "a", MOVE, PutOptions.defaults().withVersion(id));
+            cluster.pass(Duration.ofMillis(millis));
+            cluster.node(1).restart();
+
+            cluster.await(change(2, "a", MOVE, PutOptions.defaults().retryOf(id)));
+
+            assertThat(keys()).containsExactly("b");
+            assertThat(find("b").orElseThrow().version()).isEqualTo(id);
+            assertThat(cluster.get(3, "b")).isEqualTo(OLD);
+            cluster.pass(Duration.ofSeconds(2));
+        }
+    }
+
+    @Test
+    void theLateCopyOfADeclinedRequestChangesNothing() {
+        PutOptions options = PutOptions.defaults().withVersion(newId());
+        assertThat(cluster.failureOf(change(1, "a", MOVE, options))).isInstanceOf(PreconditionFailedException.class);
+        cluster.pass(Duration.ofSeconds(2));
+        cluster.await(append("a"));
+
+        assertThat(cluster.failureOf(change(2, "a", MOVE, options))).isInstanceOf(PreconditionFailedException.class);
+        assertThat(keys()).containsExactly("a");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "a, a",
+        "a, unmarked",
+        "a, missing/a",
+        "a, unmarked/x",
+        "a, reserved",
+        "a, new/",
+        "unmarked/x, b",
+        "claimed, b"
+    })
+    void aNodeDeclinesAMoveThatAFileSystemMustJudge(String source, String target) {
+        for (String key : List.of("a", "unmarked/x", "claimed", ReservedKeys.reservationOf("reserved"))) {
+            cluster.put(1, key, new byte[1]);
+        }
+        claim("", "claimed", "c");
+        Optional<FileInfo> before = find(source);
+
+        assertThat(cluster.failureOf(change(1, source, new PathChange.Move(target, false), PutOptions.defaults())))
+                .isInstanceOf(PreconditionFailedException.class);
+        assertThat(find(source)).isEqualTo(before);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "tenant/"})
+    void anAppendCompletesTheMoveOfADeadMoverFirst(String prefix) {
+        cluster.put(1, prefix + "a", OLD);
+        claim(prefix, "a", "b");
+
+        cluster.await(append(prefix + "a"));
+
+        assertThat(cluster.get(3, prefix + "a")).isEqualTo(NEW);
+        assertThat(cluster.get(3, prefix + "b")).isEqualTo(OLD);
+    }
+}
