@@ -37,6 +37,10 @@ final class ReleasedJar {
         return new ReleasedJar(Path.of(output));
     }
 
+    Path path() {
+        return jar;
+    }
+
     /** Chooses this release for the next start of the node. */
     Daemon install(Daemon node) {
         return node.withJar(jar).with(OPTIONS, Files.exists(archive) ? "\"-XX:SharedArchiveFile=" + archive + '"' : "");

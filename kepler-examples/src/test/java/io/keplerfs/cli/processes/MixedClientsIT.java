@@ -1,0 +1,135 @@
+package io.keplerfs.cli.processes;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.FileInfo;
+import io.keplerfs.KeplerCluster;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** File systems of the last release and of this one race in one directory, and keep the rules of docs/reference/nio.md. */
+@Tag("long")
+class MixedClientsIT {
+    @TempDir
+    Path home;
+
+    @ParameterizedTest
+    @ValueSource(strings = {"old nodes", "new nodes"})
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    void eachRaceHasOneWinnerAndNoLineIsLostOrDoubled(String release) throws Exception {
+        ReleasedJar last =
+                ReleasedJar.of(Files.readString(Path.of("../.ci/last-release")).strip());
+        try (Daemons nodes = Daemons.prepare(home, 3, Map.of())) {
+            if (release.equals("old nodes")) {
+                nodes.all().forEach(last::install);
+            }
+            nodes.startAll();
+            try (KeplerCluster cluster = nodes.a().connect()) {
+                Bucket bucket = cluster.createBucket("shared");
+                bucket.put("work/counter", new byte[0]);
+                race(last, nodes);
+                check(bucket);
+            }
+            assertThat(nodes.logs()).doesNotContain(" ERROR ");
+        }
+    }
+
+    private void race(ReleasedJar last, Daemons nodes) throws Exception {
+        List<Process> clients = new ArrayList<>();
+        try {
+            clients.add(start("old", last.path(), nodes.a(), nodes.b()));
+            clients.add(start("new", Daemon.JAR, nodes.b(), nodes.c()));
+            await().atMost(Daemons.PATIENCE)
+                    .until(() -> clients.stream().noneMatch(Process::isAlive)
+                            || clients.stream().anyMatch(MixedClientsIT::hasFailed));
+            assertThat(clients)
+                    .as(Files.readString(home.resolve("clients.log")))
+                    .noneMatch(MixedClientsIT::hasFailed);
+        } finally {
+            clients.forEach(Process::destroyForcibly);
+        }
+    }
+
+    private static boolean hasFailed(Process client) {
+        return !client.isAlive() && client.exitValue() != 0;
+    }
+
+    private Process start(String release, Path jar, Daemon first, Daemon second) throws Exception {
+        Path tests = Path.of(RacingClient.class
+                .getProtectionDomain()
+                .getCodeSource()
+                .getLocation()
+                .toURI());
+        return Daemon.java(
+                List.of(
+                        "-cp",
+                        jar + File.pathSeparator + tests,
+                        RacingClient.class.getName(),
+                        release,
+                        home.toString(),
+                        first.url(),
+                        second.url()),
+                Map.of(),
+                home.resolve("clients.log"));
+    }
+
+    /** Reads through the bucket, because a file system would complete a move that a client has left half done. */
+    private void check(Bucket bucket) throws IOException {
+        Map<String, String> files = new TreeMap<>();
+        List<String> lines = new ArrayList<>();
+        for (FileInfo file : bucket.list("work/")) {
+            String name = file.key().substring("work/".length());
+            String content = new String(bucket.get(file.key()), UTF_8);
+            if (name.startsWith("log")) {
+                content.lines().forEach(lines::add);
+            } else if (!name.isEmpty()) {
+                files.put(name, content);
+            }
+        }
+        assertThat(files).isEqualTo(expectedFiles());
+        assertThat(lines)
+                .containsExactlyInAnyOrderElementsOf(RacingClient.RACERS.stream()
+                        .flatMap(racer -> IntStream.range(0, RacingClient.ROUNDS * RacingClient.LINES)
+                                .mapToObj(line -> racer + " " + line))
+                        .toList());
+    }
+
+    private Map<String, String> expectedFiles() throws IOException {
+        Map<String, String> files = new TreeMap<>();
+        files.put("counter", "+".repeat(RacingClient.ROUNDS * RacingClient.RACERS.size()));
+        for (int round = 0; round < RacingClient.ROUNDS; round++) {
+            String creator = winnerOf("create-" + round);
+            String taker = winnerOf("take-" + round);
+            if (!RacingClient.deletes(taker, round)) {
+                files.put("taken-" + round + taker, creator);
+            }
+            String publisher = winnerOf("publish-" + round);
+            for (String racer : RacingClient.RACERS) {
+                files.put(racer.equals(publisher) ? "published-" + round : "draft-" + round + racer, racer);
+            }
+        }
+        return files;
+    }
+
+    private String winnerOf(String race) throws IOException {
+        List<String> winners = Files.readAllLines(home.resolve(race));
+        assertThat(winners).as("the winners of " + race).hasSize(1);
+        return winners.get(0);
+    }
+}
