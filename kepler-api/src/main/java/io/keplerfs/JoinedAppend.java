@@ -1,6 +1,8 @@
 package io.keplerfs;
 
+import io.keplerfs.inner.BlockingSteps;
 import io.keplerfs.inner.MoveClaim;
+import io.keplerfs.inner.MoveProtocol;
 import io.keplerfs.text.AttributeNotes;
 import io.keplerfs.text.ClientDigests;
 import io.keplerfs.text.S3Notes;
@@ -22,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Appends with the calls that every bucket has: a multipart upload joins the current version and the new bytes, on the condition that the
- * version stays. It serves nodes up to c786ab62, and buckets of the application. Runs once, on the caller's thread.
+ * version stays. It serves nodes that lack the route for appends, and buckets of the application. Runs once, on the caller's thread.
  */
 final class JoinedAppend {
     /** Up to this size, the new bytes are held in memory and sent with each attempt. More are sent once, as the last part. */
@@ -32,6 +34,9 @@ final class JoinedAppend {
     private static final int MOST_RACES = 1000;
 
     private static final Backoff AFTER_RACE = new Backoff(Duration.ofMillis(2), Duration.ofMillis(50));
+
+    /** With their pauses, so many looks at a claim take longer than a living mover needs. */
+    private static final int MOST_LOOKS = 100;
 
     private final Bucket bucket;
     private final String key;
@@ -71,6 +76,9 @@ final class JoinedAppend {
             if (refusal.isPresent()) {
                 return earlierAttempt(refusal.get());
             }
+            if (base.isPresent() && !asked.onlyIfUnclaimed() && changesByMove(base.get())) {
+                continue;
+            }
             try {
                 return attempt(base);
             } catch (PreconditionFailedException | NotFoundException | UnavailableException failure) {
@@ -78,13 +86,40 @@ final class JoinedAppend {
                 if ((first.length > SMALL_BYTES && large == null)
                         || bucket.find(key).equals(base)) {
                     throw failure;
-                } else if (!PartSender.Time.SYSTEM.pause().test(AFTER_RACE.after(race))) {
-                    throw new UnavailableException(name + " is unchanged, because the calling thread was interrupted");
                 }
+                pause(race);
             }
         }
         throw new UnavailableException(
                 name + " is unchanged, because other writers were first " + MOST_RACES + " times. Try again");
+    }
+
+    private void pause(int number) throws UnavailableException {
+        if (!PartSender.Time.SYSTEM.pause().test(AFTER_RACE.after(number))) {
+            throw new UnavailableException(name + " is unchanged, because the calling thread was interrupted");
+        }
+    }
+
+    /** Ends the move of a version, as a node does before an append. Returns false if it has no claim, or one that cannot end. */
+    private boolean changesByMove(FileInfo base) throws IOException {
+        MoveProtocol moves = new MoveProtocol(new BlockingSteps(bucket));
+        // The steps have ended on return. If one has failed, the next look or the next access meets the claim again.
+        var unused = moves.deleteSourceOf(base);
+        for (int look = 1; isClaimed(base) && look <= MOST_LOOKS; look++) {
+            var unusedToo = moves.settle(base, claim -> false);
+            if (!bucket.find(key).equals(Optional.of(base))) {
+                return true;
+            }
+            pause(look);
+        }
+        return false;
+    }
+
+    /** Only the version tells, because the mover may see other keys than this bucket does. */
+    private static boolean isClaimed(FileInfo file) {
+        return MoveClaim.in(file.notes())
+                .filter(claim -> claim.isOpen() && claim.source().equals(file.version()))
+                .isPresent();
     }
 
     /** Why the condition of the caller does not hold. The commit checks tags and tokens. */
@@ -208,7 +243,10 @@ final class JoinedAppend {
         String etag = base.get().etag();
         PutOptions same = options.withIfMatch(etag).withInheritance();
         PutOptions tagged = asked.ifTag().map(same::withIfTag).orElse(same);
-        return asked.onlyIfUnclaimed()
+        // Under this condition, the node keeps the present notes in place of those that are sent.
+        boolean excludesMoves =
+                asked.ifNotTag().isEmpty() && asked.notes().pairs().isEmpty() && !isClaimed(base.get());
+        return asked.onlyIfUnclaimed() || excludesMoves
                 ? tagged.withIfUnclaimed()
                 : asked.ifNotTag().map(tagged::withIfNotTag).orElse(tagged);
     }

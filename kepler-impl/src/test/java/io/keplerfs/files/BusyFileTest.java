@@ -8,13 +8,19 @@ import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.GetOptions;
 import io.keplerfs.Notes;
+import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
+import io.keplerfs.admin.Quota;
 import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.inner.MoveClaim;
+import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -82,6 +88,51 @@ class BusyFileTest {
         cluster.await(appender);
         cluster.await(append(KEY, "."));
         assertThat(content(KEY)).matches("\\.+");
+    }
+
+    private MoveClaim claim(String sourceKey) {
+        FileInfo file = cluster.put(1, KEY, "old;".getBytes(UTF_8));
+        MoveClaim claim = new MoveClaim(
+                true, sourceKey, file.version(), "log.1", VersionId.NONE, VersionId.notBefore(cluster.millis(), 1));
+        cluster.await(bucket(2).versions().replaceNotesAsync(file, claim.addTo(file.notes()), false));
+        return claim;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"log, new;, old;", "log.1, '', old;new;"})
+    void anAppendEndsTheMoveOfAMoverThatHasDiedAfterItsCopy(String key, String source, String target) {
+        PutOptions copy = PutOptions.ifAbsent().withVersion(claim(KEY).id());
+        cluster.await(bucket(2).joinAsync("log.1", List.of(Piece.of(head())), copy));
+
+        cluster.await(append(key, "new;"));
+
+        assertThat(cluster.await(bucket(3).findAsync(KEY)).isPresent() ? content(KEY) : "")
+                .isEqualTo(source);
+        assertThat(content("log.1")).isEqualTo(target);
+    }
+
+    @Test
+    void anAppendPassesAClaimThatNoNodeCanEnd() {
+        claim("the key as a wrapper shows it");
+
+        CompletableFuture<FileInfo> append = append(KEY, "new;");
+        cluster.pass(Duration.ofSeconds(1));
+        assertThat(append).isNotDone();
+
+        cluster.await(append);
+        assertThat(content(KEY)).isEqualTo("old;new;");
+    }
+
+    @Test
+    void aRepeatedPutPassesTheQuotaThatItHasFilled() {
+        setVersioning(BucketSettings.Versioning.ON);
+        cluster.await(cluster.node(1).cluster.quotas().setAsync(VirtualCluster.BUCKET, Quota.NONE.withBytes(10)));
+        PutOptions options = PutOptions.defaults().withVersion(VersionId.notBefore(cluster.millis(), 1));
+        FileInfo first = cluster.await(cluster.putLater(1, KEY, new byte[8], options));
+
+        assertThat(cluster.await(cluster.putLater(1, KEY, new byte[8], options)).version())
+                .isEqualTo(first.version());
+        assertThat(cluster.failureOf(cluster.putLater(1, KEY, new byte[8]))).isInstanceOf(ForbiddenException.class);
     }
 
     @Test

@@ -1,12 +1,14 @@
 package io.keplerfs.nio.protocol;
 
-import static io.keplerfs.nio.protocol.BlockingSteps.resultOf;
+import static io.keplerfs.inner.BlockingSteps.resultOf;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.inner.BlockingSteps;
 import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.inner.MoveProtocol;
 import io.keplerfs.lock.file.Takeover;
@@ -14,7 +16,9 @@ import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** Runs the {@link MoveProtocol} in a file system, for moves that no node runs and for claims that it meets. Thread-safe. */
@@ -97,6 +101,10 @@ public record AtomicMoves(Bucket bucket, Repeats repeats) {
     }
 
     private MoveProtocol protocol() {
-        return new MoveProtocol(new BlockingSteps(bucket, repeats));
+        return new MoveProtocol(new BlockingSteps(bucket, repeats.environment()::now, this::untilKnown));
+    }
+
+    private <T> T untilKnown(PutOptions options, Function<PutOptions, CompletableFuture<T>> write) throws IOException {
+        return repeats.untilKnown(options, attempt -> resultOf(write.apply(attempt)));
     }
 }

@@ -38,6 +38,7 @@ class PlantedWorldBugsTest {
                         arguments("EVICTION_COUNTS_AS_HANDOVER", "DRAIN EVICT large"),
                         arguments("FORCED_VIEW_DROPS_GAINED_REGISTERS", "SHRINK DISK_LOSS drains"),
                         arguments("DAMAGED_REGISTER_STAYS", "SHRINK DAMAGED_ROW"),
+                        arguments("APPEND_IGNORES_A_CLAIM", "APPENDS"),
                         arguments("CHANGE_DROPS_A_FAST_PUT", "FAST_WRITES"),
                         arguments("REPEATED_APPEND_HAPPENS_TWICE", "APPENDS"))
                 : RecordedSeeds.countedBugs().stream().map(bug -> arguments(bug, ""));

@@ -30,7 +30,6 @@ final class FileModel {
 
     private final FilePair pair;
     private final Records records;
-    private final Set<KnownFault> allowed;
     private final List<Operation<State>> operations = new ArrayList<>();
     private final Set<Call> unexplained = new HashSet<>();
 
@@ -76,15 +75,14 @@ final class FileModel {
         }
     }
 
-    private FileModel(FilePair pair, Records records, Set<KnownFault> allowed) {
+    private FileModel(FilePair pair, Records records) {
         this.pair = pair;
         this.records = records;
-        this.allowed = allowed;
     }
 
     /** Names the first call that no order explains. The fault may lie in a call that overlaps it or comes before. */
-    static Optional<String> violation(FilePair pair, Records records, Set<KnownFault> allowed) {
-        FileModel model = new FileModel(pair, records, allowed);
+    static Optional<String> violation(FilePair pair, Records records) {
+        FileModel model = new FileModel(pair, records);
         pair.calls.forEach(model::add);
         if (Linearizability.holds(new State(List.of(File.NEW, File.NEW), Map.of()), model.operations)) {
             return Optional.empty();
@@ -288,7 +286,7 @@ final class FileModel {
         if (call.way == Way.PATH) {
             return call.kind.edits() || call.kind == Kind.DELETE || call.kind == Kind.MOVE;
         }
-        return call.kind.appends() && !allowed.contains(KnownFault.APPEND_IGNORES_CLAIM);
+        return call.kind.appends();
     }
 
     /**

@@ -28,7 +28,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -43,9 +42,6 @@ import java.util.stream.Stream;
 
 /** Judges the files of the pool after all callers have stopped, and then deletes them. Its methods let time pass. */
 final class Inspection {
-    /** The faults that {@link FileModel} can allow. */
-    private static final List<KnownFault> OF_MODEL = List.of(KnownFault.APPEND_IGNORES_CLAIM);
-
     /** A busy log has hundreds of versions, so only the bytes of some of its appends are read. */
     private static final int VERSIONS_READ = 4;
 
@@ -168,25 +164,8 @@ final class Inspection {
         }
     }
 
-    /** Blames a known fault only if the history has no order without it. */
     private void checkOrder(FilePair pair) {
-        Optional<String> strict = FileModel.violation(pair, pool.records, Set.of());
-        if (strict.isEmpty()) {
-            return;
-        }
-        Set<KnownFault> needed = EnumSet.copyOf(OF_MODEL);
-        Optional<String> lenient = FileModel.violation(pair, pool.records, needed);
-        if (lenient.isPresent()) {
-            world.violation(lenient.get());
-            return;
-        }
-        for (KnownFault fault : OF_MODEL) {
-            needed.remove(fault);
-            FileModel.violation(pair, pool.records, needed).ifPresent(violation -> {
-                needed.add(fault);
-                fault.met(world, violation);
-            });
-        }
+        FileModel.violation(pair, pool.records).ifPresent(world::violation);
     }
 
     private void checkEvents(Watcher watcher, Map<FilePair, List<Seen>> last) {

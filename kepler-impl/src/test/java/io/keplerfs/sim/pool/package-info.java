@@ -10,7 +10,6 @@
  *     Records        the contents, whose bytes tell which changes they contain
  *     FileModel      says what each call may do, and searches for an order that explains all results
  *     Inspection     reads what is left in the end, and deletes it
- *     KnownFault     the faults of the product that a run skips
  * </pre>
  */
 @NullMarked

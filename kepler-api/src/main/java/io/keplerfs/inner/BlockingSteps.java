@@ -1,4 +1,4 @@
-package io.keplerfs.nio.protocol;
+package io.keplerfs.inner;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
@@ -11,8 +11,6 @@ import io.keplerfs.Notes;
 import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
-import io.keplerfs.inner.MoveClaim;
-import io.keplerfs.inner.MoveSteps;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
@@ -22,9 +20,24 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Takes the steps of a move with the public calls of a bucket, on the calling thread. */
-record BlockingSteps(Bucket bucket, Repeats repeats) implements MoveSteps {
+public record BlockingSteps(Bucket bucket, Supplier<Instant> clock, Repeater repeats) implements MoveSteps {
+    /** Runs a write whose futures are complete, and may repeat it while its outcome is unknown. */
+    public interface Repeater {
+        <T> T untilKnown(PutOptions options, Function<PutOptions, CompletableFuture<T>> write) throws IOException;
+    }
+
+    /** For a caller that repeats the whole protocol instead of its steps. */
+    public BlockingSteps(Bucket bucket) {
+        this(bucket, Instant::now, BlockingSteps::once);
+    }
+
+    private static <T> T once(PutOptions options, Function<PutOptions, CompletableFuture<T>> write) throws IOException {
+        return resultOf(write.apply(options));
+    }
+
     @Override
     public String bucketName() {
         return bucket.name();
@@ -32,7 +45,7 @@ record BlockingSteps(Bucket bucket, Repeats repeats) implements MoveSteps {
 
     @Override
     public Instant now() {
-        return repeats.environment().now();
+        return clock.get();
     }
 
     @Override
@@ -61,7 +74,7 @@ record BlockingSteps(Bucket bucket, Repeats repeats) implements MoveSteps {
         try {
             // No version has this etag. So this put writes nothing, and succeeds only as the repetition of that write.
             PutOptions question = PutOptions.ifMatch(VersionId.NONE.toString()).retryOf(write);
-            repeats.untilKnown(question, options -> bucket.put(key, new byte[0], options));
+            repeats.untilKnown(question, options -> run(() -> bucket.put(key, new byte[0], options)));
             return completedFuture(true);
         } catch (IOException failure) {
             // A quota lets the repetition of a write pass.
@@ -73,7 +86,7 @@ record BlockingSteps(Bucket bucket, Repeats repeats) implements MoveSteps {
 
     @Override
     public <T> CompletableFuture<T> untilKnown(PutOptions options, Function<PutOptions, CompletableFuture<T>> write) {
-        return run(() -> repeats.untilKnown(options, attempt -> resultOf(write.apply(attempt))));
+        return run(() -> repeats.untilKnown(options, write));
     }
 
     private static <T> CompletableFuture<T> run(Retry.Call<T> call) {
@@ -85,7 +98,7 @@ record BlockingSteps(Bucket bucket, Repeats repeats) implements MoveSteps {
     }
 
     /** Returns the result of steps that have ended, or throws their failure as it is. */
-    static <T> T resultOf(CompletableFuture<T> ended) throws IOException {
+    public static <T> T resultOf(CompletableFuture<T> ended) throws IOException {
         try {
             return ended.join();
         } catch (CompletionException wrapped) {
