@@ -1,5 +1,7 @@
 package io.keplerfs.junit;
 
+import io.keplerfs.values.VersionId;
+import io.keplerfs.inner.PathChange;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
@@ -71,6 +73,8 @@ final class Handles {
                 return then(put, this::loseOrDeliver);
             } else if (mayLose && result instanceof FileInfo written && takeLoss()) {
                 throw lost(written);
+            } else if (result instanceof VersionId copy && arguments != null && arguments[1] instanceof PathChange.Move move && takeLoss()) {
+                throw lost(name, move.targetKey(), copy);
             }
             return result;
         };
@@ -86,10 +90,14 @@ final class Handles {
     }
 
     private static IndeterminateException lost(FileInfo file) {
+ return lost(file .bucket(), file .key(), file .version());
+ }
+
+ private static IndeterminateException lost(String bucket, String key, VersionId version) {
         return new IndeterminateException(
-                "put " + file.bucket() + "/" + file.key() + ": the answer was lost, as loseNextAnswer() asked. Version "
-                        + file.version() + " may have been written. Repeating it is safe",
-                file.version());
+                "put " + bucket + "/" + key + ": the answer was lost, as loseNextAnswer() asked. Version "
+                        + version + " may have been written. Repeating it is safe",
+                version);
     }
 
     /** Unlike {@code thenApply}, this passes a failure on as it is. The futures of a node have no wrapper around it either. */

@@ -1,5 +1,9 @@
 package io.keplerfs.client;
 
+import io.keplerfs.inner.PathChange;
+import io.keplerfs.inner.OldReleases;
+import io.keplerfs.inner.InnerBucket;
+import mockwebserver3.MockResponse;
 import static io.keplerfs.client.GatewaysOnLoopback.problem;
 import static io.keplerfs.client.GatewaysOnLoopback.request;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -37,6 +41,14 @@ class RemoteAppendsTest {
         RecordedRequest put = request(gateways.a());
         assertThat(put.getHeaders().get("If-None-Match")).isEqualTo("*");
         assertThat(put.getBodySize()).isEqualTo(4);
+    }
+
+    @Test
+    void aRouteThatAProxyDoesNotPassCountsAsMissing() {
+        gateways.a().enqueue(new MockResponse.Builder().code(404).body("<html>").build());
+
+        assertThatThrownBy(() -> InnerBucket.of(gateways.reports()).orElseThrow().changePath("log", new PathChange.Delete(), PutOptions.defaults()))
+                .matches(OldReleases::lacksRoute);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.keplerfs.files;
 
+import java.util.UUID;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.FileInfo;
@@ -120,6 +121,14 @@ class PathChangesTest {
             assertThat(cluster.get(3, "b")).isEqualTo(OLD);
             cluster.pass(Duration.ofSeconds(2));
         }
+    }
+
+    @Test
+    void aNodeMakesNoClaimWhoseAgeNobodyCanTell() {
+        cluster.put(1, "a", OLD);
+        PutOptions options = PutOptions.defaults().withVersion(new VersionId(new UUID(0x4000, Long.MIN_VALUE)));
+
+        assertThat(cluster.failureOf(change(1, "a", MOVE, options))).isInstanceOf(PreconditionFailedException.class);
     }
 
     @Test

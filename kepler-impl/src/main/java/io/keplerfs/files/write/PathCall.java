@@ -83,6 +83,9 @@ final class PathCall {
                 || (change instanceof PathChange.Move move
                         && (!isOrdinary(move.targetKey()) || move.targetKey().equals(key)))) {
             return decline("a key is that of a directory, of the file system itself, or both source and target");
+        } else if (change instanceof PathChange.Move && id.notBeforeMillis().isEmpty()) {
+            // A client makes such an id before its first answer. Others would take the claim for stuck, and release it.
+            return decline("the id of the request has no time");
         } else if (change instanceof PathChange.Move move && move.replaces()) {
             RegisterKey target = steps.register(move.targetKey());
             return key.compareTo(move.targetKey()) < 0
