@@ -1,7 +1,5 @@
 package io.keplerfs.junit;
 
-import io.keplerfs.values.VersionId;
-import io.keplerfs.inner.PathChange;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
@@ -11,6 +9,8 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.OwnHandle;
+import io.keplerfs.inner.PathChange;
+import io.keplerfs.values.VersionId;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;
@@ -73,7 +73,10 @@ final class Handles {
                 return then(put, this::loseOrDeliver);
             } else if (mayLose && result instanceof FileInfo written && takeLoss()) {
                 throw lost(written);
-            } else if (result instanceof VersionId copy && arguments != null && arguments[1] instanceof PathChange.Move move && takeLoss()) {
+            } else if (result instanceof VersionId copy
+                    && arguments != null
+                    && arguments[1] instanceof PathChange.Move move
+                    && takeLoss()) {
                 throw lost(name, move.targetKey(), copy);
             }
             return result;
@@ -90,13 +93,13 @@ final class Handles {
     }
 
     private static IndeterminateException lost(FileInfo file) {
- return lost(file .bucket(), file .key(), file .version());
- }
+        return lost(file.bucket(), file.key(), file.version());
+    }
 
- private static IndeterminateException lost(String bucket, String key, VersionId version) {
+    private static IndeterminateException lost(String bucket, String key, VersionId version) {
         return new IndeterminateException(
-                "put " + bucket + "/" + key + ": the answer was lost, as loseNextAnswer() asked. Version "
-                        + version + " may have been written. Repeating it is safe",
+                "put " + bucket + "/" + key + ": the answer was lost, as loseNextAnswer() asked. Version " + version
+                        + " may have been written. Repeating it is safe",
                 version);
     }
 

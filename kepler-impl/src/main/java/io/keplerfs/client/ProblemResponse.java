@@ -12,12 +12,14 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.access.AccessJson;
 import io.keplerfs.base.wire.StrictJson;
+import io.keplerfs.inner.PathChange;
 import io.keplerfs.json.DeletionJson;
 import io.keplerfs.values.Target;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.OptionalLong;
+import java.util.Set;
 import okhttp3.Response;
 
 /**
@@ -39,6 +41,7 @@ record ProblemResponse(boolean fromGateway, String type, String detail) {
     private static final String S3_PORT = "s3-port";
     private static final String FROM_S3 =
             "the address is an S3 endpoint. This client needs the HTTP port of a node (HTTP_PORT, httpPort)";
+    private static final Set<Integer> BLOCKED_ROUTE = Set.of(403, 404, 405);
     private static final ProblemResponse FOREIGN = new ProblemResponse(false, "", "");
 
     /** Reads and closes the response. */
@@ -46,6 +49,10 @@ record ProblemResponse(boolean fromGateway, String type, String detail) {
         try (response) {
             String mediaType = response.header("Content-Type", "");
             if (mediaType == null || !mediaType.startsWith("application/problem+json")) {
+                // A proxy may pass only the routes that it was told of. A file system can do without these.
+                if (response.request().tag(PathChange.class) != null && BLOCKED_ROUTE.contains(response.code())) {
+                    return new ProblemResponse(true, "no-such-route", NOT_FROM_A_NODE);
+                }
                 return response.header("x-amz-request-id") == null
                         ? FOREIGN
                         : new ProblemResponse("KeplerFS".equals(response.header("Server")), S3_PORT, FROM_S3);
@@ -149,9 +156,7 @@ record ProblemResponse(boolean fromGateway, String type, String detail) {
             return new IndeterminateException(
                     message, version(response, request.write().get()));
         }
-        // A proxy may pass only the routes that it was told of.
-        boolean isUnknown = lacksRoute() || (!fromGateway && (response.code() == 404 || response.code() == 405));
-        return new UnavailableException(message, isUnknown ? new UnsupportedOperationException(detail) : null);
+        return new UnavailableException(message, lacksRoute() ? new UnsupportedOperationException(detail) : null);
     }
 
     private static ProblemResponse parsed(Response response) {

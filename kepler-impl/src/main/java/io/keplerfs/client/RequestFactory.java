@@ -381,6 +381,7 @@ final class RequestFactory {
             HttpUrl url = ApiUrls.ofKey(PathChangeJson.routeOf(change), bucket, key);
             Request request = request(url.newBuilder(), headers(options.timeout(), version, options.isRetry()))
                     .post(body(PathChangeJson.of(change)))
+                    .tag(PathChange.class, change)
                     .build();
             return GatewayRequest.write(what, request, version, true, options.timeout());
         });

@@ -1,9 +1,5 @@
 package io.keplerfs.client;
 
-import io.keplerfs.inner.PathChange;
-import io.keplerfs.inner.OldReleases;
-import io.keplerfs.inner.InnerBucket;
-import mockwebserver3.MockResponse;
 import static io.keplerfs.client.GatewaysOnLoopback.problem;
 import static io.keplerfs.client.GatewaysOnLoopback.request;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -12,7 +8,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.OldReleases;
+import io.keplerfs.inner.PathChange;
 import java.io.ByteArrayInputStream;
+import mockwebserver3.MockResponse;
 import mockwebserver3.RecordedRequest;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -47,7 +47,9 @@ class RemoteAppendsTest {
     void aRouteThatAProxyDoesNotPassCountsAsMissing() {
         gateways.a().enqueue(new MockResponse.Builder().code(404).body("<html>").build());
 
-        assertThatThrownBy(() -> InnerBucket.of(gateways.reports()).orElseThrow().changePath("log", new PathChange.Delete(), PutOptions.defaults()))
+        assertThatThrownBy(() -> InnerBucket.of(gateways.reports())
+                        .orElseThrow()
+                        .changePath("log", new PathChange.Delete(), PutOptions.defaults()))
                 .matches(OldReleases::lacksRoute);
     }
 

@@ -1,6 +1,5 @@
 package io.keplerfs.files;
 
-import java.util.UUID;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.FileInfo;
@@ -19,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -5,15 +5,22 @@ import static java.nio.file.StandardOpenOption.APPEND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.Bucket;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.Notes;
+import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.admin.Quotas;
+import io.keplerfs.inner.MoveClaim;
+import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.text.MoveNote;
+import io.keplerfs.text.ReservedKeys;
+import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -113,6 +120,37 @@ class NodeMoveTest {
 
         assertThat(INSTANCES.bucket.find("b").orElseThrow().notes().tag()).isEqualTo(tag);
         assertThat(INSTANCES.bucket.find("c").orElseThrow().notes().pairs()).doesNotContainKey(MoveNote.NAME);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"file", "implicit/"})
+    void claimsWhoseSourcesStayGainLittleRoomAndNoneForAnUncountedKey(String key) throws IOException {
+        Files.createFile(INSTANCES.begin(Instances.Setup.EMBEDDED).resolve("file"));
+        Bucket bucket = INSTANCES.bucket;
+        bucket.put(
+                "implicit/",
+                new byte[0],
+                PutOptions.defaults()
+                        .withContentType(ReservedKeys.MARKER_TYPE)
+                        .withNotes(FileNotes.with(Notes.NONE, ReservedKeys.IMPLICIT_MARKER_NOTES)));
+        Quotas quotas = ClusterAdmin.of(INSTANCES.cluster()).quotas();
+        quotas.set(bucket.name(), Quota.NONE.withFiles(1));
+        quotas.count(bucket.name());
+
+        assertThatThrownBy(() -> {
+                    for (int copy = 0; copy < 3; copy++) {
+                        FileInfo source = bucket.find(key).orElseThrow();
+                        VersionId id = VersionId.notBefore(System.currentTimeMillis(), copy);
+                        MoveClaim claim = new MoveClaim(true, key, source.version(), "copy" + copy, VersionId.NONE, id);
+                        bucket.versions().replaceNotes(source, claim.addTo(source.notes()), false);
+                        bucket.join(
+                                claim.targetKey(),
+                                List.of(Piece.of(source)),
+                                PutOptions.ifAbsent().withVersion(id));
+                    }
+                })
+                .isInstanceOf(ForbiddenException.class);
+        assertThat(bucket.list("copy")).hasSize(key.equals("file") ? 1 : 0);
     }
 
     @Test

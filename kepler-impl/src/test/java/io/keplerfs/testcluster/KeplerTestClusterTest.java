@@ -17,7 +17,10 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.junit.KeplerBucket;
 import io.keplerfs.junit.KeplerTest;
 import io.keplerfs.junit.KeplerTestCluster;
+import io.keplerfs.nio.KeplerFileSystems;
 import io.keplerfs.values.NodeId;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -183,6 +186,16 @@ class KeplerTestClusterTest {
             assertThatThrownBy(two::awaitRedundant).hasMessageContaining("2 nodes for 3 copies");
             assertThatThrownBy(() -> two.wipe(0)).hasMessageContaining("would not survive");
         }
+    }
+
+    @Test
+    void aMoveLosesItsAnswerAndRepeatsItself() throws Exception {
+        Path source = Files.write(KeplerFileSystems.of(bucket).getPath("/source"), SMALL);
+        cluster.loseNextAnswer();
+
+        Files.move(source, source.resolveSibling("target"));
+
+        assertThat(bucket.put("next", bucket.get("target")).sizeBytes()).isEqualTo(SMALL.length);
     }
 
     @Test

@@ -10,8 +10,8 @@ public record QuotaCredit(long spareBytes, long countedBytes, Limit limit) {
 
     public static final QuotaCredit NONE = new QuotaCredit(0, 0);
 
-    /** For the copy of a move whose source a client will delete. All files may be in a move at once, but no client is trusted further. */
-    public static final QuotaCredit RENAME = new QuotaCredit(0, 0, Limit.TWICE_THE_QUOTA);
+    /** A client may never delete its sources. So it gets room for only so many concurrent moves, and at most the quota once more. */
+    public static final int MOST_RENAMES = 16;
 
     /** For the copy of a move whose source this node deletes in the same call. */
     public static final QuotaCredit FREE = new QuotaCredit(0, 0, Limit.UNCHECKED);
@@ -19,8 +19,13 @@ public record QuotaCredit(long spareBytes, long countedBytes, Limit limit) {
     /** What the usage may reach with the write. */
     public enum Limit {
         QUOTA,
-        TWICE_THE_QUOTA,
+        QUOTA_AND_RENAMES,
         UNCHECKED
+    }
+
+    /** For the copy of a move whose source a client will delete. */
+    public static QuotaCredit ofRename(long sizeBytes) {
+        return new QuotaCredit(MOST_RENAMES * sizeBytes, 0, Limit.QUOTA_AND_RENAMES);
     }
 
     public QuotaCredit(long spareBytes, long countedBytes) {

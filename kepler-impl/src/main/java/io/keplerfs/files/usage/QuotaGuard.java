@@ -174,9 +174,12 @@ public final class QuotaGuard {
     }
 
     private static Quota withCredit(Quota quota, PutTarget put) {
-        if (put.credit().limit() == QuotaCredit.Limit.TWICE_THE_QUOTA) {
-            return quota.withBytes(LongMath.saturatedMultiply(quota.bytes().orElse(Long.MAX_VALUE), 2))
-                    .withFiles(LongMath.saturatedMultiply(quota.files().orElse(Long.MAX_VALUE), 2));
+        if (put.credit().limit() == QuotaCredit.Limit.QUOTA_AND_RENAMES) {
+            long bytes = quota.bytes().orElse(Long.MAX_VALUE);
+            long files = quota.files().orElse(Long.MAX_VALUE);
+            return quota.withBytes(LongMath.saturatedAdd(
+                            bytes, Math.min(bytes, put.credit().spareBytes())))
+                    .withFiles(LongMath.saturatedAdd(files, Math.min(files, QuotaCredit.MOST_RENAMES)));
         }
         return quota.bytes().isEmpty()
                 ? quota

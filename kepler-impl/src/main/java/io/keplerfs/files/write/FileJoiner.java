@@ -97,7 +97,7 @@ public final class FileJoiner {
                                 key,
                                 source,
                                 options,
-                                creditOf(bucket, source, options, QuotaCredit.RENAME),
+                                creditOf(bucket, source, options, QuotaCredit.ofRename(source.length())),
                                 call))
                         .exceptionallyCompose(Futures.recover(
                                 ForbiddenException.class,
@@ -130,7 +130,9 @@ public final class FileJoiner {
                 .filter(claim -> claim.source().equals(source.version())
                         && options.version().equals(Optional.of(claim.id())))
                 .isPresent();
-        return isMove && !buckets.known(source.register().bucket()).keepsVersions()
+        boolean isCounted = !source.register().key().endsWith("/")
+                && !ReservedKeys.hasLeaseName(source.register().key());
+        return isMove && isCounted && !buckets.known(source.register().bucket()).keepsVersions()
                 ? ofMove
                 : new QuotaCredit(ReservedKeys.isDraft(source.register().key()) ? source.length() : 0, 0);
     }
