@@ -2,6 +2,7 @@ package io.keplerfs.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import io.keplerfs.sim.recorded.RecordedSeeds;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
@@ -23,15 +24,21 @@ class TombstoneSimulationTest {
     @Tag("seeds")
     @Tag("recorded")
     void nothingDeletedComesBackWhenItsTombstoneGoes(boolean moves) {
-        // A seed shows only the case of its remainder, so three runs must remove a tombstone.
+        AtomicInteger removedTombstones = new AtomicInteger();
+ // A seed shows only the case of its remainder, so three runs must remove a tombstone.
         Set<String> removals = Set.of("removal 0", "removal 1", "removal 2");
         RecordedSeeds.of(getClass(), moves ? "moving" : "resting").each(SEEDS, removals, SEEDS_TO_FIND_A_BUG, seed -> {
             RegisterSimulation simulation = new RegisterSimulation(seed, moves, PlantedBugs.NONE, true);
             assertThat(simulation.run())
                     .as("seed %d, moves %s%n%s", seed, moves, simulation.history())
                     .isEmpty();
-            return simulation.removedTombstones() > 0 ? Set.of("removal " + seed % 3) : Set.of();
+            removedTombstones.addAndGet(simulation.removedTombstones());
+return simulation.removedTombstones() > 0 ? Set.of("removal " + seed % 3) : Set.of();
         });
+ // The processes that record seeds share the runs, so none of them has the whole count.
+ if (Seeds.areFixed() && !RecordedSeeds.areBeingRecorded()) {
+ 
+ assertThat(removedTombstones).hasValueGreaterThan((int) SEEDS / 12); }
     }
 
     @ParameterizedTest
