@@ -504,7 +504,7 @@ public final class MirrorWorkload implements Workload, FaultySite.Faults {
     }
 
     private boolean isDestroyed(String keyOfFileOrCopy) {
-        return run.losses.isUnreadable(keyOfFileOrCopy.replace(".kepler/files/", ".kepler/"));
+        return run.losses.isWholeKeyUnreadable(keyOfFileOrCopy.replace(".kepler/files/", ".kepler/"));
     }
 
     /** Notes which deliveries end well, and when the follower stops. */

@@ -1,5 +1,6 @@
 package io.keplerfs.sim.plans;
 
+import java.util.regex.Pattern;
 import com.google.common.collect.Sets;
 import io.keplerfs.backend.memory.DiskTables;
 import io.keplerfs.cluster.register.OwnerLookup;
@@ -85,6 +86,11 @@ public final class Losses {
 
     public boolean isUnreadable(String key) {
         return isForgotten(key) || unreadable.stream().anyMatch(name -> name.contains(key));
+    }
+
+    /** As {@link #isUnreadable}, for a key that is so short that it also occurs inside other keys. */
+    public boolean isWholeKeyUnreadable(String key) {
+        return any() && Stream.concat(forgotten.stream(), unreadable.stream()).anyMatch(Pattern.compile("(?<![\\w-])" + Pattern.quote(key) + "(?![\\w-])").asPredicate());
     }
 
     public boolean isBucketForgotten(String bucket) {

@@ -240,7 +240,7 @@ public final class NamesakeWorkload implements Workload {
         boolean isFast = write.isFast()
                 || write.cluster().filter(run.invariants::hasEnded).isPresent();
         return !write.call().isCompletedExceptionally()
-                && !run.losses.isUnreadable(key)
+                && !run.losses.isWholeKeyUnreadable(key)
                 && !(isFast ? earlier : deleted).contains(key);
     }
 }
