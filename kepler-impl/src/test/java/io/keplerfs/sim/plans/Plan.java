@@ -43,6 +43,9 @@ public final class Plan {
     /** Whether the run goes on for the hours in which garbage and tombstones go. They take most of its time. */
     public boolean cleansUp;
 
+    /** With {@link Feature#APPENDS}, one of so many meetings in the pool is a crowd of appenders. */
+    public int meetingsPerCrowd = 32;
+
     /** Whether each fault waits until a node begins to fetch its new registers, and then strikes that node. */
     boolean strikesMoves;
 

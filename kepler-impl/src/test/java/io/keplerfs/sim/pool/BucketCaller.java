@@ -1,5 +1,9 @@
 package io.keplerfs.sim.pool;
 
+import io.keplerfs.nio.protocol.FileNotes;
+import io.keplerfs.nio.Intercepted.Killed;
+import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.follow.mirror.FileBackup;
 import com.google.common.collect.ImmutableList;
 import io.keplerfs.Bucket;
 import io.keplerfs.Conflict;
@@ -80,6 +84,7 @@ final class BucketCaller extends Caller {
             case REMOVAL -> remove(file);
             case EXPIRY -> expire(file);
             case RESTORE -> restore(file);
+ case BACKUP_RESTORE -> restoreBackup(file);
             default -> throw new IllegalArgumentException("a Bucket has no " + kind);
         }
     }
@@ -128,7 +133,9 @@ final class BucketCaller extends Caller {
             call.records = content;
             call.seen = base;
             call.token = kind == Kind.FENCED_PUT ? pool.nextToken() : 0;
-            acknowledged(call, untilKnown(call, optionsOf(call), write));
+            PutOptions options = optionsOf(call);
+ Retries.Attempt<FileInfo> attempt = retried -> write.send(retried.map(options::retryOf).orElse(options));
+ acknowledged(call, new Retries(this, call).untilKnown(attempt, receipt -> Optional.of(receipt.version())));
         });
     }
 
@@ -165,37 +172,6 @@ final class BucketCaller extends Caller {
                 : PutOptions.DEFAULT_TIMEOUT;
     }
 
-    /** Repeats a write whose outcome is unknown, and now and then one that has succeeded, as after a lost answer. */
-    private FileInfo untilKnown(Call call, PutOptions options, Write write) throws IOException {
-        boolean hasSucceeded = false;
-        try {
-            FileInfo receipt = write.send(options);
-            if (!hasTroubles || call.kind.isFast() || !world.oneIn(8)) {
-                return receipt;
-            }
-            call.version = receipt.version();
-            hasSucceeded = true;
-        } catch (IndeterminateException unknown) {
-            if (call.kind.isFast() || unknown.version().equals(VersionId.NONE)) {
-                throw unknown;
-            }
-            call.version = unknown.version();
-        }
-        call.remarks += " (retried)";
-        connection.failOver();
-        try {
-            return write.send(options.retryOf(call.version));
-        } catch (UnavailableException | PreconditionFailedException | NotFoundException failure) {
-            if (hasSucceeded
-                    && failure instanceof PreconditionFailedException
-                    && !pair.isDestroyed(pool.plan)
-                    && !connection.isDead()) {
-                world.violation("the retry of a write that has happened is refused: " + call + pair.history());
-            }
-            throw new IndeterminateException("the retry has failed", call.version, failure);
-        }
-    }
-
     private void acknowledged(Call call, FileInfo receipt) {
         if (call.version != null && !call.version.equals(receipt.version())) {
             world.violation("the receipt is of another write: " + receipt + " for " + call);
@@ -212,9 +188,13 @@ final class BucketCaller extends Caller {
             DeleteOptions options =
                     DeleteOptions.defaults().withTimeout(timeout()).withDurability(durabilityOf(call));
             options = call.version == null ? options : options.withVersion(call.version);
-            boolean existed =
-                    bucket.delete(key(file), call.token == 0 ? options : options.withFencingToken(call.token));
-            call.seen = kind.isFast() ? null : existed ? Seen.PRESENT : Seen.ABSENT;
+            DeleteOptions first = call.token == 0 ? options : options.withFencingToken(call.token);
+ Retries.Attempt<Boolean> attempt = retried -> {
+ boolean existed = bucket.delete(key(file), retried.map(first::retryOf).orElse(first));
+ // The guarantees let a repeated delete say that a missing file has existed, but not the opposite.
+ if (!kind.isFast() && (retried.isEmpty() || !existed)) { call.seen = existed ? Seen.PRESENT : Seen.ABSENT; }
+ return existed; };
+ new Retries(this, call).untilKnown(attempt, any -> Optional.empty());
         });
     }
 
@@ -262,7 +242,18 @@ final class BucketCaller extends Caller {
         record(Kind.MULTIPART, file, call -> {
             call.records = content;
             acknowledged(call, upload.complete(PutOptions.defaults().withTimeout(timeout())));
-        });
+ if (hasTroubles && world.oneIn(3)) { completeAgain(call, upload); }
+ }); }
+
+    /** A repeated completion returns the same version, and leaves later writes in place. */
+    private void completeAgain(Call call, PartUpload upload) throws IOException {
+        call.remarks += " (retried)";
+        world.threads.sleep(world.upTo(100));
+        try {
+            acknowledged(call, upload.complete(PutOptions.defaults()));
+        } catch (UnavailableException | IndeterminateException | Killed unknown) {
+            // The first answer stands.
+        }
     }
 
     private void move(int file) throws IOException {
@@ -352,6 +343,35 @@ final class BucketCaller extends Caller {
         }
     }
 
+    /** Backs the file up, mostly changes it, and restores it. Without {@code --overwrite}, that may only fill a gap. */
+    private void restoreBackup(int file) throws IOException {
+        Seen original = readPresent(file).orElse(null);
+        if (original == null) {
+            return;
+        }
+        FileBackup backup = new FileBackup(bucket.versions().snapshot(key(file), Objects.requireNonNull(original.version()), GetOptions.defaults().withStoredBytes()));
+        Kind mishap = world.anyOf(List.of(Kind.PUT, Kind.DELETE, Kind.DELETE, Kind.APPEND));
+        if (pool.has(mishap)) {
+            prepare(mishap, file);
+        }
+        boolean overwrites = mishap == Kind.DELETE ? world.oneIn(4) : !world.oneIn(4);
+        Body attempt = call -> {
+            call.records = Objects.requireNonNull(original.records());
+            MirrorCopy.Finding finding = backup.restore(bucket, overwrites, connection.now());
+            call.remarks += " (" + finding.outcome() + ")";
+            // A restore also replaces a file that it has failed to read.
+            call.seen = overwrites || connection.hasFailed() ? null : Seen.ABSENT;
+            switch (finding.outcome()) {
+                case RESTORED -> world.count("restored backup");
+                case EQUAL -> {
+                    call.findsEqual = true;
+                    call.seen = new Seen(true, call.records, null, null);
+                }
+                case KEPT -> throw new PreconditionFailedException(finding.detail());
+                default -> throw new IOException(finding.toString()); } };
+ if (record(Kind.BACKUP_RESTORE, file, attempt).outcome == Outcome.NOTHING && !connection.isDead()) { record(Kind.BACKUP_RESTORE, file, attempt); }
+    }
+
     private void expire(int file) throws IOException {
         if (readPresent(file).isEmpty() || connection.isDead()) {
             return;
@@ -378,7 +398,7 @@ final class BucketCaller extends Caller {
 
     @Override
     Optional<Seen> read(int file) {
-        return Optional.ofNullable(record(Kind.READ, file, call -> call.seen = find(file)).seen);
+        return Optional.ofNullable(record(Kind.READ, file, call -> call.seen = find(call, file)).seen);
     }
 
     /** Only a listing that lacks the file says something. */
@@ -392,7 +412,7 @@ final class BucketCaller extends Caller {
         });
     }
 
-    private Seen find(int file) throws IOException {
+    private Seen find(Call call, int file) throws IOException {
         FileSnapshot found;
         try {
             GetOptions options = GetOptions.defaults().withTimeout(timeout());
@@ -405,7 +425,8 @@ final class BucketCaller extends Caller {
         if (info.isEncrypted()) {
             checkKeystreams(info, content);
         }
-        int mark = Integer.parseInt(info.notes().pairs().getOrDefault(MARK, "0"));
+        call.dateMillis = FileNotes.modifiedAt(info).toEpochMilli();
+ int mark = Integer.parseInt(info.notes().pairs().getOrDefault(MARK, "0"));
         return new Seen(true, content, info.version(), mark);
     }
 
@@ -431,10 +452,13 @@ final class BucketCaller extends Caller {
     Optional<Outcome> outcomeOf(Call call, IOException failure) {
         boolean isRefused = failure instanceof PreconditionFailedException;
         boolean isMissing = failure instanceof NotFoundException;
-        Outcome outcome = switch (call.kind) {
+        call.isBlocked = isMissing && call.kind == Kind.MOVE;
+ Outcome outcome = switch (call.kind) {
             // A source can vanish, and an upload can expire.
             case MOVE, COPY, JOIN, RESTORE, MULTIPART -> isMissing ? Outcome.NOTHING : null;
-            case NOTES -> isMissing ? Outcome.REFUSED : null;
+            // A restore gives up if the file changes while it compares or writes. One that keeps a newer file has a condition.
+ case BACKUP_RESTORE -> call.seen != null && isRefused ? Outcome.REFUSED : isRefused || isMissing ? Outcome.NOTHING : null;
+ case NOTES -> isMissing ? Outcome.REFUSED : null;
             case HOLD -> isMissing || failure instanceof InvalidRequestException ? Outcome.NOTHING : null;
             case REMOVAL ->
                 isRefused || (failure instanceof ForbiddenException && isHeld(call)) ? Outcome.NOTHING : null;

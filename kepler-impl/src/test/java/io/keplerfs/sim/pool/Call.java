@@ -53,7 +53,10 @@ final class Call {
 
     final WholeNode through;
     final long calledNanos;
-    long returnedNanos = Operation.NEVER;
+    /** When its caller began to read what it changes. */
+ long baseNanos;
+
+ long returnedNanos = Operation.NEVER;
     /** When a fast write had left the disk of its node. */
     long deliveredNanos = Operation.NEVER;
 
@@ -63,7 +66,9 @@ final class Call {
     /** What a read has found, or what a change expects. Null if it has no condition. */
     @Nullable
     Seen seen;
-    /** Its fencing token, or 0. */
+    /** The date that a read through a bucket has found, or 0. A change of notes through a path sets it to the number of its call. */
+ long dateMillis;
+ /** Its fencing token, or 0. */
     long token;
     /** The version that it makes, holds or removes, if the caller knows that. */
     @Nullable
@@ -76,6 +81,10 @@ final class Call {
     boolean createsTarget;
     /** Whether a removal is about the newest version. */
     boolean removesNewest;
+    /** Whether it has failed with a refusal that only a rival or an existing target can explain. */
+ boolean isBlocked;
+ /** Whether a restore has found the content of its backup in place. */
+    boolean findsEqual;
     /** Whether a read is a listing, which may miss a file that changes meanwhile. */
     boolean isListing;
     /** Whether its version must stay when it is replaced. */
@@ -94,7 +103,7 @@ final class Call {
         this.way = way;
         this.file = file;
         this.through = through;
-        this.calledNanos = calledNanos;
+        this.calledNanos = calledNanos; this.baseNanos = calledNanos;
     }
 
     boolean mayHaveChanged() {

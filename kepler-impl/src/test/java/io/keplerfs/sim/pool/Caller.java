@@ -69,13 +69,18 @@ abstract class Caller {
     final Optional<Seen> readPresent(int file) throws IOException {
         Optional<Seen> found = read(file);
         if (found.isPresent() && !found.get().exists()) {
-            Runnable later = beforeChange;
-            beforeChange = () -> {};
-            change(Kind.PUT, file);
-            beforeChange = later;
+            prepare(Kind.PUT, file);
             found = read(file);
         }
         return found.filter(Seen::exists);
+    }
+
+    /** Makes a change without waiting for the other callers of the meeting. */
+    final void prepare(Kind kind, int file) throws IOException {
+        Runnable later = beforeChange;
+        beforeChange = () -> {};
+        change(kind, file);
+        beforeChange = later;
     }
 
     /** Most records are short. Some fill several chunks, and some of those share all but the first with other files. */
@@ -103,7 +108,7 @@ abstract class Caller {
             world.loop.after(ENDS_WITHIN, () -> requireEnded(call));
         }
         connection.beginCall(
-                hasTroubles && kind != Kind.READ ? drawTrouble() : Trouble.NONE, () -> pair.calls.size() - call.number);
+                hasTroubles && (kind != Kind.READ || world.oneIn(4)) ? drawTrouble() : Trouble.NONE, () -> pair.calls.size() - call.number);
         Outcome outcome = Outcome.DONE;
         try {
             body.run(call);
@@ -137,6 +142,8 @@ abstract class Caller {
 
     private Outcome judge(Call call, IOException failure) {
         if (failure instanceof UnavailableException) {
+ if (pool.isHealthy() && pool.plan.isUnharmed() && !call.isListing && !Thread.currentThread().isInterrupted()) {
+ world.violation("a call is unavailable in a healthy cluster: " + pair + " " + call + pair.history()); }
             return Outcome.NOTHING;
         } else if (failure instanceof IndeterminateException) {
             return Outcome.MAYBE;
@@ -156,7 +163,8 @@ abstract class Caller {
                 || (failure instanceof KeplerException && (pair.isDestroyed(plan) || hasEnded()));
     }
 
-    private boolean hasEnded() {
+    /** Whether the cluster of the pair has agreed to join another one. */
+ final boolean hasEnded() {
         return !pool.isHealthy() && !pool.plan.clusters().contains(pair.home);
     }
 

@@ -45,7 +45,8 @@ import org.jspecify.annotations.Nullable;
  * drawn. The process dies with its node, and then throws {@link Killed} at each request.
  */
 final class Connection extends VirtualEnvironment implements SimThreads.Carrier {
-    static final Duration LATEST_REPETITION = Duration.ofSeconds(1);
+    /** A node takes a write for new while its id is younger than a second. Half of the late repetitions come after that. */
+    static final Duration LATEST_REPETITION = Duration.ofSeconds(2);
 
     private static final Pattern READS = Pattern.compile("(find|head|snapshot|list|read|parts|changePage).*");
 
@@ -84,9 +85,9 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
      * @param peers the nodes that may take its requests at present
      * @param distance the least time that a request needs to reach the node
      */
-    Connection(World world, WholeNode node, Supplier<List<WholeNode>> peers, Duration distance) {
+    Connection(World world,  WholeNode node, Supplier<List<WholeNode>> peers, Duration distance) {
         super(world.random.nextLong(), new AtomicLong());
-        this.world = world;
+        this.world = world; 
         this.node = node;
         this.life = node.life();
         this.peers = peers;
@@ -98,7 +99,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
     void beginCall(Trouble drawn, LongSupplier callsSince) {
         this.callsSince = callsSince;
         trouble = drawn;
-        requestsBeforeTrouble = world.oneIn(2) ? 0 : world.random.nextInt(6);
+        requestsBeforeTrouble = world.oneIn(2) ? 0 : world.random.nextInt(world.oneIn(4) ? 16 : 6);
         hasWritten = false;
         hasFailed = false;
         failsOver = false;
@@ -108,13 +109,19 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         }
     }
 
-    /** Sends the further requests of the present call to any node, as a remote client does with a retry. */
+    /**
+     * Sends the further requests of the present call to any node, as a remote client does with a retry. If the process has died, they
+     * are those of a successor that knows the id of the write.
+     */
     void failOver() {
+ trouble = Trouble.NONE;
+ if (life.isDead()) { world.count("retry after a crash"); }
         failsOver = true;
     }
 
     /** Returns whether the thread was interrupted. */
     boolean endCall() {
+ failsOver = false;
         trouble = Trouble.NONE;
         boolean isInterrupted = Thread.interrupted();
         if (wasInterrupted && !isInterrupted) {
@@ -145,7 +152,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
     }
 
     VersionId newId() {
-        return VersionId.notBefore(life.time().millis(), random());
+        return VersionId.notBefore(node.clusterMillis(), random());
     }
 
     @Override
@@ -190,8 +197,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
 
     private void requireAlive(boolean diesNow) {
         isDead |= diesNow;
-        if (isDead()) {
-            hasFailed = true;
+        if (isDead() && !failsOver) { hasFailed = true;
             throw new Killed();
         }
     }
@@ -217,7 +223,8 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         CompletableFuture<?> first = world.call(node, any -> invoke(bucket, method, arguments));
         if (id == null) {
             return first;
-        }
+        } else if (Stream.of(arguments).anyMatch(Connection::isFast)) {
+ return failureOf(first) == null ? sendFastAgain(bucket, method, arguments, id) : first; }
         boolean isPlain = !method.getName().equals("changePathAsync")
                 && Stream.of(arguments).anyMatch(any -> any instanceof PutOptions options && isPlain(options));
         boolean isAtOnce = isPlain && world.oneIn(3);
@@ -247,6 +254,21 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         return foundNoFile || (isAtOnce && failureOf(repeated) instanceof NotFoundException) ? answer : repeated;
     }
 
+    /** The guarantees let a fast write happen again if it is repeated through another node. */
+    private CompletableFuture<?> sendFastAgain(Bucket bucket, Method method, Object[] arguments, VersionId id) {
+        world.threads.sleep(world.upTo(100));
+        requireAlive(false);
+        world.count("repeated fast write");
+        story += " (" + method.getName() + " is repeated)";
+        CompletableFuture<?> second = world.call(node, any -> invoke(bucket, method, arguments));
+        return failureOf(second) == null ? second : failedFuture(new IndeterminateException("the proxy has lost the answer", id));
+    }
+
+    private static boolean isFast(Object argument) {
+        return (argument instanceof PutOptions put && put.durability() == Durability.FAST)
+                || (argument instanceof DeleteOptions delete && delete.durability() == Durability.FAST);
+    }
+
     private CompletableFuture<?> repeat(String bucket, Method method, Object[] arguments, LongSupplier calls) {
         List<WholeNode> nodes = peers.get();
         CompletableFuture<Object> dropped = failedFuture(new UnavailableException("the proxy has given up"));
@@ -259,14 +281,14 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
                                 : invoke(other.bucket(bucket), method, arguments));
     }
 
-    /** Gives a quorum write an id, as a remote client does before it sends it. Empty for any other request. */
+    /** Gives a write an id, as a remote client does before it sends it. Empty for any other request. */
     private Optional<VersionId> identify(Object[] arguments) {
         for (int at = 0; at < arguments.length; at++) {
-            if (arguments[at] instanceof PutOptions options && options.durability() != Durability.FAST) {
+            if (arguments[at] instanceof PutOptions options ) {
                 PutOptions named = options.version().isPresent() ? options : options.withVersion(newId());
                 arguments[at] = named;
                 return named.version();
-            } else if (arguments[at] instanceof DeleteOptions options && options.durability() != Durability.FAST) {
+            } else if (arguments[at] instanceof DeleteOptions options ) {
                 DeleteOptions named = options.version().isPresent() ? options : options.withVersion(newId());
                 arguments[at] = named;
                 return named.version();
@@ -320,7 +342,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
 
     @Override
     public Instant now() {
-        return Instant.ofEpochMilli(world.outside().wallMillis());
+        return Instant.ofEpochMilli(node.trueMillis());
     }
 
     @Override

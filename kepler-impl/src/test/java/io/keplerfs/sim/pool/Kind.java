@@ -26,6 +26,8 @@ public enum Kind {
     EXPIRY,
     /** Makes an older version or a conflict the current version. */
     RESTORE,
+    /** Restores the copy of a mirror, with or without {@code --overwrite}. */
+    BACKUP_RESTORE,
     READ;
 
     /** All but {@link #READ}. */

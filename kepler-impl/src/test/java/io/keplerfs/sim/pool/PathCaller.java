@@ -105,7 +105,8 @@ final class PathCaller extends Caller {
     /** Opens a channel and reads it. Then it overwrites one record, or cuts some off. */
     private void edit(Kind kind, int file) throws IOException {
         readPresent(file);
-        List<SeekableByteChannel> opened = new ArrayList<>();
+        long openedNanos = connection.nanoTime();
+ List<SeekableByteChannel> opened = new ArrayList<>();
         Optional<Seen> base = read(file, () -> {
             opened.add(Files.newByteChannel(path(file), READ, WRITE));
             ByteBuffer content = ByteBuffer.allocate((int) opened.get(0).size());
@@ -124,7 +125,7 @@ final class PathCaller extends Caller {
         int at = world.random.nextInt(before.size());
         int offset = pool.records.bytesOf(before.subList(0, at)).length;
         record(kind, file, call -> {
-            call.seen = base.orElseThrow();
+            call.seen = base.orElseThrow(); call.baseNanos = openedNanos;
             try (SeekableByteChannel channel = opened.get(0)) {
                 if (kind == Kind.TRUNCATE) {
                     call.records = before.subList(0, at);
@@ -160,7 +161,7 @@ final class PathCaller extends Caller {
                 .seen);
     }
 
-    /** Reservations and claims refuse further calls. The model of a directory judges those refusals. */
+    /** Reservations and claims refuse further calls. {@link FileModel} demands a rival, and the model of a directory judges the details. */
     @Override
     Optional<Outcome> outcomeOf(Call call, IOException failure) {
         if (failure instanceof ClosedByInterruptException || failure instanceof InterruptedIOException) {
@@ -173,7 +174,8 @@ final class PathCaller extends Caller {
         } else if (failure instanceof FileSystemException) {
             boolean isHalfDone = failure.getCause() instanceof IndeterminateException
                     || failure.getCause() instanceof UnavailableException;
-            return Optional.of(isHalfDone ? Outcome.MAYBE : Outcome.NOTHING);
+            call.isBlocked = !isHalfDone;
+ return Optional.of(isHalfDone ? Outcome.MAYBE : Outcome.NOTHING);
         }
         return Optional.empty();
     }

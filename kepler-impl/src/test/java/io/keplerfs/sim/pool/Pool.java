@@ -113,7 +113,10 @@ public final class Pool {
     }
 
     private void watch(UUID home) {
-        Watcher started = new Watcher(this, BUCKET, home, plan.choice("wrapped watcher"));
+        // The last one is the mirrored bucket, if the plan has one.
+ List<String> names = Objects.requireNonNull(buckets.get(home));
+ String bucket = plan.choice("watches a shared bucket") ? names.get(names.size() - 1) : BUCKET;
+ Watcher started = new Watcher(this, bucket, home, plan.choice("wrapped watcher"));
         watcher = started;
         CompletableFuture<?> ended = start(() -> {
             started.run();
@@ -128,7 +131,25 @@ public final class Pool {
                 .filter(home -> callers < MOST_CALLERS
                         && buckets.containsKey(home)
                         && plan.nodesOf(home).contains(node))
-                .forEach(home -> meet(pairAt(home, world.random.nextInt(PAIRS_IN_USE)), node));
+                .forEach(home -> {
+ if (has(Kind.APPEND) && world.oneIn(plan.meetingsPerCrowd())) { crowd(pairAt(home, PAIRS_IN_USE)); } else {
+ meet(pairAt(home, world.random.nextInt(PAIRS_IN_USE)), node); } });
+    }
+
+    /**
+     * Many callers append through all nodes at once, so that their appends queue, share commits and lose races. Crowds have a log of their
+     * own. If another change could replace their records before a read, the model would have to try all their orders.
+     */
+    private void crowd(FilePair pair) {
+        for (int left = world.random.nextInt(3, 13); left > 0; left--) {
+            Connection connection = connect(pair.home, world.anyOf(plan.nodesOf(pair.home)), world.upTo(60));
+            Caller caller = Caller.of(this, pair, Way.BUCKET, connection);
+            caller.hasTroubles = true;
+            startCaller(() -> {
+                if (world.oneIn(5)) { caller.read(0); } else { caller.change(Kind.APPEND, 0); }
+                return true;
+            });
+        }
     }
 
     private void meet(FilePair pair, WholeNode node) {
@@ -240,7 +261,7 @@ public final class Pool {
         isHealthy = true;
         inUse.clear();
         prepare(home);
-        if (watcher == null || (!watcher.isWatching() && plan.isUnreadable(BUCKET, "/"))) {
+        if (watcher == null || (!watcher.isWatching() && plan.isUnreadable(watcher.bucket, "/"))) {
             watch(home);
         }
         AtomicBoolean isMeeting = new AtomicBoolean(true);

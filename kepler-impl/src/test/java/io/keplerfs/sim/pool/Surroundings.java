@@ -1,5 +1,7 @@
 package io.keplerfs.sim.pool;
 
+import io.keplerfs.sim.SimProcess;
+import java.time.Instant;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.values.VersionId;
@@ -15,6 +17,9 @@ public interface Surroundings {
     /** A choice that depends on the seed and the purpose alone. */
     boolean choice(String purpose);
 
+    /** If the plan has appends, one of so many meetings is a crowd of appenders on one log. */
+    int meetingsPerCrowd();
+
     /** For the bucket that only the pool uses. */
     BucketSettings settings();
 
@@ -27,6 +32,8 @@ public interface Surroundings {
     /** The running nodes of a cluster. Empty once it has agreed to join another one. */
     List<WholeNode> nodesOf(UUID cluster);
 
+    
+
     /** Whether the length of the plan has passed. */
     boolean isOver();
 
@@ -36,7 +43,10 @@ public interface Surroundings {
     /** Whether such a key is forgotten, or every replica of a part of it is damaged or gone. */
     boolean isUnreadable(String bucket, String partOfKey);
 
-    /** Whether the only replica of any file may be on a node that is no member at present. */
+    /** Whether no disk or replica was ever lost, and the nodes have had time to notice the end of the last fault. */
+ boolean isUnharmed();
+
+ /** Whether the only replica of any file may be on a node that is no member at present. */
     boolean mayBeAway();
 
     /** Whether a fast write waits for its delivery on this node's disk. */

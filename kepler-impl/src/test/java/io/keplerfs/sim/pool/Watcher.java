@@ -45,11 +45,11 @@ final class Watcher {
     /** Takes the place of the subscription's pauses, which are in real time. */
     private static final Duration PAUSE = Duration.ofMillis(400);
 
+    final String bucket;
     final boolean isWrapped;
 
     private final Pool pool;
     private final World world;
-    private final String bucket;
     private final UUID home;
     private final BlockingQueue<Request> requests = new LinkedBlockingQueue<>();
     private final Map<String, Event> lastEvents = new HashMap<>();

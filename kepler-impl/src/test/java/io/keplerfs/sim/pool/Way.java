@@ -11,7 +11,7 @@ enum Way {
         return switch (kind) {
             case PUT, CONDITIONAL_PUT, APPEND, DELETE, COPY, MOVE, NOTES, READ -> true;
             case PATCH, TRUNCATE -> this == PATH;
-            case EXPIRY -> this == BUCKET;
+            case EXPIRY, BACKUP_RESTORE -> this == BUCKET;
             default -> this != PATH;
         };
     }

@@ -174,7 +174,13 @@ public class WholeNode {
         return life;
     }
 
-    public void start() {
+    /** The time of the cluster, as this node knows it. */
+ public long clusterMillis() { return life.time().millis(); }
+
+ /** What a correct wall clock beside this node shows. */
+ public long trueMillis() { return world.outside().wallMillis(); }
+
+ public void start() {
         if (isUp() || destroyed || (!ownsData && lives > 0)) {
             return;
         }

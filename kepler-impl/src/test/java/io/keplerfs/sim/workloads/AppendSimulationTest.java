@@ -2,6 +2,7 @@ package io.keplerfs.sim.workloads;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Test;
 import io.keplerfs.base.async.Thresholds;
 import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.PatchedCode;
@@ -22,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("busy")
 @Isolated
 class AppendSimulationTest {
-    private static final long SEEDS_TO_FIND_A_BUG = 40;
+    
 
     /** Three short chunks are merged, and four chunks need an index chunk. */
     private static final SimLimits LOW = new SimLimits(
@@ -57,22 +58,24 @@ class AppendSimulationTest {
             failed-append-releases-the-upload, the upload of a file is released
             append-uses-a-salt-twice,          a keystream is used twice
             """)
-    @Tag("recorded")
     void aPlantedBugIsFound(String bug, String violation) {
-        RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
         PatchedCode planted = Patch.named(bug).plant().inPlace();
 
-        seeds.hunt(SEEDS_TO_FIND_A_BUG, seed -> {
-            Simulation.check(quiet(seed).with(Feature.ENCRYPTION));
-            return planted.call(() -> new Simulation(quiet(seed).with(Feature.ENCRYPTION)).run()).stream()
-                    .filter(found -> found.startsWith(violation))
-                    .toList();
-        });
+        assertThat(planted.call(() -> new Simulation(quiet(0).with(Feature.ENCRYPTION)).run())).singleElement().asString().startsWith(violation);
     }
 
+    @Test
+    void thePlanOfThePlantedBugsPassesWithoutThem() {
+        Simulation run = Simulation.check(quiet(0).with(Feature.ENCRYPTION));
+
+        assertThat(run.world.counts.get("pool APPEND DONE")).isGreaterThan(60);
+    }
+
+    /** A crowd of appenders meets about every second. */
     private static Plan quiet(long seed) {
         Plan plan = Plan.quiet(seed).nodes(3).with(Feature.APPENDS);
-        plan.callMillis = 400;
+        plan.callMillis = 600;
+ plan.meetingsPerCrowd = 1;
         return plan;
     }
 }

@@ -1,5 +1,7 @@
 package io.keplerfs.sim.workloads;
 
+import io.keplerfs.sim.SimProcess;
+import java.time.Instant;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.NotFoundException;
@@ -68,7 +70,7 @@ public final class PlannedPool implements Surroundings {
                     case MULTIPART -> Feature.PARTS;
                     case HOLD -> Feature.VERSIONS;
                     case EXPIRY -> Feature.EXPIRY;
-                    case PUT, PATCH, TRUNCATE, DELETE, MOVE, NOTES, REMOVAL, RESTORE, READ -> null;
+                    case PUT, PATCH, TRUNCATE, DELETE, MOVE, NOTES, REMOVAL, RESTORE, BACKUP_RESTORE, READ -> null;
                 });
     }
 
@@ -119,6 +121,11 @@ public final class PlannedPool implements Surroundings {
     }
 
     @Override
+    public int meetingsPerCrowd() {
+        return run.plan.meetingsPerCrowd;
+    }
+
+    @Override
     public BucketSettings settings() {
         BucketSettings settings = BucketSettings.DEFAULTS;
         settings = run.plan.has(Feature.VERSIONS)
@@ -152,7 +159,9 @@ public final class PlannedPool implements Surroundings {
                 : List.of();
     }
 
-    @Override
+    
+
+ @Override
     public boolean isOver() {
         return run.isOver();
     }
@@ -168,6 +177,9 @@ public final class PlannedPool implements Surroundings {
     }
 
     @Override
+ public boolean isUnharmed() { return !run.losses.anyHarmSince(0) && run.faults.isCalmSince(run.now() - Duration.ofSeconds(10).toNanos()); }
+
+ @Override
     public boolean mayBeAway() {
         return !isChecking && run.invariants.hasEvicted();
     }

@@ -1,0 +1,56 @@
+package io.keplerfs.follow.mirror;
+
+import com.google.common.reflect.Reflection;
+import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileSnapshot;
+import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.follow.targets.FollowClock;
+import io.keplerfs.restore.RestorePlan;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * Holds the copy that a mirror makes of one file, and restores it with the code of {@code kepler mirror restore}. It needs no target
+ * and no thread. The copy is dated before every file, so no clock decides whether a restore may replace one.
+ */
+public final class FileBackup {
+    private final Site.Entry entry;
+    private final Site.Content content;
+
+    /** @param file a snapshot with the stored bytes */
+    public FileBackup(FileSnapshot file) throws IOException {
+        FileInfo info = file.info();
+        StoredContent stored = StoredContent.of(file);
+        try (InputStream bytes = stored.stream(0, stored.sizeBytes())) {
+            content = new BytesContent(bytes.readAllBytes(), stored.description());
+        }
+        Origin origin = new Origin(Fingerprint.of(info), CheckedStream.sha256(content), Instant.EPOCH, new MirrorMark("0".repeat(16), 1));
+        entry = new Site.Entry(info.key(), info.sizeBytes(), info.etag(), Optional.empty(), Optional.of(origin));
+    }
+
+    /** Makes one attempt, and leaves the settings of the bucket alone. */
+    @SuppressWarnings("NullAway") // A proof that loads no index needs no walk.
+    public MirrorCopy.Finding restore(Bucket bucket, boolean overwrites, Instant now) throws IOException {
+        Site site = answering(Site.class, "open", content);
+        RestorePlan.Backup backup = new RestorePlan.Backup(RestorePlan.Tool.MIRROR_RESTORE, bucket.name(), Optional.empty(), false, true);
+        RestorePlan plan = new RestorePlan(backup, bucket.name(), BucketSettings.DEFAULTS, true, false);
+        MirrorCopy.RestoreOptions options = MirrorCopy.RestoreOptions.defaults().withOverwrite(overwrites);
+        FollowClock clock = answering(FollowClock.class, "wall", now);
+        try (BackupProof proof = new BackupProof(site, null, Optional.empty())) {
+            return new FileRestore(bucket, site, proof, plan, new RestoredGrants(plan), clock, true, options).run(entry.key(), entry, Instant.EPOCH);
+        }
+    }
+
+    private static <T> T answering(Class<T> type, String name, Object answer) {
+        return Reflection.newProxy(type, (self, method, arguments) -> {
+            if (!method.getName().equals(name)) {
+                throw new UnsupportedOperationException("the backup of one file cannot answer " + method);
+            }
+            return answer;
+        });
+    }
+}
