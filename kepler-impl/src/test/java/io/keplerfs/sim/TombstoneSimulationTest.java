@@ -2,9 +2,9 @@ package io.keplerfs.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.concurrent.atomic.AtomicInteger;
 import io.keplerfs.sim.recorded.RecordedSeeds;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,7 +25,7 @@ class TombstoneSimulationTest {
     @Tag("recorded")
     void nothingDeletedComesBackWhenItsTombstoneGoes(boolean moves) {
         AtomicInteger removedTombstones = new AtomicInteger();
- // A seed shows only the case of its remainder, so three runs must remove a tombstone.
+        // A seed shows only the case of its remainder, so three runs must remove a tombstone.
         Set<String> removals = Set.of("removal 0", "removal 1", "removal 2");
         RecordedSeeds.of(getClass(), moves ? "moving" : "resting").each(SEEDS, removals, SEEDS_TO_FIND_A_BUG, seed -> {
             RegisterSimulation simulation = new RegisterSimulation(seed, moves, PlantedBugs.NONE, true);
@@ -33,12 +33,13 @@ class TombstoneSimulationTest {
                     .as("seed %d, moves %s%n%s", seed, moves, simulation.history())
                     .isEmpty();
             removedTombstones.addAndGet(simulation.removedTombstones());
-return simulation.removedTombstones() > 0 ? Set.of("removal " + seed % 3) : Set.of();
+            return simulation.removedTombstones() > 0 ? Set.of("removal " + seed % 3) : Set.of();
         });
- // The processes that record seeds share the runs, so none of them has the whole count.
- if (Seeds.areFixed() && !RecordedSeeds.areBeingRecorded()) {
- 
- assertThat(removedTombstones).hasValueGreaterThan((int) SEEDS / 12); }
+        // The processes that record seeds share the runs, so none of them has the whole count.
+        if (Seeds.areFixed() && !RecordedSeeds.areBeingRecorded()) {
+
+            assertThat(removedTombstones).hasValueGreaterThan((int) SEEDS / 12);
+        }
     }
 
     @ParameterizedTest

@@ -28,7 +28,8 @@ public final class FileBackup {
         try (InputStream bytes = stored.stream(0, stored.sizeBytes())) {
             content = new BytesContent(bytes.readAllBytes(), stored.description());
         }
-        Origin origin = new Origin(Fingerprint.of(info), CheckedStream.sha256(content), Instant.EPOCH, new MirrorMark("0".repeat(16), 1));
+        Origin origin = new Origin(
+                Fingerprint.of(info), CheckedStream.sha256(content), Instant.EPOCH, new MirrorMark("0".repeat(16), 1));
         entry = new Site.Entry(info.key(), info.sizeBytes(), info.etag(), Optional.empty(), Optional.of(origin));
     }
 
@@ -36,12 +37,14 @@ public final class FileBackup {
     @SuppressWarnings("NullAway") // A proof that loads no index needs no walk.
     public MirrorCopy.Finding restore(Bucket bucket, boolean overwrites, Instant now) throws IOException {
         Site site = answering(Site.class, "open", content);
-        RestorePlan.Backup backup = new RestorePlan.Backup(RestorePlan.Tool.MIRROR_RESTORE, bucket.name(), Optional.empty(), false, true);
+        RestorePlan.Backup backup =
+                new RestorePlan.Backup(RestorePlan.Tool.MIRROR_RESTORE, bucket.name(), Optional.empty(), false, true);
         RestorePlan plan = new RestorePlan(backup, bucket.name(), BucketSettings.DEFAULTS, true, false);
         MirrorCopy.RestoreOptions options = MirrorCopy.RestoreOptions.defaults().withOverwrite(overwrites);
         FollowClock clock = answering(FollowClock.class, "wall", now);
         try (BackupProof proof = new BackupProof(site, null, Optional.empty())) {
-            return new FileRestore(bucket, site, proof, plan, new RestoredGrants(plan), clock, true, options).run(entry.key(), entry, Instant.EPOCH);
+            return new FileRestore(bucket, site, proof, plan, new RestoredGrants(plan), clock, true, options)
+                    .run(entry.key(), entry, Instant.EPOCH);
         }
     }
 

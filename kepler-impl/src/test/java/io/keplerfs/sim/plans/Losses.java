@@ -1,6 +1,5 @@
 package io.keplerfs.sim.plans;
 
-import java.util.regex.Pattern;
 import com.google.common.collect.Sets;
 import io.keplerfs.backend.memory.DiskTables;
 import io.keplerfs.cluster.register.OwnerLookup;
@@ -29,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -90,7 +90,10 @@ public final class Losses {
 
     /** As {@link #isUnreadable}, for a key that is so short that it also occurs inside other keys. */
     public boolean isWholeKeyUnreadable(String key) {
-        return any() && Stream.concat(forgotten.stream(), unreadable.stream()).anyMatch(Pattern.compile("(?<![\\w-])" + Pattern.quote(key) + "(?![\\w-])").asPredicate());
+        return any()
+                && Stream.concat(forgotten.stream(), unreadable.stream())
+                        .anyMatch(Pattern.compile("(?<![\\w-])" + Pattern.quote(key) + "(?![\\w-])")
+                                .asPredicate());
     }
 
     public boolean isBucketForgotten(String bucket) {

@@ -1,9 +1,5 @@
 package io.keplerfs.sim.pool;
 
-import io.keplerfs.nio.protocol.FileNotes;
-import io.keplerfs.nio.Intercepted.Killed;
-import io.keplerfs.admin.MirrorCopy;
-import io.keplerfs.follow.mirror.FileBackup;
 import com.google.common.collect.ImmutableList;
 import io.keplerfs.Bucket;
 import io.keplerfs.Conflict;
@@ -27,6 +23,10 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
+import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.follow.mirror.FileBackup;
+import io.keplerfs.nio.Intercepted.Killed;
+import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.sim.EarlyExpiry;
 import io.keplerfs.sim.pool.Call.Outcome;
 import io.keplerfs.sim.pool.Call.Seen;
@@ -84,7 +84,7 @@ final class BucketCaller extends Caller {
             case REMOVAL -> remove(file);
             case EXPIRY -> expire(file);
             case RESTORE -> restore(file);
- case BACKUP_RESTORE -> restoreBackup(file);
+            case BACKUP_RESTORE -> restoreBackup(file);
             default -> throw new IllegalArgumentException("a Bucket has no " + kind);
         }
     }
@@ -134,8 +134,9 @@ final class BucketCaller extends Caller {
             call.seen = base;
             call.token = kind == Kind.FENCED_PUT ? pool.nextToken() : 0;
             PutOptions options = optionsOf(call);
- Retries.Attempt<FileInfo> attempt = retried -> write.send(retried.map(options::retryOf).orElse(options));
- acknowledged(call, new Retries(this, call).untilKnown(attempt, receipt -> Optional.of(receipt.version())));
+            Retries.Attempt<FileInfo> attempt =
+                    retried -> write.send(retried.map(options::retryOf).orElse(options));
+            acknowledged(call, new Retries(this, call).untilKnown(attempt, receipt -> Optional.of(receipt.version())));
         });
     }
 
@@ -189,12 +190,16 @@ final class BucketCaller extends Caller {
                     DeleteOptions.defaults().withTimeout(timeout()).withDurability(durabilityOf(call));
             options = call.version == null ? options : options.withVersion(call.version);
             DeleteOptions first = call.token == 0 ? options : options.withFencingToken(call.token);
- Retries.Attempt<Boolean> attempt = retried -> {
- boolean existed = bucket.delete(key(file), retried.map(first::retryOf).orElse(first));
- // The guarantees let a repeated delete say that a missing file has existed, but not the opposite.
- if (!kind.isFast() && (retried.isEmpty() || !existed)) { call.seen = existed ? Seen.PRESENT : Seen.ABSENT; }
- return existed; };
- new Retries(this, call).untilKnown(attempt, any -> Optional.empty());
+            Retries.Attempt<Boolean> attempt = retried -> {
+                boolean existed =
+                        bucket.delete(key(file), retried.map(first::retryOf).orElse(first));
+                // The guarantees let a repeated delete say that a missing file has existed, but not the opposite.
+                if (!kind.isFast() && (retried.isEmpty() || !existed)) {
+                    call.seen = existed ? Seen.PRESENT : Seen.ABSENT;
+                }
+                return existed;
+            };
+            new Retries(this, call).untilKnown(attempt, any -> Optional.empty());
         });
     }
 
@@ -242,8 +247,11 @@ final class BucketCaller extends Caller {
         record(Kind.MULTIPART, file, call -> {
             call.records = content;
             acknowledged(call, upload.complete(PutOptions.defaults().withTimeout(timeout())));
- if (hasTroubles && world.oneIn(3)) { completeAgain(call, upload); }
- }); }
+            if (hasTroubles && world.oneIn(3)) {
+                completeAgain(call, upload);
+            }
+        });
+    }
 
     /** A repeated completion returns the same version, and leaves later writes in place. */
     private void completeAgain(Call call, PartUpload upload) throws IOException {
@@ -349,7 +357,11 @@ final class BucketCaller extends Caller {
         if (original == null) {
             return;
         }
-        FileBackup backup = new FileBackup(bucket.versions().snapshot(key(file), Objects.requireNonNull(original.version()), GetOptions.defaults().withStoredBytes()));
+        FileBackup backup = new FileBackup(bucket.versions()
+                .snapshot(
+                        key(file),
+                        Objects.requireNonNull(original.version()),
+                        GetOptions.defaults().withStoredBytes()));
         Kind mishap = world.anyOf(List.of(Kind.PUT, Kind.DELETE, Kind.DELETE, Kind.APPEND));
         if (pool.has(mishap)) {
             prepare(mishap, file);
@@ -368,8 +380,12 @@ final class BucketCaller extends Caller {
                     call.seen = new Seen(true, call.records, null, null);
                 }
                 case KEPT -> throw new PreconditionFailedException(finding.detail());
-                default -> throw new IOException(finding.toString()); } };
- if (record(Kind.BACKUP_RESTORE, file, attempt).outcome == Outcome.NOTHING && !connection.isDead()) { record(Kind.BACKUP_RESTORE, file, attempt); }
+                default -> throw new IOException(finding.toString());
+            }
+        };
+        if (record(Kind.BACKUP_RESTORE, file, attempt).outcome == Outcome.NOTHING && !connection.isDead()) {
+            record(Kind.BACKUP_RESTORE, file, attempt);
+        }
     }
 
     private void expire(int file) throws IOException {
@@ -426,7 +442,7 @@ final class BucketCaller extends Caller {
             checkKeystreams(info, content);
         }
         call.dateMillis = FileNotes.modifiedAt(info).toEpochMilli();
- int mark = Integer.parseInt(info.notes().pairs().getOrDefault(MARK, "0"));
+        int mark = Integer.parseInt(info.notes().pairs().getOrDefault(MARK, "0"));
         return new Seen(true, content, info.version(), mark);
     }
 
@@ -453,12 +469,14 @@ final class BucketCaller extends Caller {
         boolean isRefused = failure instanceof PreconditionFailedException;
         boolean isMissing = failure instanceof NotFoundException;
         call.isBlocked = isMissing && call.kind == Kind.MOVE;
- Outcome outcome = switch (call.kind) {
+        Outcome outcome = switch (call.kind) {
             // A source can vanish, and an upload can expire.
             case MOVE, COPY, JOIN, RESTORE, MULTIPART -> isMissing ? Outcome.NOTHING : null;
-            // A restore gives up if the file changes while it compares or writes. One that keeps a newer file has a condition.
- case BACKUP_RESTORE -> call.seen != null && isRefused ? Outcome.REFUSED : isRefused || isMissing ? Outcome.NOTHING : null;
- case NOTES -> isMissing ? Outcome.REFUSED : null;
+            // A restore gives up if the file changes while it compares or writes. One that keeps a newer file has a
+            // condition.
+            case BACKUP_RESTORE ->
+                call.seen != null && isRefused ? Outcome.REFUSED : isRefused || isMissing ? Outcome.NOTHING : null;
+            case NOTES -> isMissing ? Outcome.REFUSED : null;
             case HOLD -> isMissing || failure instanceof InvalidRequestException ? Outcome.NOTHING : null;
             case REMOVAL ->
                 isRefused || (failure instanceof ForbiddenException && isHeld(call)) ? Outcome.NOTHING : null;

@@ -54,9 +54,9 @@ final class Call {
     final WholeNode through;
     final long calledNanos;
     /** When its caller began to read what it changes. */
- long baseNanos;
+    long baseNanos;
 
- long returnedNanos = Operation.NEVER;
+    long returnedNanos = Operation.NEVER;
     /** When a fast write had left the disk of its node. */
     long deliveredNanos = Operation.NEVER;
 
@@ -67,8 +67,8 @@ final class Call {
     @Nullable
     Seen seen;
     /** The date that a read through a bucket has found, or 0. A change of notes through a path sets it to the number of its call. */
- long dateMillis;
- /** Its fencing token, or 0. */
+    long dateMillis;
+    /** Its fencing token, or 0. */
     long token;
     /** The version that it makes, holds or removes, if the caller knows that. */
     @Nullable
@@ -82,8 +82,8 @@ final class Call {
     /** Whether a removal is about the newest version. */
     boolean removesNewest;
     /** Whether it has failed with a refusal that only a rival or an existing target can explain. */
- boolean isBlocked;
- /** Whether a restore has found the content of its backup in place. */
+    boolean isBlocked;
+    /** Whether a restore has found the content of its backup in place. */
     boolean findsEqual;
     /** Whether a read is a listing, which may miss a file that changes meanwhile. */
     boolean isListing;
@@ -103,7 +103,8 @@ final class Call {
         this.way = way;
         this.file = file;
         this.through = through;
-        this.calledNanos = calledNanos; this.baseNanos = calledNanos;
+        this.calledNanos = calledNanos;
+        this.baseNanos = calledNanos;
     }
 
     boolean mayHaveChanged() {

@@ -108,7 +108,8 @@ abstract class Caller {
             world.loop.after(ENDS_WITHIN, () -> requireEnded(call));
         }
         connection.beginCall(
-                hasTroubles && (kind != Kind.READ || world.oneIn(4)) ? drawTrouble() : Trouble.NONE, () -> pair.calls.size() - call.number);
+                hasTroubles && (kind != Kind.READ || world.oneIn(4)) ? drawTrouble() : Trouble.NONE,
+                () -> pair.calls.size() - call.number);
         Outcome outcome = Outcome.DONE;
         try {
             body.run(call);
@@ -142,8 +143,12 @@ abstract class Caller {
 
     private Outcome judge(Call call, IOException failure) {
         if (failure instanceof UnavailableException) {
- if (pool.isHealthy() && pool.plan.isUnharmed() && !call.isListing && !Thread.currentThread().isInterrupted()) {
- world.violation("a call is unavailable in a healthy cluster: " + pair + " " + call + pair.history()); }
+            if (pool.isHealthy()
+                    && pool.plan.isUnharmed()
+                    && !call.isListing
+                    && !Thread.currentThread().isInterrupted()) {
+                world.violation("a call is unavailable in a healthy cluster: " + pair + " " + call + pair.history());
+            }
             return Outcome.NOTHING;
         } else if (failure instanceof IndeterminateException) {
             return Outcome.MAYBE;
@@ -164,7 +169,7 @@ abstract class Caller {
     }
 
     /** Whether the cluster of the pair has agreed to join another one. */
- final boolean hasEnded() {
+    final boolean hasEnded() {
         return !pool.isHealthy() && !pool.plan.clusters().contains(pair.home);
     }
 

@@ -85,9 +85,9 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
      * @param peers the nodes that may take its requests at present
      * @param distance the least time that a request needs to reach the node
      */
-    Connection(World world,  WholeNode node, Supplier<List<WholeNode>> peers, Duration distance) {
+    Connection(World world, WholeNode node, Supplier<List<WholeNode>> peers, Duration distance) {
         super(world.random.nextLong(), new AtomicLong());
-        this.world = world; 
+        this.world = world;
         this.node = node;
         this.life = node.life();
         this.peers = peers;
@@ -114,14 +114,16 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
      * are those of a successor that knows the id of the write.
      */
     void failOver() {
- trouble = Trouble.NONE;
- if (life.isDead()) { world.count("retry after a crash"); }
+        trouble = Trouble.NONE;
+        if (life.isDead()) {
+            world.count("retry after a crash");
+        }
         failsOver = true;
     }
 
     /** Returns whether the thread was interrupted. */
     boolean endCall() {
- failsOver = false;
+        failsOver = false;
         trouble = Trouble.NONE;
         boolean isInterrupted = Thread.interrupted();
         if (wasInterrupted && !isInterrupted) {
@@ -197,7 +199,8 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
 
     private void requireAlive(boolean diesNow) {
         isDead |= diesNow;
-        if (isDead() && !failsOver) { hasFailed = true;
+        if (isDead() && !failsOver) {
+            hasFailed = true;
             throw new Killed();
         }
     }
@@ -224,7 +227,8 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         if (id == null) {
             return first;
         } else if (Stream.of(arguments).anyMatch(Connection::isFast)) {
- return failureOf(first) == null ? sendFastAgain(bucket, method, arguments, id) : first; }
+            return failureOf(first) == null ? sendFastAgain(bucket, method, arguments, id) : first;
+        }
         boolean isPlain = !method.getName().equals("changePathAsync")
                 && Stream.of(arguments).anyMatch(any -> any instanceof PutOptions options && isPlain(options));
         boolean isAtOnce = isPlain && world.oneIn(3);
@@ -261,7 +265,9 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         world.count("repeated fast write");
         story += " (" + method.getName() + " is repeated)";
         CompletableFuture<?> second = world.call(node, any -> invoke(bucket, method, arguments));
-        return failureOf(second) == null ? second : failedFuture(new IndeterminateException("the proxy has lost the answer", id));
+        return failureOf(second) == null
+                ? second
+                : failedFuture(new IndeterminateException("the proxy has lost the answer", id));
     }
 
     private static boolean isFast(Object argument) {
@@ -284,11 +290,11 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
     /** Gives a write an id, as a remote client does before it sends it. Empty for any other request. */
     private Optional<VersionId> identify(Object[] arguments) {
         for (int at = 0; at < arguments.length; at++) {
-            if (arguments[at] instanceof PutOptions options ) {
+            if (arguments[at] instanceof PutOptions options) {
                 PutOptions named = options.version().isPresent() ? options : options.withVersion(newId());
                 arguments[at] = named;
                 return named.version();
-            } else if (arguments[at] instanceof DeleteOptions options ) {
+            } else if (arguments[at] instanceof DeleteOptions options) {
                 DeleteOptions named = options.version().isPresent() ? options : options.withVersion(newId());
                 arguments[at] = named;
                 return named.version();

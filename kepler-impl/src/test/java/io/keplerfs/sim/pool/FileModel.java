@@ -40,14 +40,18 @@ final class FileModel {
      * @param mark the number of the last change of its notes, 0 for none, or {@link #UNKNOWN}
      * @param date the number of the call that has last set the date of this version, or {@link #UNKNOWN}
      */
- private record File(@Nullable List<Integer> records, boolean isVague, int maker, int mark, long token, int date) {
+    private record File(@Nullable List<Integer> records, boolean isVague, int maker, int mark, long token, int date) {
         static final File NEW = new File(null, false, 0, 0, 0);
 
-        File(@Nullable List<Integer> records, boolean isVague, int maker, int mark, long token) { this(records, isVague, maker, mark, token, UNKNOWN); }
+        File(@Nullable List<Integer> records, boolean isVague, int maker, int mark, long token) {
+            this(records, isVague, maker, mark, token, UNKNOWN);
+        }
 
- File withNotes(int newMark, int newDate) { return new File(records, isVague, maker, newMark, token, newDate); }
+        File withNotes(int newMark, int newDate) {
+            return new File(records, isVague, maker, newMark, token, newDate);
+        }
 
- boolean mayExist() {
+        boolean mayExist() {
             return records != null;
         }
 
@@ -109,7 +113,9 @@ final class FileModel {
                 return file.mayExist() ? state : state.with(call.file, file.replaced(call, List.of(), 0));
             });
         }
-        if (call.isBlocked && !hasRival(call)) { add(call, true, state -> hasObstacle(call, state) ? state : null); } else if (call.outcome == Outcome.NOTHING || (call.isListing && isRaced(call)) || hasLeftNoTrace(call)) {
+        if (call.isBlocked && !hasRival(call)) {
+            add(call, true, state -> hasObstacle(call, state) ? state : null);
+        } else if (call.outcome == Outcome.NOTHING || (call.isListing && isRaced(call)) || hasLeftNoTrace(call)) {
             return;
         } else if (call.outcome == Outcome.REFUSED) {
             add(call, true, state -> mayRefuse(call, state) ? state : null);
@@ -143,14 +149,19 @@ final class FileModel {
 
     /** In a log that only grows, an append of unknown outcome whose record nobody has read can explain no result. */
     private boolean hasLeftNoTrace(Call call) {
-        return call.kind == Kind.APPEND && call.outcome == Outcome.MAYBE && !records.wasRead(call.records.get(0))
-                && pair.calls.stream().allMatch(any -> any.kind == Kind.READ || (any.kind == Kind.APPEND && any.way != Way.PATH));
+        return call.kind == Kind.APPEND
+                && call.outcome == Outcome.MAYBE
+                && !records.wasRead(call.records.get(0))
+                && pair.calls.stream()
+                        .allMatch(any -> any.kind == Kind.READ || (any.kind == Kind.APPEND && any.way != Way.PATH));
     }
 
     /** A rival need not succeed to be in the way, and one that had trouble may have left its claim or its reservation. */
     private boolean hasRival(Call call) {
-        return call.isTroubled || pair.calls(other -> other != call && other.kind != Kind.READ && other.calledNanos <= call.returnedNanos)
-                .anyMatch(other -> other.isTroubled || other.endNanos() >= call.baseNanos);
+        return call.isTroubled
+                || pair.calls(other ->
+                                other != call && other.kind != Kind.READ && other.calledNanos <= call.returnedNanos)
+                        .anyMatch(other -> other.isTroubled || other.endNanos() >= call.baseNanos);
     }
 
     /** Whether the files alone explain that a call was blocked. */
@@ -158,7 +169,9 @@ final class FileModel {
         if (call.way != Way.PATH) {
             return state.of(call).mayBeAbsent();
         }
-        return call.createsTarget ? state.files.get(1 - call.file).mayExist() : call.kind == Kind.CONDITIONAL_PUT && state.of(call).mayExist();
+        return call.createsTarget
+                ? state.files.get(1 - call.file).mayExist()
+                : call.kind == Kind.CONDITIONAL_PUT && state.of(call).mayExist();
     }
 
     private boolean isRaced(Call call) {
@@ -190,7 +203,7 @@ final class FileModel {
         File next = switch (call.kind) {
             case PUT, CONDITIONAL_PUT, FENCED_PUT, FAST_PUT, MULTIPART -> file.replaced(call, call.records, 0);
             case COPY, JOIN, RESTORE -> file.replaced(call, call.records, UNKNOWN);
- case BACKUP_RESTORE -> call.findsEqual ? file : file.replaced(call, call.records, UNKNOWN);
+            case BACKUP_RESTORE -> call.findsEqual ? file : file.replaced(call, call.records, UNKNOWN);
             case PATCH, TRUNCATE -> file.replaced(call, call.records, file.mark);
             case APPEND, CONDITIONAL_APPEND -> appended(call, file);
             case DELETE, FAST_DELETE, EXPIRY -> file.replaced(call, null, 0);
@@ -231,7 +244,9 @@ final class FileModel {
             return null;
         }
         boolean hasOtherDate = call.dateMillis != 0 && file.date != UNKNOWN && call.dateMillis != file.date;
- return hasOtherDate ? null : state.with(call.file, new File(seen.records(), false, file.maker, mark, file.token, file.date));
+        return hasOtherDate
+                ? null
+                : state.with(call.file, new File(seen.records(), false, file.maker, mark, file.token, file.date));
     }
 
     /** Whether the file can be what somebody has seen. */

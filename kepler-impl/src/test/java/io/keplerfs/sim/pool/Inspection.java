@@ -76,7 +76,8 @@ final class Inspection {
                         "a file is lost: " + pair + " stays unavailable",
                         home,
                         connection -> inspect(pair, connection));
-                if (pair.bucket.equals(watcher.bucket)) { watched.put(pair, last);
+                if (pair.bucket.equals(watcher.bucket)) {
+                    watched.put(pair, last);
                 }
             }
             if (!pair.hasRivals && !pair.isForgotten(plan)) {

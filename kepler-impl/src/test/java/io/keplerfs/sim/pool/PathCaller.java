@@ -106,7 +106,7 @@ final class PathCaller extends Caller {
     private void edit(Kind kind, int file) throws IOException {
         readPresent(file);
         long openedNanos = connection.nanoTime();
- List<SeekableByteChannel> opened = new ArrayList<>();
+        List<SeekableByteChannel> opened = new ArrayList<>();
         Optional<Seen> base = read(file, () -> {
             opened.add(Files.newByteChannel(path(file), READ, WRITE));
             ByteBuffer content = ByteBuffer.allocate((int) opened.get(0).size());
@@ -125,7 +125,8 @@ final class PathCaller extends Caller {
         int at = world.random.nextInt(before.size());
         int offset = pool.records.bytesOf(before.subList(0, at)).length;
         record(kind, file, call -> {
-            call.seen = base.orElseThrow(); call.baseNanos = openedNanos;
+            call.seen = base.orElseThrow();
+            call.baseNanos = openedNanos;
             try (SeekableByteChannel channel = opened.get(0)) {
                 if (kind == Kind.TRUNCATE) {
                     call.records = before.subList(0, at);
@@ -175,7 +176,7 @@ final class PathCaller extends Caller {
             boolean isHalfDone = failure.getCause() instanceof IndeterminateException
                     || failure.getCause() instanceof UnavailableException;
             call.isBlocked = !isHalfDone;
- return Optional.of(isHalfDone ? Outcome.MAYBE : Outcome.NOTHING);
+            return Optional.of(isHalfDone ? Outcome.MAYBE : Outcome.NOTHING);
         }
         return Optional.empty();
     }

@@ -114,9 +114,9 @@ public final class Pool {
 
     private void watch(UUID home) {
         // The last one is the mirrored bucket, if the plan has one.
- List<String> names = Objects.requireNonNull(buckets.get(home));
- String bucket = plan.choice("watches a shared bucket") ? names.get(names.size() - 1) : BUCKET;
- Watcher started = new Watcher(this, bucket, home, plan.choice("wrapped watcher"));
+        List<String> names = Objects.requireNonNull(buckets.get(home));
+        String bucket = plan.choice("watches a shared bucket") ? names.get(names.size() - 1) : BUCKET;
+        Watcher started = new Watcher(this, bucket, home, plan.choice("wrapped watcher"));
         watcher = started;
         CompletableFuture<?> ended = start(() -> {
             started.run();
@@ -132,8 +132,12 @@ public final class Pool {
                         && buckets.containsKey(home)
                         && plan.nodesOf(home).contains(node))
                 .forEach(home -> {
- if (has(Kind.APPEND) && world.oneIn(plan.meetingsPerCrowd())) { crowd(pairAt(home, PAIRS_IN_USE)); } else {
- meet(pairAt(home, world.random.nextInt(PAIRS_IN_USE)), node); } });
+                    if (has(Kind.APPEND) && world.oneIn(plan.meetingsPerCrowd())) {
+                        crowd(pairAt(home, PAIRS_IN_USE));
+                    } else {
+                        meet(pairAt(home, world.random.nextInt(PAIRS_IN_USE)), node);
+                    }
+                });
     }
 
     /**
@@ -146,7 +150,11 @@ public final class Pool {
             Caller caller = Caller.of(this, pair, Way.BUCKET, connection);
             caller.hasTroubles = true;
             startCaller(() -> {
-                if (world.oneIn(5)) { caller.read(0); } else { caller.change(Kind.APPEND, 0); }
+                if (world.oneIn(5)) {
+                    caller.read(0);
+                } else {
+                    caller.change(Kind.APPEND, 0);
+                }
                 return true;
             });
         }

@@ -5,9 +5,9 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.values.VersionId;
 import io.keplerfs.nio.Intercepted.Killed;
 import io.keplerfs.sim.whole.World;
+import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.function.Function;
@@ -55,7 +55,9 @@ final class Retries {
             return repeat(attempt, call.version);
         }
         Optional<VersionId> id = Optional.ofNullable(call.version).or(() -> idOf.apply(result));
-        return id.isPresent() && caller.hasTroubles && world.oneIn(8) ? afterLostAnswer(attempt, id.get(), result) : result;
+        return id.isPresent() && caller.hasTroubles && world.oneIn(8)
+                ? afterLostAnswer(attempt, id.get(), result)
+                : result;
     }
 
     /** A fault that waits for an ack strikes before the retry. A retry that cannot tell the outcome does not undo the ack. */
@@ -66,7 +68,8 @@ final class Retries {
         } catch (IndeterminateException unknown) {
             return first;
         } catch (PreconditionFailedException | NotFoundException refused) {
-            world.violation("the retry of a write that has happened is refused: " + call + " (" + refused + ")" + caller.pair.history());
+            world.violation("the retry of a write that has happened is refused: " + call + " (" + refused + ")"
+                    + caller.pair.history());
             return first;
         }
     }

@@ -1,7 +1,5 @@
 package io.keplerfs.sim.pool;
 
-import io.keplerfs.sim.SimProcess;
-import java.time.Instant;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.values.VersionId;
@@ -32,8 +30,6 @@ public interface Surroundings {
     /** The running nodes of a cluster. Empty once it has agreed to join another one. */
     List<WholeNode> nodesOf(UUID cluster);
 
-    
-
     /** Whether the length of the plan has passed. */
     boolean isOver();
 
@@ -44,9 +40,9 @@ public interface Surroundings {
     boolean isUnreadable(String bucket, String partOfKey);
 
     /** Whether no disk or replica was ever lost, and the nodes have had time to notice the end of the last fault. */
- boolean isUnharmed();
+    boolean isUnharmed();
 
- /** Whether the only replica of any file may be on a node that is no member at present. */
+    /** Whether the only replica of any file may be on a node that is no member at present. */
     boolean mayBeAway();
 
     /** Whether a fast write waits for its delivery on this node's disk. */

@@ -48,7 +48,8 @@ public final class SimThreads implements AutoCloseable {
     /** A call to a node that has crashed gets no answer. */
     private static final Duration PATIENCE = Duration.ofSeconds(40);
 
-    private static final List<Class<?>> API = List.of(
+    /** The interfaces whose objects get a blocking view. */
+    public static final List<Class<?>> API = List.of(
             KeplerCluster.class,
             Bucket.class,
             InnerBucket.class,

@@ -175,12 +175,16 @@ public class WholeNode {
     }
 
     /** The time of the cluster, as this node knows it. */
- public long clusterMillis() { return life.time().millis(); }
+    public long clusterMillis() {
+        return life.time().millis();
+    }
 
- /** What a correct wall clock beside this node shows. */
- public long trueMillis() { return world.outside().wallMillis(); }
+    /** What a correct wall clock beside this node shows. */
+    public long trueMillis() {
+        return world.outside().wallMillis();
+    }
 
- public void start() {
+    public void start() {
         if (isUp() || destroyed || (!ownsData && lives > 0)) {
             return;
         }

@@ -2,18 +2,17 @@ package io.keplerfs.sim.workloads;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Test;
 import io.keplerfs.base.async.Thresholds;
 import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.PatchedCode;
 import io.keplerfs.sim.plans.Feature;
 import io.keplerfs.sim.plans.Plan;
 import io.keplerfs.sim.plans.Simulation;
-import io.keplerfs.sim.recorded.RecordedSeeds;
 import io.keplerfs.sim.whole.SimLimits;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,7 +22,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("busy")
 @Isolated
 class AppendSimulationTest {
-    
 
     /** Three short chunks are merged, and four chunks need an index chunk. */
     private static final SimLimits LOW = new SimLimits(
@@ -61,7 +59,10 @@ class AppendSimulationTest {
     void aPlantedBugIsFound(String bug, String violation) {
         PatchedCode planted = Patch.named(bug).plant().inPlace();
 
-        assertThat(planted.call(() -> new Simulation(quiet(0).with(Feature.ENCRYPTION)).run())).singleElement().asString().startsWith(violation);
+        assertThat(planted.call(() -> new Simulation(quiet(0).with(Feature.ENCRYPTION)).run()))
+                .singleElement()
+                .asString()
+                .startsWith(violation);
     }
 
     @Test
@@ -75,7 +76,7 @@ class AppendSimulationTest {
     private static Plan quiet(long seed) {
         Plan plan = Plan.quiet(seed).nodes(3).with(Feature.APPENDS);
         plan.callMillis = 600;
- plan.meetingsPerCrowd = 1;
+        plan.meetingsPerCrowd = 1;
         return plan;
     }
 }

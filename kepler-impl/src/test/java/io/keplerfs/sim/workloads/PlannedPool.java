@@ -1,7 +1,5 @@
 package io.keplerfs.sim.workloads;
 
-import io.keplerfs.sim.SimProcess;
-import java.time.Instant;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.NotFoundException;
@@ -159,9 +157,7 @@ public final class PlannedPool implements Surroundings {
                 : List.of();
     }
 
-    
-
- @Override
+    @Override
     public boolean isOver() {
         return run.isOver();
     }
@@ -177,9 +173,12 @@ public final class PlannedPool implements Surroundings {
     }
 
     @Override
- public boolean isUnharmed() { return !run.losses.anyHarmSince(0) && run.faults.isCalmSince(run.now() - Duration.ofSeconds(10).toNanos()); }
+    public boolean isUnharmed() {
+        return !run.losses.anyHarmSince(0)
+                && run.faults.isCalmSince(run.now() - Duration.ofSeconds(10).toNanos());
+    }
 
- @Override
+    @Override
     public boolean mayBeAway() {
         return !isChecking && run.invariants.hasEvicted();
     }
