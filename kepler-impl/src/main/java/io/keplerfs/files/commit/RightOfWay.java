@@ -41,7 +41,8 @@ import java.util.function.Supplier;
  * </pre>
  */
 public final class RightOfWay {
-    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(5);
+    /** A pause that ends before the next attempt of a slow caller lets that caller lose each time. */
+    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(10);
 
     /** A put whose id is more than a second old may end in doubt. */
     private static final Duration LONGEST_PAUSE_OF_PUT = Duration.ofMillis(500);
