@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.inner.OldReleases;
 import io.keplerfs.text.Description;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
@@ -34,7 +35,7 @@ public final class DeleteOptions {
 
     /** The options of a delete that takes the place of a put, with its durability, timeout, conditions and id. */
     static DeleteOptions like(PutOptions put) throws InvalidRequestException {
-        if (put.onlyIfAbsent() || put.ifNotTag().isPresent() || put.onlyIfUnclaimed()) {
+        if (put.onlyIfAbsent() || put.ifNotTag().isPresent()) {
             throw new InvalidRequestException("a delete cannot have the conditions ifAbsent and ifNotTag");
         }
         DeleteOptions options = defaults().withDurability(put.durability()).withTimeout(put.timeout());
@@ -67,25 +68,20 @@ public final class DeleteOptions {
 
     /** As {@link #withIfPresent()}, and the current version must have this {@linkplain FileInfo#hasTag tag}. */
     public DeleteOptions withIfTag(String tag) {
-        if (values.ifClaimed.isPresent()) {
-            throw new IllegalArgumentException(PutOptions.TAG_OR_CLAIM);
-        }
         return withIfPresent().with(changed -> changed.ifTag = Optional.of(tag));
     }
 
     /**
      * As {@link #withIfPresent()}, and a {@code Files.move} must have claimed the version that {@link #ifMatch()} names, or must not have.
-     * The file system of a bucket sets this condition, so a wrapper of the bucket passes it on.
+     * It replaces {@link #ifTag()}, so a wrapper that copies that keeps this condition.
      *
-     * @throws IllegalArgumentException without an etag, and after {@link #withIfTag}
+     * @throws IllegalArgumentException without an etag
      */
     public DeleteOptions withIfClaimed(boolean isClaimed) {
-        if (values.ifTag.isPresent()) {
-            throw new IllegalArgumentException(PutOptions.TAG_OR_CLAIM);
-        } else if (values.ifMatch.orElse("*").equals("*")) {
+        if (values.ifMatch.orElse("*").equals("*")) {
             throw new IllegalArgumentException("a claim is on one version, so name that with ifMatch first");
         }
-        return withIfPresent().with(changed -> changed.ifClaimed = Optional.of(isClaimed));
+        return withIfTag(OldReleases.tagOfClaim(values.ifMatch.orElseThrow(), isClaimed));
     }
 
     /** Lets {@link Versions#delete} remove a version in spite of a retention of the mode {@link Hold.Mode#GOVERNANCE}. */
@@ -146,7 +142,8 @@ public final class DeleteOptions {
 
     /** See {@link #withIfClaimed}. Empty for no such condition. */
     public Optional<Boolean> ifClaimed() {
-        return values.ifClaimed;
+        String etag = ifMatch().orElse("");
+        return ifTag().filter(tag -> OldReleases.asksForClaim(etag, tag)).map(OldReleases.claimedTag(etag)::equals);
     }
 
     /** The tag that the current version must have. Empty for no such condition. */
@@ -196,7 +193,6 @@ public final class DeleteOptions {
                 .with("ifMatch", values.ifMatch)
                 .with("onlyIfPresent", values.onlyIfPresent)
                 .with("ifTag", values.ifTag)
-                .with("ifClaimed", values.ifClaimed)
                 .with("overridesHold", values.overridesHold)
                 .with("fencingToken", values.fencingToken)
                 .with("version", values.version)
@@ -217,7 +213,6 @@ public final class DeleteOptions {
         Optional<String> ifMatch = Optional.empty();
         boolean onlyIfPresent;
         Optional<String> ifTag = Optional.empty();
-        Optional<Boolean> ifClaimed = Optional.empty();
         boolean overridesHold;
         OptionalLong fencingToken = OptionalLong.empty();
         Optional<VersionId> version = Optional.empty();
@@ -231,7 +226,6 @@ public final class DeleteOptions {
             ifMatch = from.ifMatch;
             onlyIfPresent = from.onlyIfPresent;
             ifTag = from.ifTag;
-            ifClaimed = from.ifClaimed;
             overridesHold = from.overridesHold;
             fencingToken = from.fencingToken;
             version = from.version;
@@ -241,16 +235,7 @@ public final class DeleteOptions {
 
         List<Object> all() {
             return List.of(
-                    durability,
-                    ifMatch,
-                    onlyIfPresent,
-                    ifTag,
-                    ifClaimed,
-                    overridesHold,
-                    fencingToken,
-                    version,
-                    retry,
-                    timeout);
+                    durability, ifMatch, onlyIfPresent, ifTag, overridesHold, fencingToken, version, retry, timeout);
         }
     }
 }

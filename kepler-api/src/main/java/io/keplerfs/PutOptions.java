@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.inner.OldReleases;
 import io.keplerfs.text.Description;
 import io.keplerfs.text.Words;
 import io.keplerfs.values.ContentTypes;
@@ -35,8 +36,6 @@ import java.util.function.Supplier;
 public final class PutOptions {
     /** Long enough for a slow disk to fsync under load, short enough for a person to wait. */
     public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
-
-    static final String TAG_OR_CLAIM = "a write can have this condition on its tag or one on its claim, but not both";
 
     private static final PutOptions DEFAULTS = new PutOptions(new Values());
 
@@ -188,23 +187,15 @@ public final class PutOptions {
 
     /** Writes only if the file does not exist, or if it has another {@linkplain FileInfo#hasTag tag}. */
     public PutOptions withIfNotTag(String tag) {
-        if (values.onlyIfUnclaimed) {
-            throw new IllegalArgumentException(TAG_OR_CLAIM);
-        }
         return with(changed -> changed.ifNotTag = Optional.of(tag));
     }
 
     /**
      * Writes only if no {@code Files.move} has claimed the version that {@link #ifMatch()} names. Without an etag, a version that a move
-     * has brought is refused too. The file system of a bucket sets this condition, so a wrapper of the bucket passes it on.
-     *
-     * @throws IllegalArgumentException after {@link #withIfNotTag}
+     * has brought is refused too. It replaces {@link #ifNotTag()}, so a wrapper that copies that keeps this condition.
      */
     public PutOptions withIfUnclaimed() {
-        if (values.ifNotTag.isPresent()) {
-            throw new IllegalArgumentException(TAG_OR_CLAIM);
-        }
-        return with(changed -> changed.onlyIfUnclaimed = true);
+        return withIfNotTag(OldReleases.tagOfMove(ifMatch()));
     }
 
     /** Replaces {@link #notes()}, and removes {@link #notesAtEnd()}. */
@@ -329,7 +320,7 @@ public final class PutOptions {
 
     /** True after {@link #withIfUnclaimed()}. */
     public boolean onlyIfUnclaimed() {
-        return values.onlyIfUnclaimed;
+        return OldReleases.wantsNoMove(ifNotTag()) || ifNotTag().equals(Optional.of(OldReleases.tagOfMove(ifMatch())));
     }
 
     /** The tag that the current version must not have. Empty for no such condition. */
@@ -442,7 +433,6 @@ public final class PutOptions {
                 .with("onlyIfPresent", values.onlyIfPresent)
                 .with("ifTag", values.ifTag)
                 .with("ifNotTag", values.ifNotTag)
-                .with("onlyIfUnclaimed", values.onlyIfUnclaimed)
                 .with("fencingToken", values.fencingToken)
                 .with("version", values.version)
                 .with("retry", values.retry)
@@ -556,7 +546,6 @@ public final class PutOptions {
         Optional<String> ifMatch = Optional.empty();
         boolean onlyIfAbsent;
         boolean onlyIfPresent;
-        boolean onlyIfUnclaimed;
         Optional<String> ifTag = Optional.empty();
         Optional<String> ifNotTag = Optional.empty();
         Notes notes = Notes.NONE;
@@ -583,7 +572,6 @@ public final class PutOptions {
             onlyIfPresent = from.onlyIfPresent;
             ifTag = from.ifTag;
             ifNotTag = from.ifNotTag;
-            onlyIfUnclaimed = from.onlyIfUnclaimed;
             notes = from.notes;
             notesAtEnd = from.notesAtEnd;
             expires = from.expires;
@@ -608,7 +596,6 @@ public final class PutOptions {
                     onlyIfPresent,
                     ifTag,
                     ifNotTag,
-                    onlyIfUnclaimed,
                     notes,
                     notesAtEnd,
                     expires,

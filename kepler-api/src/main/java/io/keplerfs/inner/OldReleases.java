@@ -1,10 +1,8 @@
 package io.keplerfs.inner;
 
 import io.keplerfs.ChangePage;
-import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.InvalidRequestException;
-import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.text.MoveNote;
 import io.keplerfs.values.VersionId;
@@ -178,27 +176,22 @@ public final class OldReleases {
     }
 
     /**
-     * Writes the conditions on a tag and on a claim as one tag. Requests, forwarded writes and the records of uploads have it so.
+     * Writes a condition on a claim as a tag. Options, requests, forwarded writes and the records of uploads have it so.
      *
      * <pre>
      * a put, if unclaimed                  not ETAG "-moved", or without an etag not "nio-in-move"
      * a delete, if claimed or unclaimed    ETAG "-moved" or ETAG "-unclaimed"
      * </pre>
      */
-    public static Optional<String> ifNotTag(PutOptions options) {
-        return options.onlyIfUnclaimed()
-                ? Optional.of(options.ifMatch()
-                        .filter(etag -> !etag.equals("*"))
-                        .map(OldReleases::claimedTag)
-                        .orElse(IN_MOVE))
-                : options.ifNotTag();
+    public static String tagOfMove(Optional<String> ifMatch) {
+        return ifMatch.filter(etag -> !etag.equals("*"))
+                .map(OldReleases::claimedTag)
+                .orElse(IN_MOVE);
     }
 
-    /** See {@link #ifNotTag}. */
-    public static Optional<String> ifTag(DeleteOptions options) {
-        return options.ifClaimed()
-                .map(isClaimed -> options.ifMatch().orElseThrow() + (isClaimed ? CLAIMED : UNCLAIMED))
-                .or(options::ifTag);
+    /** The tag for a delete. See {@link #tagOfMove}. */
+    public static String tagOfClaim(String etag, boolean isClaimed) {
+        return etag + (isClaimed ? CLAIMED : UNCLAIMED);
     }
 
     /** Whether a tag in a condition tells of a claim, and is true of this version. */

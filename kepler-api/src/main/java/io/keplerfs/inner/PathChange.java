@@ -1,11 +1,26 @@
 package io.keplerfs.inner;
 
+import io.keplerfs.CorruptFileException;
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.text.AttributeNotes;
 import io.keplerfs.text.MoveNote;
 import java.util.Map;
 
 /** A change that a file system wants of the current version of a file, whichever that is. See {@link InnerBucket#changePath}. */
 public sealed interface PathChange {
+    /** Whether this failure of a change means that nothing has happened, and that the file system takes the single steps. */
+    static boolean isDeclined(Throwable failure) {
+        return failure instanceof PreconditionFailedException
+                || failure instanceof ForbiddenException
+                || failure instanceof InvalidRequestException
+                || failure instanceof NotFoundException
+                || failure instanceof CorruptFileException
+                || OldReleases.lacksRoute(failure);
+    }
+
     /** @param replaces whether the target may exist */
     record Move(String targetKey, boolean replaces) implements PathChange {}
 

@@ -2,6 +2,7 @@ package io.keplerfs.client;
 
 import io.keplerfs.access.AdminKey;
 import io.keplerfs.base.net.Authorities;
+import io.keplerfs.json.GatewayFeatures;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -50,6 +51,7 @@ final class Connections implements AutoCloseable {
     private final Set<Attempt> reading = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
     private volatile boolean closed;
+    private volatile GatewayFeatures features = GatewayFeatures.NONE;
 
     /** @param clock learns the time from each response */
     Connections(GatewayClock clock, Optional<Path> caFile) {
@@ -88,11 +90,19 @@ final class Connections implements AutoCloseable {
         attempt.started(call);
         Response response = call.execute();
         clock.learn(response);
+        if (response.isSuccessful()) {
+            features = GatewayFeatures.parse(response.header(GatewayFeatures.HEADER));
+        }
         reading.add(attempt);
         if (closed) {
             attempt.cancel();
         }
         return response;
+    }
+
+    /** What the last successful response has offered. */
+    GatewayFeatures features() {
+        return features;
     }
 
     /** The monotonic clock of the client. */

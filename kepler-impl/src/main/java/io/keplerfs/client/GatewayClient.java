@@ -11,6 +11,7 @@ import io.keplerfs.base.async.CallbackExecutor;
 import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.ThreadState;
 import io.keplerfs.inner.OldReleases;
+import io.keplerfs.json.GatewayFeatures;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Duration;
@@ -205,6 +206,10 @@ final class GatewayClient implements AutoCloseable {
                         givenUp)
                 .run());
         return new HedgedCall<>(connections, selector, request, toOne).run();
+    }
+
+    GatewayFeatures features() {
+        return connections.features();
     }
 
     /** Notes that a response broke off while it was read, so that the next request goes to another gateway. */

@@ -12,6 +12,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.access.AccessJson;
 import io.keplerfs.base.wire.StrictJson;
+import io.keplerfs.inner.KeyCheck;
 import io.keplerfs.inner.PathChange;
 import io.keplerfs.json.DeletionJson;
 import io.keplerfs.values.Target;
@@ -20,6 +21,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.Set;
+import okhttp3.Request;
 import okhttp3.Response;
 
 /**
@@ -49,8 +51,8 @@ record ProblemResponse(boolean fromGateway, String type, String detail) {
         try (response) {
             String mediaType = response.header("Content-Type", "");
             if (mediaType == null || !mediaType.startsWith("application/problem+json")) {
-                // A proxy may pass only the routes that it was told of. A file system can do without these.
-                if (response.request().tag(PathChange.class) != null && BLOCKED_ROUTE.contains(response.code())) {
+                // A proxy may pass only the routes that it was told of. The client can do without these.
+                if (hasFallback(response.request()) && BLOCKED_ROUTE.contains(response.code())) {
                     return new ProblemResponse(true, "no-such-route", NOT_FROM_A_NODE);
                 }
                 return response.header("x-amz-request-id") == null
@@ -59,6 +61,10 @@ record ProblemResponse(boolean fromGateway, String type, String detail) {
             }
             return response.request().method().equals("HEAD") ? new ProblemResponse(true, "", "") : parsed(response);
         }
+    }
+
+    private static boolean hasFallback(Request request) {
+        return request.tag(PathChange.class) != null || request.tag(KeyCheck.class) != null;
     }
 
     /**
@@ -127,14 +133,15 @@ record ProblemResponse(boolean fromGateway, String type, String detail) {
     private KeplerException outcome(GatewayRequest request, Response response, String message) {
         if (type.equals(S3_PORT)) {
             return new InvalidRequestException(message);
+        } else if (lacksRoute()) {
+            return otherError(request, response, message);
         }
-        boolean fileOrBucket = fromGateway && !lacksRoute();
         return switch (response.code()) {
             case 401, 403, 421 ->
                 type.equals("quota-exceeded")
                         ? ForbiddenException.quotaExceeded(message, null)
                         : new ForbiddenException(message);
-            case 404 -> fileOrBucket ? new NotFoundException(message) : otherError(request, response, message);
+            case 404 -> fromGateway ? new NotFoundException(message) : otherError(request, response, message);
             case 412 ->
                 fromGateway
                         ? new PreconditionFailedException(message, storedToken(response), null)

@@ -29,6 +29,7 @@ import io.keplerfs.PartLayout;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PartUploads;
 import io.keplerfs.Piece;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.ProgressListener;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
@@ -146,7 +147,8 @@ final class RemoteBucket extends OwnHandle implements Bucket, InnerBucket, Waiti
 
     @Override
     public FileInfo append(String key, InputStream content, PutOptions options) throws IOException {
-        ReplayableStream source = new ReplayableStream(content);
+        ReplayableStream source =
+                new ReplayableStream(content, !client.features().appends());
         try {
             byte[] first = source.readNBytes(STREAMED_APPEND_BYTES);
             UploadBody body = first.length < STREAMED_APPEND_BYTES
@@ -243,6 +245,10 @@ final class RemoteBucket extends OwnHandle implements Bucket, InnerBucket, Waiti
 
     @Override
     public CompletableFuture<VersionId> changePathAsync(String key, PathChange change, PutOptions options) {
+        if (!client.features().paths() && !options.isRetry()) {
+            return CompletableFuture.failedFuture(new PreconditionFailedException(name + "/" + key
+                    + " is unchanged, because no gateway has offered this call. Take the single steps"));
+        }
         return client.write(() -> requests.changePath(name, key, change, options), as(PathChangeJson.ANSWER));
     }
 

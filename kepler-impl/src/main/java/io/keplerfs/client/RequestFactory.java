@@ -17,7 +17,6 @@ import io.keplerfs.base.wire.BytesHeader;
 import io.keplerfs.base.wire.InheritHeader;
 import io.keplerfs.base.wire.PercentEncoding;
 import io.keplerfs.inner.KeyCheck;
-import io.keplerfs.inner.OldReleases;
 import io.keplerfs.inner.PathChange;
 import io.keplerfs.json.CopyJson;
 import io.keplerfs.json.DeletionJson;
@@ -274,6 +273,7 @@ final class RequestFactory {
         return checked("check a data key for " + bucket, what -> {
             JsonObject json = FileJson.KEY_CHECK.tree(check).getAsJsonObject();
             Request post = call("POST", ApiUrls.ofBucket("v1/key-checks/", bucket), json)
+                    .tag(KeyCheck.class, check)
                     .build();
             return GatewayRequest.read(what, post, PutOptions.DEFAULT_TIMEOUT);
         });
@@ -368,7 +368,7 @@ final class RequestFactory {
             }
             HttpUrl.Builder url =
                     writeUrl(target.get(), options.durability(), options.onlyIfPresent(), options.ifTag());
-            OldReleases.ifNotTag(options).ifPresent(tag -> parameter(url, "ifNotTag", tag));
+            options.ifNotTag().ifPresent(tag -> parameter(url, "ifNotTag", tag));
             Request request = request(url, headers).method(method, body).build();
             return GatewayRequest.write(what, request, version, true, options.timeout());
         });
@@ -393,7 +393,7 @@ final class RequestFactory {
             Headers.Builder headers = headers(options.timeout(), version, options.isRetry());
             conditions(headers, options.ifMatch(), options.fencingToken());
             HttpUrl.Builder url =
-                    writeUrl(target.get(), options.durability(), options.onlyIfPresent(), OldReleases.ifTag(options));
+                    writeUrl(target.get(), options.durability(), options.onlyIfPresent(), options.ifTag());
             return GatewayRequest.write(what, request(url, headers).delete().build(), version, true, options.timeout());
         });
     }

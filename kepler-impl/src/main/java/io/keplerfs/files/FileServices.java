@@ -59,6 +59,7 @@ import io.keplerfs.files.write.Parts;
 import io.keplerfs.files.write.PathChanges;
 import io.keplerfs.files.write.PrefixCheck;
 import io.keplerfs.files.write.RoomCheck;
+import io.keplerfs.files.write.SpentIds;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
@@ -193,7 +194,9 @@ public final class FileServices {
         setAsideContents = new SetAsideContents(node, registerReader, historyReader, new PrefixCheck(joiner));
         rightOfWay = new RightOfWay(node, buckets, versions, otherNodes);
         rightOfWay.serve();
-        paths = new PathChanges(node, files, joiner, edits, lister, rightOfWay);
+        SpentIds spent = new SpentIds(node, otherNodes);
+        spent.serve();
+        paths = new PathChanges(node, files, joiner, edits, lister, rightOfWay, spent);
         appender = new FileAppender(put, joiner, queues, paths);
         partUploads = new PartUploadRecords(
                 loop, registers, registerReader, limits.longestUpload(), versions, buckets, committer);

@@ -10,7 +10,6 @@ import io.keplerfs.DeleteResult;
 import io.keplerfs.Deletion;
 import io.keplerfs.Durability;
 import io.keplerfs.FileVersion;
-import io.keplerfs.inner.OldReleases;
 import io.keplerfs.text.Excerpt;
 import io.keplerfs.text.Words;
 import io.keplerfs.values.VersionId;
@@ -49,7 +48,7 @@ public final class DeletionJson {
         JsonObject json = names(deletion);
         options.version().ifPresent(id -> json.addProperty(options.isRetry() ? "retryOf" : "id", id.toString()));
         options.ifMatch().ifPresent(etag -> json.addProperty("ifMatch", etag));
-        OldReleases.ifTag(options).ifPresent(tag -> json.addProperty("ifTag", tag));
+        options.ifTag().ifPresent(tag -> json.addProperty("ifTag", tag));
         options.fencingToken().ifPresent(token -> json.addProperty("fencingToken", token));
         if (options.onlyIfPresent()) {
             json.addProperty("ifPresent", true);

@@ -8,6 +8,7 @@ import io.keplerfs.admin.NodeMaintenance;
 import io.keplerfs.inner.FleetingSnapshot;
 import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.OwnHandle;
+import io.keplerfs.inner.PathChange;
 import io.keplerfs.text.ContentHeaders;
 import io.micrometer.observation.Observation;
 import java.io.InputStream;
@@ -90,7 +91,7 @@ record ObservedHandle(Class<?> type, Object target, Spans spans, Subject subject
     @SuppressWarnings("try")
     private @Nullable Object blocking(Method method, @Nullable Object[] arguments, ApiMethod api, Subject about)
             throws Throwable {
-        Spans.Span span = spans.start(api.operation(), about, null);
+        Spans.Span span = start(api, arguments, about);
         Object result;
         try (Observation.Scope ignored = span.openScope()) {
             result = forward(method, arguments);
@@ -104,7 +105,7 @@ record ObservedHandle(Class<?> type, Object target, Spans spans, Subject subject
 
     private Object async(Method method, @Nullable Object[] arguments, ApiMethod api, Subject about) throws Throwable {
         Observation caller = spans.current();
-        Spans.Span span = spans.start(api.operation(), about, null);
+        Spans.Span span = start(api, arguments, about);
         try {
             @SuppressWarnings("unchecked")
             var call = (CompletableFuture<@Nullable Object>) Objects.requireNonNull(forward(method, arguments));
@@ -113,6 +114,12 @@ record ObservedHandle(Class<?> type, Object target, Spans spans, Subject subject
             span.end(refused);
             throw refused;
         }
+    }
+
+    private Spans.Span start(ApiMethod api, @Nullable Object[] arguments, Subject about) {
+        return arguments.length > 1 && arguments[1] instanceof PathChange change
+                ? spans.startOffer(change, about)
+                : spans.start(api.operation(), about, null);
     }
 
     private @Nullable Object observed(@Nullable Object result, ApiMethod api, Subject about) {

@@ -3,6 +3,7 @@ package io.keplerfs.micrometer;
 import com.google.common.base.CaseFormat;
 import io.keplerfs.KeplerException;
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.inner.PathChange;
 import io.keplerfs.text.ReservedKeys;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
@@ -36,6 +37,18 @@ final class Spans {
 
     /** @param parent null for the current observation */
     Span start(String operation, Subject subject, @Nullable Observation parent) {
+        return start(operation, subject, parent, false);
+    }
+
+    /** A change that a node runs has the name of the step that a file system takes otherwise, so timers do not depend on who runs it. */
+    Span startOffer(PathChange change, Subject subject) {
+        if (change instanceof PathChange.Move) {
+            return start("join", subject, null, true);
+        }
+        return start(change instanceof PathChange.Delete ? "delete" : "versions.replaceNotes", subject, null, true);
+    }
+
+    private Span start(String operation, Subject subject, @Nullable Observation parent, boolean isOffer) {
         Observation observation = Observation.createNotStarted(NAME, registry.get())
                 .contextualName("kepler " + operation)
                 .lowCardinalityKeyValue("kepler.operation", operation);
@@ -49,7 +62,7 @@ final class Spans {
         if (showsKeys && !subject.key().isEmpty()) {
             observation.highCardinalityKeyValue("kepler.key", subject.key());
         }
-        return new Span(observation.start(), ReservedKeys.isReserved(subject.key()));
+        return new Span(observation.start(), ReservedKeys.isReserved(subject.key()), isOffer);
     }
 
     /** The observation of one running call. */
@@ -59,7 +72,10 @@ final class Spans {
         /** A file system learns the state of a lease from a refused write, so that is no error. */
         private final boolean expectsRefusal;
 
-        private Span(Observation observation, boolean expectsRefusal) {
+        private final boolean isOffer;
+
+        private Span(Observation observation, boolean expectsRefusal, boolean isOffer) {
+            this.isOffer = isOffer;
             this.expectsRefusal = expectsRefusal;
             this.observation = observation;
         }
@@ -75,7 +91,13 @@ final class Spans {
             String outcome = outcomeOf(failure);
             try {
                 observation.lowCardinalityKeyValue("kepler.outcome", outcome);
-                boolean isExpected = failure instanceof CancellationException
+                boolean isDeclined = isOffer && failure != null && PathChange.isDeclined(failure);
+                if (isDeclined) {
+                    // The single steps follow, and have spans of their own.
+                    observation.contextualName("kepler offer").lowCardinalityKeyValue("kepler.operation", "offer");
+                }
+                boolean isExpected = isDeclined
+                        || failure instanceof CancellationException
                         || (expectsRefusal && failure instanceof PreconditionFailedException);
                 if (failure != null && !isExpected) {
                     observation.error(showsKeys ? failure : new CallFailedException(failure));

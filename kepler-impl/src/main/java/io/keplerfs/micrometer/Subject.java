@@ -4,6 +4,7 @@ import io.keplerfs.BucketInfo;
 import io.keplerfs.Conflict;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.inner.PathChange;
 import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,8 @@ record Subject(String bucket, String key) {
             return new Subject(bucket, seen.key());
         } else if (argument instanceof Conflict conflict) {
             return new Subject(bucket, conflict.loser().key());
+        } else if (argument instanceof PathChange.Move move) {
+            return new Subject(bucket, move.targetKey());
         } else if (argument instanceof String text) {
             boolean ofCluster = parameter.getDeclaringExecutable().getDeclaringClass() == KeplerCluster.class;
             return switch (parameter.getName()) {

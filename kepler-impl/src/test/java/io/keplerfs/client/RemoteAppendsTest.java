@@ -9,13 +9,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.KeyCheck;
 import io.keplerfs.inner.OldReleases;
 import io.keplerfs.inner.PathChange;
 import java.io.ByteArrayInputStream;
+import java.util.Optional;
 import mockwebserver3.MockResponse;
 import mockwebserver3.RecordedRequest;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What an append sends to a gateway of an earlier release. */
 class RemoteAppendsTest {
@@ -44,7 +48,12 @@ class RemoteAppendsTest {
     }
 
     @Test
-    void aRouteThatAProxyDoesNotPassCountsAsMissing() {
+    void aRouteThatAProxyDoesNotPassCountsAsMissing() throws Exception {
+        gateways.a()
+                .enqueue(GatewaysOnLoopback.stored()
+                        .addHeader("X-Kepler-Features", "paths")
+                        .build());
+        gateways.reports().put("q3", new byte[5]);
         gateways.a().enqueue(new MockResponse.Builder().code(404).body("<html>").build());
 
         assertThatThrownBy(() -> InnerBucket.of(gateways.reports())
@@ -68,5 +77,30 @@ class RemoteAppendsTest {
         assertThat(request(gateways.a()).getBodySize()).isEqualTo(100_000);
         request(gateways.a());
         assertThat(request(gateways.a()).getBodySize()).isEqualTo(100_000);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {403, 404, 405})
+    void aKeyCheckThatAProxyDoesNotPassCountsAsMissing(int status) {
+        gateways.a()
+                .enqueue(new MockResponse.Builder().code(status).body("<html>").build());
+
+        assertThatThrownBy(() -> InnerBucket.of(gateways.reports())
+                        .orElseThrow()
+                        .checkKeyAsync(new KeyCheck("key", Optional.empty()))
+                        .join())
+                .matches(OldReleases::lacksRoute);
+    }
+
+    @Test
+    void aGatewayThatHasNotOfferedToChangePathsIsNotAsked() throws Exception {
+        gateways.a().enqueue(GatewaysOnLoopback.stored().build());
+        gateways.a().enqueue(new MockResponse.Builder().code(502).build());
+        InnerBucket bucket = InnerBucket.of(gateways.reports()).orElseThrow();
+        bucket.put("q3", new byte[5]);
+
+        assertThatThrownBy(() -> bucket.changePath("q3", new PathChange.Delete(), PutOptions.defaults()))
+                .matches(PathChange::isDeclined);
+        assertThat(gateways.a().getRequestCount()).isOne();
     }
 }

@@ -176,4 +176,64 @@ class PathChangesTest {
         assertThat(cluster.get(3, prefix + "a")).isEqualTo(NEW);
         assertThat(cluster.get(3, prefix + "b")).isEqualTo(OLD);
     }
+
+    @ParameterizedTest
+    @CsvSource({"0, false, false", "0, true, false", "0, false, true", "3000, true, true"})
+    void noCopyOfADeclinedRequestChangesTheNextFile(int millis, boolean isRetry, boolean restarts) {
+        for (PathChange change : List.of(MOVE, new PathChange.Delete(), owner("ann"))) {
+            for (VersionId id : List.of(newId(), new VersionId(new UUID(0x4000, Long.MIN_VALUE)))) {
+                PutOptions first = PutOptions.defaults().withVersion(id);
+                assertThat(cluster.failureOf(change(1, "a", change, first)))
+                        .isInstanceOf(PreconditionFailedException.class);
+                cluster.put(1, "a", NEW);
+                Optional<FileInfo> next = find("a");
+                if (restarts) {
+                    cluster.node(2).restart();
+                    while (cluster.await(
+                            cluster.node(2).bucket().findAsync("a").handle((file, refusal) -> refusal != null))) {
+                        cluster.pass(Duration.ofMillis(10));
+                    }
+                }
+                cluster.pass(Duration.ofMillis(millis));
+
+                assertThat(cluster.failureOf(change(2, "a", change, isRetry ? first.retryOf(id) : first)))
+                        .isInstanceOf(PreconditionFailedException.class);
+                assertThat(find("a")).isEqualTo(next);
+                cluster.delete(1, "a");
+            }
+        }
+    }
+
+    @Test
+    void theCopyOfARequestThatChangedNoAttributeSparesALaterOne() {
+        cluster.put(1, "a", OLD);
+        cluster.await(change(1, "a", owner("ann"), PutOptions.defaults()));
+        PutOptions again = PutOptions.defaults().withVersion(newId());
+        cluster.await(change(1, "a", owner("ann"), again));
+        cluster.await(change(1, "a", owner("bob"), PutOptions.defaults()));
+
+        cluster.await(change(2, "a", owner("ann"), again).handle((id, declined) -> true));
+
+        assertThat(find("a").orElseThrow().notes().pairs()).containsEntry("nio-owner", "bob");
+    }
+
+    private static PathChange owner(String name) {
+        return new PathChange.SetAttributes(Map.of("nio-owner", name));
+    }
+
+    @Test
+    void aRetryAtTheSameNodeSucceedsAfterTheOwnersHaveForgottenTheChange() {
+        cluster.put(1, "a", OLD);
+        VersionId id = newId();
+        cluster.await(
+                change(1, "a", new PathChange.Delete(), PutOptions.defaults().withVersion(id)));
+        for (int write = 0; write < 70; write++) {
+            cluster.put(1, "a", new byte[1]);
+        }
+
+        assertThat(cluster.await(change(
+                        1, "a", new PathChange.Delete(), PutOptions.defaults().retryOf(id))))
+                .isEqualTo(id);
+        assertThat(keys()).containsExactly("a");
+    }
 }

@@ -12,6 +12,7 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.NodeAdmin;
+import io.keplerfs.nio.KeplerFileSystems;
 import io.keplerfs.values.Measure;
 import io.micrometer.core.instrument.MockClock;
 import io.micrometer.core.instrument.Tags;
@@ -22,6 +23,8 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystem;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -201,5 +204,19 @@ class KeplerMetersTest {
         assertThat(registry.scrape()).contains("{id=\"a\"} 1.0");
         hanging.completeExceptionally(new IllegalStateException("a bug"));
         assertThat(first.get()).contains("{id=\"a\"} 1.0");
+    }
+
+    @Test
+    void aDeclinedChangeOfAPathIsNoFailedCall() throws Exception {
+        try (KeplerNode node = KeplerNode.start(inMemory().build());
+                FileSystem files = KeplerFileSystems.of(node.cluster().createBucket("box"))) {
+            new KeplerMeters(node).bindTo(registry);
+            assertThat(Files.deleteIfExists(files.getPath("a"))).isFalse();
+            Files.delete(Files.writeString(files.getPath("a"), "a"));
+
+            assertThat(registry.find("kepler.calls").tag("call", "delete").timers())
+                    .map(timer -> timer.getId().getTag("outcome"))
+                    .containsExactly("ok");
+        }
     }
 }

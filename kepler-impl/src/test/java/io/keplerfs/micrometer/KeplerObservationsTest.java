@@ -41,6 +41,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystem;
+import java.nio.file.Files;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
@@ -415,5 +416,23 @@ class KeplerObservationsTest {
     @SuppressWarnings("unchecked")
     private static <E extends Throwable> void sneak(Throwable failure) throws E {
         throw (E) failure;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theChangesOfPathsHaveTheNamesOfTheirStepsAndADeclinedOneIsNoError(boolean isRemote) throws IOException {
+        try (FileSystem files = KeplerFileSystems.of(KeplerObservations.of(registry)
+                .withKeys()
+                .observe(plain(isRemote))
+                .bucket(name))) {
+            assertThat(Files.deleteIfExists(files.getPath("absent"))).isFalse();
+            Files.delete(Files.move(files.getPath("secret.txt"), files.getPath("moved")));
+        }
+
+        assertThat(ended)
+                .allMatch(span -> span.getError() == null)
+                .filteredOn(span -> value(span, "kepler.operation").matches("offer|join|delete"))
+                .map(span -> value(span, "kepler.operation") + " " + value(span, "kepler.key"))
+                .containsSubsequence("offer absent", "join moved", "delete moved");
     }
 }

@@ -154,7 +154,7 @@ class NodeMoveTest {
     }
 
     @Test
-    void aWrapperFindsNoRequestInATag() throws IOException {
+    void aWrapperFindsTheGuardsAgainstMovesInTheReleasedFields() throws IOException {
         INSTANCES.begin(Instances.Setup.REMOTE);
         List<Optional<String>> tags = new ArrayList<>();
         Path root = INSTANCES.next((name, arguments, call) -> {
@@ -171,6 +171,26 @@ class NodeMoveTest {
         Files.move(Files.writeString(root.resolve("a"), "a"), Files.writeString(root.resolve("b"), "b"), ATOMIC_MOVE);
         Files.delete(Files.writeString(root.resolve("b"), "!", APPEND));
 
-        assertThat(tags).containsOnly(Optional.empty());
+        assertThat(tags.stream().flatMap(Optional::stream).map(tag -> tag.replaceFirst("^[0-9a-f]{32}", "")))
+                .containsOnly("-moved", "-unclaimed", "nio-in-move");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aMoveSucceedsIfAProxySendsItsClaimTwice(boolean isHelped) throws IOException {
+        Path source =
+                Files.writeString(INSTANCES.begin(Instances.Setup.EMBEDDED).resolve("a"), "content");
+        Path root = INSTANCES.next((name, arguments, call) -> {
+            if (name.equals("Versions.replaceNotes")) {
+                call.run();
+                if (isHelped) {
+                    assertThat(Files.exists(source)).isFalse();
+                }
+            }
+            return call.run();
+        });
+
+        assertThat(Files.move(root.resolve("a"), root.resolve("b"))).hasContent("content");
+        assertThat(INSTANCES.keys()).containsExactly("b");
     }
 }

@@ -14,7 +14,6 @@ import io.keplerfs.IndeterminateException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
-import io.keplerfs.inner.OldReleases;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InputStream;
@@ -105,9 +104,9 @@ class RacingStepsTest {
             if (name.equals("delete")
                     && arguments.length > 1
                     && arguments[1] instanceof DeleteOptions options
-                    && OldReleases.ifTag(options).isPresent()) {
+                    && options.ifTag().isPresent()) {
                 throw new PreconditionFailedException(
-                        "its tag is not " + OldReleases.ifTag(options).get());
+                        "its tag is not " + options.ifTag().get());
             }
             return call.run();
         });

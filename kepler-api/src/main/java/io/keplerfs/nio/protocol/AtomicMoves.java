@@ -53,13 +53,22 @@ public record AtomicMoves(Bucket bucket, Repeats repeats) {
             });
         } catch (PreconditionFailedException refused) {
             // After a lost answer, the first attempt may be the reason.
-            if (sent.get() == 1) {
+            if (sent.get() == 1 && !wasMade(claim)) {
                 return Optional.empty();
             }
         }
         // In a bucket with versions, the claim succeeds even on a version that was replaced meanwhile.
         boolean hasMoved = resultOf(protocol().finish(claim, claimed, MoveProtocol.Progress.CLAIM_SENT));
         return hasMoved ? Optional.of(claim.id()) : Optional.empty();
+    }
+
+    /** Whether a refused claim is there all the same, or was completed by somebody else, because a proxy has sent it twice. */
+    private boolean wasMade(MoveClaim claim) throws IOException {
+        Optional<FileInfo> source = bucket.find(claim.sourceKey());
+        if (source.filter(file -> file.version().equals(claim.source())).isPresent()) {
+            return source.flatMap(MoveClaim::on).equals(Optional.of(claim));
+        }
+        return bucket.find(claim.targetKey()).map(FileInfo::version).equals(Optional.of(claim.id()));
     }
 
     /**

@@ -1,13 +1,8 @@
 package io.keplerfs.nio.protocol;
 
 import io.keplerfs.Bucket;
-import io.keplerfs.CorruptFileException;
-import io.keplerfs.ForbiddenException;
-import io.keplerfs.InvalidRequestException;
-import io.keplerfs.NotFoundException;
-import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.KeplerException;
 import io.keplerfs.PutOptions;
-import io.keplerfs.UnavailableException;
 import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.OldReleases;
 import io.keplerfs.inner.PathChange;
@@ -39,17 +34,12 @@ public final class NodeCalls {
         try {
             return Optional.of(repeats.untilKnown(
                     PutOptions.defaults(), options -> node.get().changePath(key, change, options)));
-        } catch (PreconditionFailedException
-                | ForbiddenException
-                | InvalidRequestException
-                | NotFoundException
-                | CorruptFileException refused) {
-            return Optional.empty();
-        } catch (UnavailableException failure) {
-            if (!OldReleases.lacksRoute(failure)) {
+        } catch (KeplerException failure) {
+            if (!PathChange.isDeclined(failure)) {
                 throw failure;
+            } else if (OldReleases.lacksRoute(failure)) {
+                asksFromNanos = repeats.environment().nanoTime() + ASK_AGAIN_AFTER.toNanos();
             }
-            asksFromNanos = repeats.environment().nanoTime() + ASK_AGAIN_AFTER.toNanos();
             return Optional.empty();
         }
     }

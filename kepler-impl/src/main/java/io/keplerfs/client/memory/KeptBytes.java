@@ -17,12 +17,21 @@ public final class KeptBytes implements AutoCloseable {
     private static final ChannelMemory MEMORY =
             new ChannelMemory(Runtime.getRuntime().maxMemory() / 2, null);
 
-    private final LocalBlocks blocks = new LocalBlocks(MEMORY, PartBuffer.MEMORY_BYTES);
+    private final LocalBlocks blocks;
     private long sizeBytes;
+
+    KeptBytes(long mostMemoryBytes) {
+        blocks = new LocalBlocks(MEMORY, mostMemoryBytes);
+    }
+
+    /** The heap that all kept bytes take. */
+    static long heapBytes() {
+        return MEMORY.usedBytes();
+    }
 
     /** Empty if there is no room. */
     public static Optional<KeptBytes> of(byte[] content) {
-        KeptBytes kept = new KeptBytes();
+        KeptBytes kept = new KeptBytes(PartBuffer.MEMORY_BYTES);
         return kept.tryAdd(ByteBuffer.wrap(content)) ? Optional.of(kept) : Optional.empty();
     }
 

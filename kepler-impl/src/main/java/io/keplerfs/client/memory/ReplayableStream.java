@@ -2,6 +2,7 @@ package io.keplerfs.client.memory;
 
 import io.keplerfs.base.wire.BlockStream;
 import io.keplerfs.nio.memory.RangeStream;
+import java.io.ByteArrayInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,19 +18,32 @@ public final class ReplayableStream extends BlockStream {
     /** Bounds what each append pays for the rare case of an older node. */
     private static final long MOST_KEPT_BYTES = 64 << 20;
 
+    /** A stream keeps this much in the heap, and the rest in a temporary file. */
+    private static final int MEMORY_BYTES = 256 << 10;
+
+    /** Without a temporary file, the copies must not take the heap that the application needs. */
+    private static final long MOST_HEAP_BYTES = Runtime.getRuntime().maxMemory() / 4;
+
     private final InputStream source;
+    private final long mostKeptBytes;
+
+    /** What an array had left at the start, or -1 for another source. The mark of an array belongs to the caller. */
+    private final int arrayBytes;
 
     /** Whether the source can go back at no cost. Others that support a mark would buffer all their bytes. */
     private final boolean rewinds;
 
-    private final KeptBytes kept = new KeptBytes();
+    private final KeptBytes kept = new KeptBytes(MEMORY_BYTES);
     private boolean isWhole = true;
     private boolean hasEnded;
 
-    public ReplayableStream(InputStream source) {
+    /** @param mayMeetOldNode if not, only the start of the stream is kept */
+    public ReplayableStream(InputStream source, boolean mayMeetOldNode) throws IOException {
+        this.mostKeptBytes = mayMeetOldNode ? MOST_KEPT_BYTES : MEMORY_BYTES;
+        this.arrayBytes = source.getClass() == ByteArrayInputStream.class ? source.available() : -1;
         this.source = source;
-        this.rewinds = source instanceof RangeStream;
-        if (rewinds) {
+        this.rewinds = source instanceof RangeStream || arrayBytes >= 0;
+        if (source instanceof RangeStream) {
             source.mark(Integer.MAX_VALUE);
         }
     }
@@ -39,7 +53,9 @@ public final class ReplayableStream extends BlockStream {
         int count = source.read(target, offset, length);
         hasEnded = count < 0;
         if (count > 0 && isWhole && !rewinds) {
-            isWhole = kept.sizeBytes() < MOST_KEPT_BYTES && kept.tryAdd(ByteBuffer.wrap(target, offset, count));
+            isWhole = kept.sizeBytes() + count <= mostKeptBytes
+                    && KeptBytes.heapBytes() < MOST_HEAP_BYTES
+                    && kept.tryAdd(ByteBuffer.wrap(target, offset, count));
             if (!isWhole) {
                 kept.close();
             }
@@ -51,6 +67,7 @@ public final class ReplayableStream extends BlockStream {
     public Optional<InputStream> replay() throws IOException {
         if (rewinds) {
             source.reset();
+            source.skipNBytes(arrayBytes < 0 ? 0 : source.available() - arrayBytes);
             return Optional.of(source);
         }
         InputStream rest = new FilterInputStream(hasEnded ? nullInputStream() : source) {

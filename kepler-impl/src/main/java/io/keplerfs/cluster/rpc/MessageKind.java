@@ -86,6 +86,8 @@ public enum MessageKind {
     STILL_WAITING(71),
     /** Hold back the appends and plain puts of this file for a moment, because another change keeps losing to them. */
     GIVE_WAY(120),
+    /** A request of a file system has ended without a write. Decline its copies. */
+    ID_SPENT(121),
     /** The new record of a bucket, for the cache of another node. */
     BUCKET_CHANGED(37),
     /** Here are the fingerprints of my encryption keys, return yours. */

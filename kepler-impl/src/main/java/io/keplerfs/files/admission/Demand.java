@@ -17,8 +17,16 @@ import org.jspecify.annotations.Nullable;
  * @param name for the metrics of calls. Empty if the call is not measured
  * @param timeout for the wait and the work together
  * @param retried the id of a write that may have been sent before
+ * @param isOffer whether a failed condition only means that the caller makes other calls, which the metrics count in its place
  */
-public record Demand(Kind kind, String name, String bucket, String key, Duration timeout, Optional<VersionId> retried) {
+public record Demand(
+        Kind kind,
+        String name,
+        String bucket,
+        String key,
+        Duration timeout,
+        Optional<VersionId> retried,
+        boolean isOffer) {
     public static final Demand OTHER = of(Kind.OTHER, PutOptions.DEFAULT_TIMEOUT);
     public static final Demand RECORD = of(Kind.RECORD, PutOptions.DEFAULT_TIMEOUT);
     public static final Demand LISTING = of(Kind.LISTING, PutOptions.DEFAULT_TIMEOUT);
@@ -46,12 +54,12 @@ public record Demand(Kind kind, String name, String bucket, String key, Duration
     }
 
     public static Demand of(Kind kind, Duration timeout) {
-        return new Demand(kind, "", "", "", timeout, Optional.empty());
+        return new Demand(kind, "", "", "", timeout, Optional.empty(), false);
     }
 
     public static Demand of(Kind kind, PutOptions options) {
         return new Demand(
-                kind, "", "", "", options.timeout(), options.isRetry() ? options.version() : Optional.empty());
+                kind, "", "", "", options.timeout(), options.isRetry() ? options.version() : Optional.empty(), false);
     }
 
     public static Demand put(String bucket, String key, int sizeBytes, PutOptions options) {
@@ -66,7 +74,8 @@ public record Demand(Kind kind, String name, String bucket, String key, Duration
                 bucket,
                 key,
                 options.timeout(),
-                options.isRetry() ? options.version() : Optional.empty());
+                options.isRetry() ? options.version() : Optional.empty(),
+                false);
     }
 
     /** Whether one deadline holds for the whole call. The work of the others grows with what is stored, so each step has the timeout. */
@@ -78,7 +87,11 @@ public record Demand(Kind kind, String name, String bucket, String key, Duration
     }
 
     public Demand named(String call, String inBucket, String ofKey) {
-        return new Demand(kind, call, inBucket, ofKey, timeout, retried);
+        return new Demand(kind, call, inBucket, ofKey, timeout, retried, isOffer);
+    }
+
+    public Demand asOffer() {
+        return new Demand(kind, name, bucket, key, timeout, retried, true);
     }
 
     /** Is equal for calls that wait for each other further inside the node. Null if the call waits for no other. */

@@ -56,7 +56,7 @@ public record WriteCondition(
                 options.fencingToken(),
                 options.onlyIfPresent(),
                 options.ifTag(),
-                OldReleases.ifNotTag(options));
+                options.ifNotTag());
     }
 
     public static WriteCondition of(DeleteOptions options) {
@@ -65,7 +65,7 @@ public record WriteCondition(
                 false,
                 options.fencingToken(),
                 options.onlyIfPresent(),
-                OldReleases.ifTag(options),
+                options.ifTag(),
                 Optional.empty());
     }
 

@@ -2,6 +2,7 @@ package io.keplerfs.files.context;
 
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Alarm;
 import io.keplerfs.base.async.CompletionFailures;
@@ -112,7 +113,11 @@ public final class ApplicationCalls {
             return Futures.start(call);
         }
         try {
-            return Futures.start(call).whenComplete(end);
+            return Futures.start(call).whenComplete((result, failure) -> {
+                if (!(demand.isOffer() && CompletionFailures.unwrap(failure) instanceof PreconditionFailedException)) {
+                    end.accept(result, failure);
+                }
+            });
         } catch (RuntimeException bug) {
             end.accept(null, bug);
             throw bug;

@@ -48,7 +48,7 @@ final class AppendOptions {
             return same.withIfTag(WriteCondition.stateTag(base.manifest()));
         }
         PutOptions tagged = asked.ifTag().map(same::withIfTag).orElse(same);
-        Optional<String> ifNotTag = OldReleases.ifNotTag(asked);
+        Optional<String> ifNotTag = asked.ifNotTag();
         return OldReleases.wantsNoMove(ifNotTag)
                 ? tagged.withIfUnclaimed()
                 : ifNotTag.map(tagged::withIfNotTag).orElse(tagged);

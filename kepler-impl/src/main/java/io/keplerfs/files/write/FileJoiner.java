@@ -145,7 +145,7 @@ public final class FileJoiner {
             String key, StoredRange source, PutOptions options) {
         String sourceKey = source.register().key();
         boolean isReplacingMove = !sourceKey.equals(key)
-                && OldReleases.unclaimedVersion(Optional.empty(), OldReleases.ifNotTag(options))
+                && OldReleases.unclaimedVersion(Optional.empty(), options.ifNotTag())
                         .isPresent();
         boolean isReleased = MoveNote.in(source.manifest().notes().pairs())
                 .filter(note -> options.version().map(VersionId::toString).equals(Optional.of(note.id()))

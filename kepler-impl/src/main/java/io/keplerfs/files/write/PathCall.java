@@ -83,8 +83,8 @@ final class PathCall {
                 || (change instanceof PathChange.Move move
                         && (!isOrdinary(move.targetKey()) || move.targetKey().equals(key)))) {
             return decline("a key is that of a directory, of the file system itself, or both source and target");
-        } else if (change instanceof PathChange.Move && id.notBeforeMillis().isEmpty()) {
-            // A client makes such an id before its first answer. Others would take the claim for stuck, and release it.
+        } else if (id.notBeforeMillis().isEmpty()) {
+            // Nobody could tell whether the request is late, or whether its claim is stuck.
             return decline("the id of the request has no time");
         } else if (change instanceof PathChange.Move move && move.replaces()) {
             RegisterKey target = steps.register(move.targetKey());
@@ -236,6 +236,9 @@ final class PathCall {
 
     /** Completes with false if another write was first. */
     private CompletableFuture<Boolean> attempt(RegisterValue current, FileInfo file, VersionId replaced) {
+        if (asked.version().isPresent() && !replaced.equals(id) && paths.spent().forbids(id, current)) {
+            return decline("another copy of the request may have been answered");
+        }
         Terms terms = Terms.of(asked, BallotWindow.ANY, call, call.left());
         Notes notes = file.notes();
         if (change instanceof PathChange.Move move) {
@@ -250,8 +253,11 @@ final class PathCall {
         } else if (change instanceof PathChange.SetAttributes set) {
             Map<String, String> pairs = new HashMap<>(notes.pairs());
             pairs.putAll(set.notes());
+            boolean leavesNoTrace = asked.version().isPresent() && pairs.equals(notes.pairs());
             return race(file, changeNotes(current, new Notes(notes.tag(), pairs, notes.hold()), terms))
-                    .thenApply(Optional::isPresent);
+                    .thenCompose(won -> won.isPresent() && leavesNoTrace
+                            ? paths.spent().spend(id).thenApply(told -> true)
+                            : completedFuture(won.isPresent()));
         }
         WriteCondition unclaimed =
                 WriteCondition.of(DeleteOptions.ifMatch(file.etag()).withIfClaimed(false));

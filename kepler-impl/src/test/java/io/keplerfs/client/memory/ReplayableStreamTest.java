@@ -23,7 +23,7 @@ class ReplayableStreamTest {
         byte[] content = new byte[200_000];
         new Random(1).nextBytes(content);
         InputStream source = new BufferedInputStream(new ByteArrayInputStream(content));
-        try (ReplayableStream stream = new ReplayableStream(source)) {
+        try (ReplayableStream stream = new ReplayableStream(source, true)) {
             stream.skipNBytes(sent);
             assertThat(stream.replay().orElseThrow().readAllBytes()).isEqualTo(content);
         }
@@ -33,8 +33,8 @@ class ReplayableStreamTest {
     @Test
     @Tag("long")
     void aLongStreamBeginsAgainOnlyIfItCanRewind() throws IOException {
-        try (ReplayableStream draft = new ReplayableStream(longRange());
-                ReplayableStream other = new ReplayableStream(new BufferedInputStream(longRange()))) {
+        try (ReplayableStream draft = new ReplayableStream(longRange(), true);
+                ReplayableStream other = new ReplayableStream(new BufferedInputStream(longRange()), true)) {
             ByteStreams.exhaust(draft);
             assertThat(ByteStreams.exhaust(draft.replay().orElseThrow())).isEqualTo(TOO_LONG_TO_KEEP);
             assertThat(ByteStreams.exhaust(other)).isEqualTo(TOO_LONG_TO_KEEP);
@@ -44,5 +44,28 @@ class ReplayableStreamTest {
 
     private static InputStream longRange() {
         return new RangeStream(0, TOO_LONG_TO_KEEP, (target, position) -> target.remaining());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aCopyTakesLittleHeapAndIsMadeOnlyForAnOldNode(boolean mayMeetOldNode) throws IOException {
+        long before = KeptBytes.heapBytes();
+        try (ReplayableStream stream = new ReplayableStream(ByteStreams.limit(longRange(), 2 << 20), mayMeetOldNode)) {
+            ByteStreams.exhaust(stream);
+            assertThat(KeptBytes.heapBytes() - before).isLessThan(1 << 20);
+            assertThat(stream.replay().isPresent()).isEqualTo(mayMeetOldNode);
+        }
+    }
+
+    @Test
+    void anArrayBeginsAgainWithoutACopyAndKeepsItsMark() throws IOException {
+        InputStream array = new ByteArrayInputStream(new byte[1_000_007]);
+        array.skipNBytes(7);
+        try (ReplayableStream stream = new ReplayableStream(array, false)) {
+            ByteStreams.exhaust(stream);
+            assertThat(ByteStreams.exhaust(stream.replay().orElseThrow())).isEqualTo(1_000_000);
+        }
+        array.reset();
+        assertThat(array.available()).isEqualTo(1_000_007);
     }
 }

@@ -97,8 +97,8 @@ public final class GatewayFixture implements AutoCloseable {
     }
 
     int listen(WebServer server, int wantedPort, HealthCheck check) throws IOException {
-        GatewayOptions options =
-                new GatewayOptions("1.2.3", System::currentTimeMillis, Optional.of(keys), backups, access());
+        GatewayOptions options = new GatewayOptions(
+                "1.2.3", System::currentTimeMillis, () -> true, Optional.of(keys), backups, access());
         return new HttpGateway(server, options, served, check, monitor, () -> measures).listen(wantedPort);
     }
 

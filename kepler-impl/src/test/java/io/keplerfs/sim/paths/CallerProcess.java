@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The process of one caller, from its start until it dies. It delays each call to the cluster by a random time, which decides the races.
- * With faults, it also loses requests and responses, stalls for longer than a lease, and is killed.
+ * With faults, it also loses requests and responses, repeats changes of notes, stalls for longer than a lease, and is killed.
  *
  * <p>Its timers run in its pauses, on its own thread. A second thread could wait for a monitor, which virtual time does not see.
  */
@@ -172,6 +172,9 @@ final class CallerProcess extends VirtualEnvironment implements Intercepted {
         long sentNanos = nanoTime();
         try {
             Object result = send(method, arguments, call);
+            if (method.equals("Versions.replaceNotes") && strikes("repeated request", rates.lostResponse)) {
+                result = send(method, arguments, call);
+            }
             if (!losesResponse) {
                 return result;
             }

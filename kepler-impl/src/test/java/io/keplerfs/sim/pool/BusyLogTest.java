@@ -40,7 +40,8 @@ class BusyLogTest {
     }
 
     private Connection connect(int node, int distanceMillis) {
-        return new Connection(world, cluster.nodes.get(node), () -> cluster.nodes, Duration.ofMillis(distanceMillis));
+        return new Connection(
+                world, cluster.nodes.get(node), () -> cluster.nodes, () -> true, Duration.ofMillis(distanceMillis));
     }
 
     private void createBucket(BucketSettings.Versioning versioning) {

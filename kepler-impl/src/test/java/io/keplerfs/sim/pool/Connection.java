@@ -15,7 +15,6 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
 import io.keplerfs.base.async.CompletionFailures;
-import io.keplerfs.inner.OldReleases;
 import io.keplerfs.nio.Intercepted.Killed;
 import io.keplerfs.nio.VirtualEnvironment;
 import io.keplerfs.sim.SimProcess;
@@ -34,6 +33,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -70,6 +70,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
     private final World world;
     private final SimProcess life;
     private final Supplier<List<WholeNode>> peers;
+    private final BooleanSupplier isCalm;
     private final Duration distance;
     private Trouble trouble = Trouble.NONE;
     private int requestsBeforeTrouble;
@@ -83,14 +84,17 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
 
     /**
      * @param peers the nodes that may take its requests at present
+     * @param isCalm whether all nodes reach each other
      * @param distance the least time that a request needs to reach the node
      */
-    Connection(World world, WholeNode node, Supplier<List<WholeNode>> peers, Duration distance) {
+    Connection(
+            World world, WholeNode node, Supplier<List<WholeNode>> peers, BooleanSupplier isCalm, Duration distance) {
         super(world.random.nextLong(), new AtomicLong());
         this.world = world;
         this.node = node;
         this.life = node.life();
         this.peers = peers;
+        this.isCalm = isCalm;
         this.distance = distance;
         cluster = world.threads.carried(node.cluster(), this);
     }
@@ -220,7 +224,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         }
     }
 
-    /** Only a write that has succeeded or has no condition is repeated. Otherwise its second arrival could rightly succeed alone. */
+    /** A write whose condition has failed is not repeated, unless a node has declined it. Its second arrival could rightly succeed alone. */
     private CompletableFuture<?> sendTwice(Bucket bucket, Method method, Object[] arguments) {
         VersionId id = identify(arguments).orElse(null);
         CompletableFuture<?> first = world.call(node, any -> invoke(bucket, method, arguments));
@@ -232,15 +236,21 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         boolean isPlain = !method.getName().equals("changePathAsync")
                 && Stream.of(arguments).anyMatch(any -> any instanceof PutOptions options && isPlain(options));
         boolean isAtOnce = isPlain && world.oneIn(3);
-        if (!isAtOnce && failureOf(first) != null) {
+        boolean isDeclined =
+                method.getName().equals("changePathAsync") && failureOf(first) instanceof PreconditionFailedException;
+        if (!isAtOnce && !isDeclined && failureOf(first) != null) {
             return first;
         }
         world.count("repeated request");
         LongSupplier calls = callsSince;
-        if (!isAtOnce && world.oneIn(2)) {
+        if (isDeclined || (!isAtOnce && world.oneIn(2))) {
             story += " (" + method.getName() + " is repeated late)";
+            // The guarantees let the copy of a declined request pass within a second at a node that was out of reach.
+            Duration earliest =
+                    Duration.ofMillis(isDeclined && !isCalm.getAsBoolean() ? LATEST_REPETITION.toMillis() : 0);
             world.loop.after(
-                    world.upTo(LATEST_REPETITION.toMillis()), () -> repeat(bucket.name(), method, arguments, calls));
+                    earliest.plus(world.upTo(LATEST_REPETITION.toMillis())),
+                    () -> repeat(bucket.name(), method, arguments, calls));
             return first;
         }
         story += " (" + method.getName() + (isAtOnce ? " is sent twice at once)" : " is repeated)");
@@ -305,7 +315,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
 
     private static boolean isPlain(PutOptions options) {
         return options.ifMatch().isEmpty()
-                && OldReleases.ifNotTag(options).isEmpty()
+                && options.ifNotTag().isEmpty()
                 && options.fencingToken().isEmpty()
                 && !options.onlyIfAbsent()
                 && !options.onlyIfPresent();

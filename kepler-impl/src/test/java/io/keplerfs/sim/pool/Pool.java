@@ -347,7 +347,7 @@ public final class Pool {
     }
 
     private Connection connect(UUID home, WholeNode node, Duration distance) {
-        return new Connection(world, node, () -> plan.nodesOf(home), distance);
+        return new Connection(world, node, () -> plan.nodesOf(home), this::isHealthy, distance);
     }
 
     private CompletableFuture<?> startCaller(SimThreads.Work<?> work) {

@@ -7,6 +7,7 @@ import io.keplerfs.access.Caller;
 import io.keplerfs.access.SignedLink;
 import io.keplerfs.access.UploadLink;
 import io.keplerfs.admin.AccessKey;
+import io.keplerfs.admin.Right;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.wire.Codec;
 import io.keplerfs.gateway.web.HttpConnection;
@@ -18,6 +19,7 @@ import io.keplerfs.gateway.web.message.Reply;
 import io.keplerfs.gateway.web.message.RequestText;
 import io.keplerfs.gateway.web.message.RequestValidator;
 import io.keplerfs.json.FileJson;
+import io.keplerfs.json.GatewayFeatures;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpRequest;
@@ -220,6 +222,11 @@ public final class Exchange extends WebExchange {
     @Override
     protected void addHeaders(HttpHeaders response) {
         response.set("X-Kepler-Time", Long.toString(gateway.clusterMillis()));
+        boolean mayChangePaths = !caller.rights().patterns(Right.READ).isEmpty()
+                && !caller.rights().patterns(Right.WRITE).isEmpty();
+        response.set(
+                GatewayFeatures.HEADER,
+                new GatewayFeatures(gateway.options.allNodesAppend().getAsBoolean(), mayChangePaths).asHeader());
         response.set("X-Content-Type-Options", "nosniff");
         gateway.browsers.addHeaders(this, response);
     }

@@ -24,8 +24,10 @@ record PathRoutes(Admission admission) {
         PathChange.Move move = PathChangeJson.move(body);
         admission.require(exchange, Right.READ, target.bucket(), move.targetKey());
         admission.require(exchange, Right.WRITE, target.bucket(), move.targetKey());
-        exchange.items = List.of(new Exchange.Item(
-                move.targetKey(), Optional.of(target.bucket() + "/" + target.key()), Optional.empty()));
+        exchange.items = List.of(
+                new Exchange.Item(
+                        move.targetKey(), Optional.of(target.bucket() + "/" + target.key()), Optional.empty()),
+                new Exchange.Item(target.key(), Optional.empty(), Optional.empty()));
         exchange.answer(exchange.join(call(exchange, target, move)), PathChangeJson.ANSWER);
     }
 

@@ -11,8 +11,12 @@ import ch.qos.logback.core.read.ListAppender;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.keplerfs.Credentials;
+import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.Right;
 import io.keplerfs.gateway.http.RealGateways;
+import io.keplerfs.nio.KeplerFileSystems;
+import java.nio.file.FileSystem;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -176,5 +180,28 @@ class AuditLogTest {
         assertThat(lines())
                 .map(line -> line.get("key").getAsString() + " " + line.get("from") + " " + line.get("status"))
                 .containsExactly("a [\"old/a\"] 404", "b [\"old/c\"] 404");
+    }
+
+    @Test
+    void aMoveHasALineForEachKeyAndAReaderThatDeletesNothingHasNone() throws Exception {
+        try (RealGateways cluster = new RealGateways(
+                        1,
+                        options -> options.clusterSecret(RealGateways.SECRET)
+                                .httpAccess(access -> access.withAuditWrites(true)));
+                KeplerCluster writer = KeplerCluster.connect(cluster.url(0), ROOT);
+                KeplerCluster reader = KeplerCluster.connect(
+                        cluster.url(0), cluster.key(Right.READ, "*").credentials());
+                FileSystem written = KeplerFileSystems.of(writer.bucket("box"));
+                FileSystem read = KeplerFileSystems.of(reader.bucket("box"))) {
+            assertThat(written.getPath("file")).exists();
+            Files.move(written.getPath("file"), written.getPath("moved"));
+            assertThat(read.getPath("moved")).exists();
+            assertThat(Files.deleteIfExists(read.getPath("file"))).isFalse();
+        }
+
+        assertThat(lines())
+                .map(line -> line.get("key").getAsString() + " " + line.get("status"))
+                .contains("moved 200", "file 200")
+                .doesNotContain("file 403");
     }
 }

@@ -26,6 +26,7 @@ import io.keplerfs.gateway.http.RealGateways;
 import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.PathChange;
 import io.keplerfs.json.NotesJson;
+import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.URI;
@@ -90,8 +91,11 @@ class NoteRightsTest {
             for (Right only : List.of(Right.READ, Right.WRITE)) {
                 InnerBucket bucket =
                         InnerBucket.of(clientWith(only).bucket("held")).orElseThrow();
-                assertForbidden(() -> bucket.changePath("path", change, PUT));
+                // A client sends a retry even if no gateway has offered the call.
+                assertForbidden(() -> bucket.changePath(
+                        "path", change, PUT.retryOf(VersionId.notBefore(System.currentTimeMillis(), 1))));
             }
+            assertThat(user.bucket("held").find("path")).isPresent();
             InnerBucket.of(user.bucket("held")).orElseThrow().changePath("path", change, PUT);
         }
 

@@ -1,0 +1,100 @@
+package io.keplerfs.files.write;
+
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.values.NodeId;
+import io.keplerfs.values.VersionId;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * Remembers the requests of file systems that have ended without a write, so that a late copy of one does not change the next file of that
+ * name. The file has no trace of them, and a copy can reach any node, so all nodes learn the id before the caller gets its answer.
+ * Thread-safe.
+ *
+ * <pre>
+ * ID_SPENT   uuid id      answer: empty
+ * </pre>
+ */
+public final class SpentIds {
+    /** More than a cluster declines while an id is new. They take about a megabyte. */
+    private static final int MOST_IDS = 8_192;
+
+    private final NodeContext node;
+    private final Supplier<Set<NodeId>> otherNodes;
+    private final long startedNanos;
+
+    // Guarded by this.
+    private final Set<VersionId> ids = new LinkedHashSet<>();
+
+    /** The changes that this node has made, with the hash of what each has asked for. Guarded by this. */
+    private final Map<VersionId, Integer> done = new LinkedHashMap<>();
+
+    public SpentIds(NodeContext node, Supplier<Set<NodeId>> otherNodes) {
+        this.node = node;
+        this.otherNodes = otherNodes;
+        this.startedNanos = node.loop().nanoTime();
+    }
+
+    /** Starts to answer other nodes. Called once. */
+    public void serve() {
+        node.rpc().serve(MessageKind.ID_SPENT, (from, head, body, responder) -> {
+            remember(head.version());
+            responder.respond(new WireWriter().toMessage());
+        });
+    }
+
+    /** Never fails. It waits for a silent node until the id is no longer new. An older release refuses both the message and the copy. */
+    CompletableFuture<?> spend(VersionId id) {
+        remember(id);
+        WireWriter message = MessageKind.ID_SPENT.request().version(id);
+        return node.loop()
+                .awaitAtMost(
+                        Registers.NEW,
+                        CompletableFuture.allOf(otherNodes.get().stream()
+                                .filter(node.rpc()::reachable)
+                                .map(other -> node.rpc().ask(other, message, Registers.NEW, answer -> true))
+                                .toArray(CompletableFuture<?>[]::new)));
+    }
+
+    /**
+     * Whether a request must leave alone the value that it has read. This node may have missed the message about an id that is no longer
+     * new, or is older than the node. Such a request changes only a value that is older than itself.
+     */
+    synchronized boolean forbids(VersionId id, RegisterValue current) {
+        long madeMillis = id.notBeforeMillis().orElse(0);
+        long ageMillis = node.loop().time().millis() - madeMillis;
+        long upMillis = Duration.ofNanos(node.loop().nanoTime() - startedNanos).toMillis();
+        boolean mayBeMissed = ageMillis > Math.min(Registers.NEW.toMillis(), upMillis);
+        return ids.contains(id) || (mayBeMissed && current.millis() > madeMillis);
+    }
+
+    private synchronized void remember(VersionId id) {
+        ids.add(id);
+        trim(ids);
+    }
+
+    /** The owners of a busy file forget a change before its retry arrives. This node then still knows the outcome. */
+    synchronized void noteDone(VersionId id, int requestHash) {
+        done.put(id, requestHash);
+        trim(done.keySet());
+    }
+
+    synchronized boolean isDone(VersionId id, int requestHash) {
+        return Integer.valueOf(requestHash).equals(done.get(id));
+    }
+
+    private static void trim(Set<VersionId> oldestFirst) {
+        if (oldestFirst.size() > MOST_IDS) {
+            oldestFirst.remove(oldestFirst.iterator().next());
+        }
+    }
+}

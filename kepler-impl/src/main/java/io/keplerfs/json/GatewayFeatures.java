@@ -1,0 +1,26 @@
+package io.keplerfs.json;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What each response of a gateway tells a client about newer routes. So the client need not find out with a write, whose outcome would be
+ * unknown if a proxy lost the refusal.
+ *
+ * @param appends whether all nodes of the cluster have the route of appends
+ * @param paths whether this node runs the changes of file systems, and the caller's key may both read and write
+ */
+public record GatewayFeatures(boolean appends, boolean paths) {
+    public static final String HEADER = "X-Kepler-Features";
+    public static final GatewayFeatures NONE = new GatewayFeatures(false, false);
+
+    /** Ignores the words of newer releases. */
+    public static GatewayFeatures parse(@Nullable String header) {
+        List<String> words = header == null ? List.of() : List.of(header.split(" ", -1));
+        return new GatewayFeatures(words.contains("appends"), words.contains("paths"));
+    }
+
+    public String asHeader() {
+        return ((appends ? "appends " : "") + (paths ? "paths" : "")).strip();
+    }
+}
