@@ -73,6 +73,10 @@ public final class BucketRecordCopies {
     private long beganNanos;
     private long dueNanos;
     private long lookedNanos;
+
+    /** Whether this node may have missed a change since it last asked the owners. Their answer then proves nothing. */
+    private boolean hasMissedChange;
+
     private Optional<ChangeCursor> cursor = Optional.empty();
 
     /** The membership in which a scan has reached the end. Empty while this node may have missed changes since. */
@@ -120,7 +124,10 @@ public final class BucketRecordCopies {
         }
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
         keeping.put(seen.id(), ended);
-        Loop.Timer limit = loop.schedule(LONGEST_WAIT, () -> ended.complete(false));
+        Loop.Timer limit = loop.schedule(LONGEST_WAIT, () -> {
+ catchUp();
+ ended.complete(false);
+});
         Predicate<RegisterRow> isOlder =
                 row -> RegisterValue.decode(row.value()).time() < seen.time();
         loop.when(copyIf(BucketRecord.registerOf(bucket), now, isOlder), (done, failure) -> {
@@ -136,6 +143,7 @@ public final class BucketRecordCopies {
     }
 
     private void catchUp() {
+        hasMissedChange = true;
         dueNanos = loop.nanoTime();
         completeIn = Optional.empty();
     }
@@ -189,12 +197,13 @@ public final class BucketRecordCopies {
      * restored heal only through a new membership or a forced view.
      */
     private CompletableFuture<Duration> scan(Ownership now) {
+        hasMissedChange = false;
         return loop.onLoop(registers.changes(
                         BucketRecord.BUCKETS, 1, cursor, false, Optional.empty(), () -> FormatLevel.ONE, TIMEOUT))
                 .thenCompose(batch -> loop.onLoop(copyAll(batch, now)).thenApply(copied -> {
                     batch.changed().keySet().forEach(batch::pass);
                     cursor = Optional.of(batch.cursor());
-                    if (batch.hasMore()) {
+                    if (batch.hasMore() || hasMissedChange) {
                         return Duration.ZERO;
                     }
                     dueNanos = loop.nanoTime() + PAUSE.toNanos();

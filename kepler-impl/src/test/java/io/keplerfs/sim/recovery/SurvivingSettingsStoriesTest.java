@@ -2,6 +2,7 @@ package io.keplerfs.sim.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.concurrent.atomic.AtomicBoolean;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
@@ -217,6 +218,35 @@ class SurvivingSettingsStoriesTest {
         story.world.until(() -> story.obstacle().isEmpty());
         story.loseAllBut(joiner);
         assertThat(story.buckets(joiner)).isEqualTo(expected);
+    }
+
+    @Test
+    void aScanDoesNotVouchForARecordThatWasMissedWhileItRan() {
+        Story story = new Story(4);
+        WholeNode member = story.nonOwners().get(0);
+        var network = story.world.world.network();
+        story.world.until(() -> story.obstacle().isEmpty());
+        network.courier((from, to, kind) -> to.equals(member.id()) ? Courier.LOST : 0);
+        story.world.await(story.owner().cluster().createBucketAsync("untold"));
+
+        // The next scan finds that bucket, and reads its record slowly.
+        AtomicBoolean scans = new AtomicBoolean();
+        network.courier((from, to, kind) -> {
+            scans.compareAndSet(false, from.equals(member.id()) && kind == MessageKind.STAMPED);
+            return scans.get() && from.equals(member.id()) && kind == MessageKind.QUERY ? 1200 : 0;
+        });
+        assertThat(story.world.loop.runUntil(scans::get, Duration.ofMinutes(1))).isTrue();
+        story.world.pass(Duration.ofMillis(300));
+        network.courier((from, to, kind) -> from.equals(member.id()) && kind == MessageKind.QUERY ? Courier.LOST : 0);
+        var unused = story.owner().cluster().createBucketAsync("changed");
+        story.world.pass(Duration.ofMillis(1500));
+
+        assertThat(Story.hasChangedBucket(member)).isFalse();
+        assertThat(story.obstacle()).contains("copies the settings of the buckets");
+
+        network.courier((from, to, kind) -> 0);
+        story.world.until(() -> story.obstacle().isEmpty());
+        assertThat(Story.hasChangedBucket(member)).isTrue();
     }
 
     /** A member removes its rows of a partition when it begins to gain that partition. */
