@@ -2,6 +2,7 @@ package io.keplerfs.inner;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.keplerfs.text.MoveNote;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
@@ -62,7 +63,7 @@ public final class CurrentNotes {
         } catch (UnavailableException failure) {
             throw unchecked(seen, failure);
         }
-        if (current.isPresent() && hasMissed(current.get(), seen, notes)) {
+        if (isLeftBehind(current, seen, notes)) {
             throw replaced(seen);
         }
         return changed;
@@ -87,7 +88,7 @@ public final class CurrentNotes {
                 ? changed
                 : changed.thenCompose(done -> bucket.findAsync(seen.key())
                         .exceptionallyCompose(failure -> failedFuture(unchecked(seen, failure)))
-                        .thenCompose(current -> current.isPresent() && hasMissed(current.get(), seen, notes)
+                        .thenCompose(current -> isLeftBehind(current, seen, notes)
                                 ? failedFuture(replaced(seen))
                                 : changed));
     }
@@ -95,6 +96,12 @@ public final class CurrentNotes {
     /** A change of the notes about the stored content can only mean the version that was seen. */
     private static Optional<InnerBucket> innerFor(Bucket bucket, FileInfo seen, Notes notes) {
         return InnerBucket.of(bucket).filter(any -> withKeyOf(seen, notes).equals(notes));
+    }
+
+    /** Whether only an older version has the change. The node lets the move of a claimed version end before it changes the notes. */
+    private static boolean isLeftBehind(Optional<FileInfo> current, FileInfo seen, Notes notes) {
+        return current.map(file -> hasMissed(file, seen, notes))
+                .orElseGet(() -> MoveNote.claims(seen.etag(), seen.notes().pairs()));
     }
 
     /** Whether a later version still has the old value of each pair that has changed. No version inherits a tag or a hold. */

@@ -182,8 +182,8 @@ final class EmbeddedBucket extends OwnHandle
     }
 
     @Override
-    public void lostRace(String key, VersionId seen) {
-        services.rightOfWay.refused(name, key, seen);
+    public void lostRace(String key, VersionId seen, Notes notes) {
+        services.rightOfWay.refused(name, key, seen, notes);
     }
 
     @Override

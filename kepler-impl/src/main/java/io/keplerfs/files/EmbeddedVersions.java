@@ -2,6 +2,7 @@ package io.keplerfs.files;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.keplerfs.files.commit.FileRules;
 import io.keplerfs.Consistency;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
@@ -130,7 +131,7 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
     @Override
     public CompletableFuture<FileInfo> replaceNotesAsync(FileInfo seen, Notes notes, boolean overrideHold) {
         CompletableFuture<FileInfo> changed = replaceNotes(seen, notes, overrideHold, false);
-        services.rightOfWay.watch(bucket, seen.key(), seen.version(), changed);
+        services.rightOfWay.watchNotes(bucket, seen, notes, changed);
         return changed;
     }
 
@@ -138,7 +139,7 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
         FileChange.NotesEdit edit = present -> ifUnchanged(
                 present, CurrentNotes.withKeyOf(present, seen.notes()), CurrentNotes.withKeyOf(present, notes));
         return change(
-                seen.key(),
+                seen,
                 notes,
                 new FileChange.NewNotes(Optional.empty(), edit, overridesHold, false),
                 changed -> changed);
@@ -153,7 +154,7 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
             FileInfo seen, Notes notes, boolean overrideHold, boolean rewraps) {
         FileChange.NotesEdit edit = present -> ifUnchanged(present, seen.notes(), notes);
         return change(
-                seen.key(),
+                seen,
                 notes,
                 new FileChange.NewNotes(Optional.of(seen.version()), edit, overrideHold, rewraps),
                 changed -> seen.withNotes(notes));
@@ -168,12 +169,16 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
     }
 
     private CompletableFuture<FileInfo> change(
-            String key, Notes notes, FileChange.NewNotes change, UnaryOperator<FileInfo> answer) {
+            FileInfo seen, Notes notes, FileChange.NewNotes change, UnaryOperator<FileInfo> answer) {
+        String key = seen.key();
         return calls.write(Demand.of(Demand.Kind.WRITE, TIMEOUT).named("", bucket, key), (write, call) -> {
             NameRules.checkFile(bucket, key);
             NameRules.checkNotes(notes);
             return requireWithDate(call.left())
                     .thenApply(record -> record.registerOf(bucket, key))
+                    .thenCompose(register -> !change.rewraps() && FileRules.awaitsMove(seen, notes)
+                            ? services.paths.awaitMove(register, seen.version(), call).thenApply(ended -> register)
+                            : completedFuture(register))
                     .thenCompose(register -> services.quotas.commitNotes(
                             register,
                             change.version(),

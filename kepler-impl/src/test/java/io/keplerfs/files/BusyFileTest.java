@@ -4,6 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.reflect.Reflection;
+import java.lang.reflect.InvocationHandler;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.inner.PathChange;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.DeleteOptions;
@@ -88,6 +95,69 @@ class BusyFileTest {
         cluster.await(appender);
         cluster.await(append(KEY, "."));
         assertThat(content(KEY)).matches("\\.+");
+    }
+
+    /** Has only the public calls, as an application's wrapper does. */
+    private static Bucket wrapped(Bucket bucket) {
+        return Reflection.newProxy(Bucket.class, (proxy, method, arguments) -> method.getName().equals("annotateAsync")
+                ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                : method.invoke(bucket, arguments));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"OFF, false", "OFF, true", "ON, false", "ON, true"})
+    void aNoteBesideAMoveReachesTheTargetOrFindsNoFile(BucketSettings.Versioning versioning, boolean isWrapped) {
+        setVersioning(versioning);
+        cluster.network.courier((from, to, kind) -> 2);
+        Bucket bucket = isWrapped ? wrapped(bucket(2)) : bucket(2);
+        for (int millis = 0; millis < 30; millis += 2) {
+            cluster.put(1, KEY, new byte[1]);
+            String target = "log." + millis;
+            CompletableFuture<VersionId> move = InnerBucket.of(bucket(1)).orElseThrow()
+                    .changePathAsync(KEY, new PathChange.Move(target, false), PutOptions.defaults());
+            cluster.pass(Duration.ofMillis(millis));
+
+            boolean isNoted = cluster.await(bucket.annotateAsync(KEY, Optional.empty(), BusyFileTest::counted)
+                    .thenApply(noted -> true)
+                    .exceptionallyCompose(Futures.fallback(NotFoundException.class, false)));
+            cluster.await(move);
+
+            FileInfo moved = cluster.await(bucket(3).findAsync(target)).orElseThrow();
+            assertThat(moved.notes().pairs().containsKey("count")).as(target).isEqualTo(isNoted);
+        }
+    }
+
+    @Test
+    void aNotePassesAClaimThatNoNodeCanEnd() {
+        claim("the key as a wrapper shows it");
+
+        CompletableFuture<FileInfo> noted = bucket(1).annotateAsync(KEY, Optional.empty(), BusyFileTest::counted);
+        cluster.pass(Duration.ofSeconds(1));
+        assertThat(noted).isNotDone();
+
+        cluster.await(noted);
+        assertThat(head().notes().pairs()).containsEntry("count", "I");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false", "true"})
+    void oneRefusedChangeOfNotesHoldsAppendsBackOnlyForAMover(boolean isMover) {
+        FileInfo seen = cluster.await(append(KEY, "."));
+        cluster.pass(Duration.ofSeconds(2));
+        for (int line = 0; line < 4; line++) {
+            cluster.await(append(KEY, "."));
+        }
+        MoveClaim claim = new MoveClaim(
+                true, KEY, seen.version(), "log.1", VersionId.NONE, VersionId.notBefore(cluster.millis(), 1));
+        Notes notes = isMover ? claim.addTo(seen.notes()) : counted(seen.notes());
+        assertThat(cluster.failureOf(bucket(2).versions().replaceNotesAsync(seen, notes, false)))
+                .isInstanceOf(PreconditionFailedException.class);
+        cluster.pass(Duration.ofMillis(100));
+
+        CompletableFuture<FileInfo> append = append(KEY, ".");
+        cluster.pass(Duration.ofSeconds(1));
+
+        assertThat(append.isDone()).isEqualTo(!isMover);
     }
 
     private MoveClaim claim(String sourceKey) {

@@ -2,6 +2,7 @@ package io.keplerfs.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.Piece;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PreconditionFailedException;
@@ -165,16 +166,39 @@ class PathChangesTest {
         assertThat(find(source)).isEqualTo(before);
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"", "tenant/"})
-    void anAppendCompletesTheMoveOfADeadMoverFirst(String prefix) {
-        cluster.put(1, prefix + "a", OLD);
-        claim(prefix, "a", "b");
+    @Test
+    void anAppendCompletesTheMoveOfADeadMoverFirst() {
+        cluster.put(1, "a", OLD);
+        claim("", "a", "b");
 
-        cluster.await(append(prefix + "a"));
+        cluster.await(append("a"));
 
-        assertThat(cluster.get(3, prefix + "a")).isEqualTo(NEW);
-        assertThat(cluster.get(3, prefix + "b")).isEqualTo(OLD);
+        assertThat(cluster.get(3, "a")).isEqualTo(NEW);
+        assertThat(cluster.get(3, "b")).isEqualTo(OLD);
+    }
+
+    @Test
+    void anAppendDoesNotGuessWhereAWrapperStoresTheTarget() {
+        cluster.put(1, "hot/a", OLD);
+        claim("hot/", "a", "b");
+
+        assertThat(cluster.await(append("hot/a")).sizeBytes()).isEqualTo(OLD.length + NEW.length);
+        assertThat(keys()).containsExactly("hot/a");
+    }
+
+    @Test
+    void anAppendEndsTheMoveOfAWrapperOnceItFindsTheCopy() {
+        FileInfo source = cluster.put(1, "tenant/a", OLD);
+        PutOptions copy = PutOptions.ifAbsent().withVersion(claim("tenant/", "a", "b"));
+        CompletableFuture<FileInfo> append = append("tenant/a");
+        cluster.pass(Duration.ofSeconds(1));
+        assertThat(append).isNotDone();
+
+        cluster.await(cluster.node(1).bucket().joinAsync("tenant/b", List.of(Piece.of(source)), copy));
+        cluster.await(append);
+
+        assertThat(cluster.get(3, "tenant/a")).isEqualTo(NEW);
+        assertThat(cluster.get(3, "tenant/b")).isEqualTo(OLD);
     }
 
     @ParameterizedTest

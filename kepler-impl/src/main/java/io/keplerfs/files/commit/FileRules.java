@@ -89,6 +89,15 @@ public final class FileRules {
                 : !(change instanceof FileChange.Delivery);
     }
 
+    /**
+     * Whether a move must end before a change of notes, because its copy would lack them. A change of the claim itself is a step of a
+     * move. The node can ask this before the commit, which fails if a claim has changed the notes that the caller has seen.
+     */
+    public static boolean awaitsMove(FileInfo seen, Notes next) {
+        Map<String, String> old = seen.notes().pairs();
+        return MoveNote.claims(seen.etag(), old) && MoveNote.in(old).equals(MoveNote.in(next.pairs()));
+    }
+
     public static Verdict decide(State state, FileChange change) {
         try {
             if (change instanceof FileChange.Write write) {

@@ -2,6 +2,7 @@ package io.keplerfs.files.commit;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.keplerfs.Notes;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.PreconditionFailedException;
@@ -120,10 +121,22 @@ public final class RightOfWay {
 
     /** Takes note of how a change of this version ends. Its caller tries again if it loses. */
     public <T> CompletableFuture<T> watch(String bucket, String key, VersionId seen, CompletableFuture<T> change) {
+        return watch(new Name(bucket, key), seen, true, change);
+    }
+
+    /** Takes note of how a change of notes ends. Only a mover is sure to try again. */
+    public void watchNotes(String bucket, FileInfo seen, Notes notes, CompletableFuture<FileInfo> change) {
+        var unused = watch(new Name(bucket, seen.key()), seen.version(), isOfMover(seen.version(), notes), change);
+    }
+
+    private static boolean isOfMover(VersionId seen, Notes notes) {
+        return MoveClaim.in(notes).map(MoveClaim::source).equals(Optional.of(seen));
+    }
+
+    private <T> CompletableFuture<T> watch(Name file, VersionId seen, boolean comesBack, CompletableFuture<T> change) {
         return change.whenComplete((result, failure) -> {
-            Name file = new Name(bucket, key);
             if (CompletionFailures.unwrap(failure) instanceof PreconditionFailedException) {
-                look(file, seen, true);
+                look(file, seen, comesBack);
             } else if (result instanceof FileInfo changed
                     && changed.versioned()
                     && changed.version().equals(seen)) {
@@ -132,7 +145,7 @@ public final class RightOfWay {
                 look(
                         file,
                         seen,
-                        MoveClaim.in(changed.notes()).map(MoveClaim::source).equals(Optional.of(seen)));
+                        isOfMover(seen, changed.notes()));
             } else if (losses.containsKey(file) || pauses.containsKey(file)) {
                 loop.execute(() -> won(file));
             }
@@ -140,8 +153,8 @@ public final class RightOfWay {
     }
 
     /** Takes note that a change of this version was refused before its commit. */
-    public void refused(String bucket, String key, VersionId seen) {
-        look(new Name(bucket, key), seen, true);
+    public void refused(String bucket, String key, VersionId seen, Notes notes) {
+        look(new Name(bucket, key), seen, isOfMover(seen, notes));
     }
 
     /** Looks in the background whether another version has replaced the one that a caller wanted to change. */

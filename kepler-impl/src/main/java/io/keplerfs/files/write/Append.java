@@ -75,10 +75,7 @@ final class Append {
     /** A file with more parts is encrypted anew, because a mirror or a restore can send only {@link PartUpload#MAX_PARTS}. */
     private static final int MOST_PARTS = PartUpload.MAX_PARTS - 2 * KeyedJoin.MOST_NEW_PARTS;
 
-    /** A living mover needs a few round trips. */
-    private static final Duration SLOWEST_MOVE = Duration.ofSeconds(4);
 
-    private static final Duration BETWEEN_LOOKS = Duration.ofMillis(50);
 
     private final FileAppender appender;
     private final FilePut put;
@@ -250,8 +247,7 @@ final class Append {
     private CompletableFuture<FileInfo> race(RegisterValue current, PutOptions asked, Optional<Deadline> races) {
         FileRules.Verdict verdict = decide(current);
         if (verdict instanceof FileRules.MoveFirst first) {
-            Deadline patience = Deadline.after(
-                    node.loop(), Times.min(SLOWEST_MOVE, call.left().dividedBy(2)));
+            Deadline patience = PathChanges.patience(node, call);
             return after(first, patience).thenCompose(now -> untilWon(now, asked, races));
         }
         return checked(current, verdict)
@@ -289,7 +285,7 @@ final class Append {
                 passedMove = Optional.of(first.move());
                 return completedFuture(now);
             }
-            return node.loop().elapsed(BETWEEN_LOOKS).thenCompose(later -> after(first, patience));
+            return node.loop().elapsed(PathChanges.BETWEEN_LOOKS).thenCompose(later -> after(first, patience));
         }));
     }
 

@@ -2,6 +2,12 @@ package io.keplerfs.files.write;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import java.time.Duration;
+import io.keplerfs.base.async.Times;
+import io.keplerfs.base.async.Deadline;
+import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.text.MoveNote;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
@@ -25,7 +31,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Admits the changes that file systems leave to this node, and ends the moves that appends meet. {@link PathCall} runs one change. Thread-safe. */
+/** Admits the changes that file systems leave to this node, and ends the moves that other changes meet. {@link PathCall} runs one change. Thread-safe. */
 public record PathChanges(
         NodeContext node,
         FileCommitter files,
@@ -35,6 +41,10 @@ public record PathChanges(
         RightOfWay rightOfWay,
         SpentIds spent)
         implements FileAppender.Moves {
+    /** A living mover needs a few round trips. */
+    private static final Duration SLOWEST_MOVE = Duration.ofSeconds(4);
+
+    static final Duration BETWEEN_LOOKS = Duration.ofMillis(50);
 
     public static Demand demandOf(String bucket, String key, PathChange change, PutOptions options) {
         Demand demand = change instanceof PathChange.Move move
@@ -75,7 +85,34 @@ public record PathChanges(
         return !(outcome instanceof IndeterminateException || outcome instanceof UnavailableException);
     }
 
-    /** A claim names its keys as its file system sees them. This node can follow a wrapper that adds a prefix, and no other. */
+    /** How long a change waits for a move that this node cannot end. */
+    static Deadline patience(NodeContext node, CallContext call) {
+        return Deadline.after(node.loop(), Times.min(SLOWEST_MOVE, call.left().dividedBy(2)));
+    }
+
+    /** Ends the move of a version. Completes with false if the claim stays, because it must not block its file for good. */
+    public CompletableFuture<Boolean> awaitMove(RegisterKey register, VersionId source, CallContext call) {
+        return awaitMove(register, source, patience(node, call), call);
+    }
+
+    private CompletableFuture<Boolean> awaitMove(RegisterKey register, VersionId source, Deadline patience, CallContext call) {
+        return files.versions().newest(register, call.left()).thenCompose(value -> {
+            Optional<FileInfo> claimed = StoredVersion.current(value)
+                    .map(version -> version.info(register))
+                    .filter(file -> file.version().equals(source) && MoveNote.claims(file.etag(), file.notes().pairs()));
+            if (claimed.isEmpty() || patience.isOver() || call.isOver()) {
+                return completedFuture(claimed.isEmpty());
+            }
+            return settle(register, claimed.get(), call)
+                    .thenApply(settled -> true)
+                    .exceptionallyCompose(Futures.fallback(InvalidRequestException.class, false))
+                    .exceptionallyCompose(Futures.fallback(ForbiddenException.class, false))
+                    .thenComposeAsync(tried -> node.loop().elapsed(BETWEEN_LOOKS), node.loop()::execute)
+                    .thenCompose(later -> awaitMove(register, source, patience, call));
+        });
+    }
+
+    /** A claim names its keys as its file system sees them. A wrapper of the bucket may have changed them. */
     @Override
     public CompletableFuture<?> settle(RegisterKey register, FileInfo file, CallContext call) {
         Optional<String> named = MoveClaim.in(file.notes())
@@ -88,11 +125,20 @@ public record PathChanges(
                 file.key().substring(0, file.key().length() - named.get().length());
         return stepsIn(file.bucket(), prefix, call.beside(Demand.of(Demand.Kind.JOIN, call.left())))
                 .thenCompose(steps -> steps.find(named.get())
-                        .thenCompose(Futures.ifPresent(now -> MoveClaim.on(now).isPresent()
-                                ? new MoveProtocol(steps)
-                                        .settle(now, claim -> false)
-                                        .thenAccept(left -> {})
-                                : new MoveProtocol(steps).deleteSourceOf(now).thenAccept(deleted -> {}))));
+                        .thenCompose(Futures.ifPresent(now -> settle(steps, now).thenAccept(ended -> {}))));
+    }
+
+    /** A wrapper may give the target another prefix than the source. So this node only looks for the copy there, and never makes it. */
+    private static CompletableFuture<?> settle(NodeMoveSteps steps, FileInfo file) {
+        MoveProtocol moves = new MoveProtocol(steps);
+        Optional<MoveClaim> claim = MoveClaim.on(file);
+        if (claim.isEmpty()) {
+            return moves.deleteSourceOf(file);
+        } else if (steps.prefix().isEmpty()) {
+            return moves.settle(file, any -> false);
+        }
+        return steps.find(claim.get().targetKey())
+                .thenCompose(target -> target.map(moves::deleteSourceOf).orElseGet(() -> completedFuture(false)));
     }
 
     private CompletableFuture<NodeMoveSteps> stepsIn(String bucket, String prefix, CallContext call) {

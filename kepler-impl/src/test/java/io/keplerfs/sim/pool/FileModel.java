@@ -305,7 +305,10 @@ final class FileModel {
         if (transfer == null || (call.createsTarget && !target.mayBeAbsent())) {
             return null;
         }
-        File copy = new File(transfer.taken.records, transfer.taken.isVague, call.number, UNKNOWN, target.token);
+        // An unfinished move may take its notes later than its content.
+        boolean keepsMark = call.kind == Kind.MOVE && call.way == Way.PATH && call.outcome == Outcome.DONE;
+        int mark = keepsMark ? transfer.taken.mark : UNKNOWN;
+        File copy = new File(transfer.taken.records, transfer.taken.isVague, call.number, mark, target.token);
         return state.with(1 - call.file, copy).with(call, call.keepsSource ? null : new Transfer(transfer.taken, true));
     }
 
@@ -328,7 +331,7 @@ final class FileModel {
         if (call.way == Way.PATH) {
             return call.kind.edits() || call.kind == Kind.DELETE || call.kind == Kind.MOVE;
         }
-        return call.kind.appends();
+        return call.kind.appends() || call.kind == Kind.NOTES;
     }
 
     /**
