@@ -2,7 +2,6 @@ package io.keplerfs.inner;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import io.keplerfs.text.MoveNote;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
@@ -13,6 +12,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
 import io.keplerfs.text.AttributeNotes;
+import io.keplerfs.text.MoveNote;
 import io.keplerfs.text.S3Notes;
 import java.util.HashMap;
 import java.util.List;
@@ -88,9 +88,8 @@ public final class CurrentNotes {
                 ? changed
                 : changed.thenCompose(done -> bucket.findAsync(seen.key())
                         .exceptionallyCompose(failure -> failedFuture(unchecked(seen, failure)))
-                        .thenCompose(current -> isLeftBehind(current, seen, notes)
-                                ? failedFuture(replaced(seen))
-                                : changed));
+                        .thenCompose(current ->
+                                isLeftBehind(current, seen, notes) ? failedFuture(replaced(seen)) : changed));
     }
 
     /** A change of the notes about the stored content can only mean the version that was seen. */

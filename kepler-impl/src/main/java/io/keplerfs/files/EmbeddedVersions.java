@@ -2,7 +2,6 @@ package io.keplerfs.files;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.keplerfs.files.commit.FileRules;
 import io.keplerfs.Consistency;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
@@ -23,6 +22,7 @@ import io.keplerfs.base.expiry.TimedVersions;
 import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.commit.FileChange;
+import io.keplerfs.files.commit.FileRules;
 import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.files.format.BucketRecord;
@@ -139,10 +139,7 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
         FileChange.NotesEdit edit = present -> ifUnchanged(
                 present, CurrentNotes.withKeyOf(present, seen.notes()), CurrentNotes.withKeyOf(present, notes));
         return change(
-                seen,
-                notes,
-                new FileChange.NewNotes(Optional.empty(), edit, overridesHold, false),
-                changed -> changed);
+                seen, notes, new FileChange.NewNotes(Optional.empty(), edit, overridesHold, false), changed -> changed);
     }
 
     /** Stores the same data key under another wrapping key. */
@@ -177,7 +174,9 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
             return requireWithDate(call.left())
                     .thenApply(record -> record.registerOf(bucket, key))
                     .thenCompose(register -> !change.rewraps() && FileRules.awaitsMove(seen, notes)
-                            ? services.paths.awaitMove(register, seen.version(), call).thenApply(ended -> register)
+                            ? services.paths
+                                    .awaitMove(register, seen.version(), call)
+                                    .thenApply(ended -> register)
                             : completedFuture(register))
                     .thenCompose(register -> services.quotas.commitNotes(
                             register,

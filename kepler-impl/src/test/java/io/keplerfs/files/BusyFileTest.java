@@ -5,27 +5,27 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.reflect.Reflection;
-import java.lang.reflect.InvocationHandler;
-import io.keplerfs.PreconditionFailedException;
-import io.keplerfs.NotFoundException;
-import io.keplerfs.base.async.Futures;
-import io.keplerfs.inner.PathChange;
-import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.GetOptions;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.Piece;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.base.async.AsyncAppends;
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.MoveClaim;
+import io.keplerfs.inner.PathChange;
 import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
+import java.lang.reflect.InvocationHandler;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -99,9 +99,11 @@ class BusyFileTest {
 
     /** Has only the public calls, as an application's wrapper does. */
     private static Bucket wrapped(Bucket bucket) {
-        return Reflection.newProxy(Bucket.class, (proxy, method, arguments) -> method.getName().equals("annotateAsync")
-                ? InvocationHandler.invokeDefault(proxy, method, arguments)
-                : method.invoke(bucket, arguments));
+        return Reflection.newProxy(
+                Bucket.class,
+                (proxy, method, arguments) -> method.getName().equals("annotateAsync")
+                        ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                        : method.invoke(bucket, arguments));
     }
 
     @ParameterizedTest
@@ -113,7 +115,8 @@ class BusyFileTest {
         for (int millis = 0; millis < 30; millis += 2) {
             cluster.put(1, KEY, new byte[1]);
             String target = "log." + millis;
-            CompletableFuture<VersionId> move = InnerBucket.of(bucket(1)).orElseThrow()
+            CompletableFuture<VersionId> move = InnerBucket.of(bucket(1))
+                    .orElseThrow()
                     .changePathAsync(KEY, new PathChange.Move(target, false), PutOptions.defaults());
             cluster.pass(Duration.ofMillis(millis));
 

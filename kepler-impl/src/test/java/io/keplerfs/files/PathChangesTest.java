@@ -2,9 +2,9 @@ package io.keplerfs.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.keplerfs.Piece;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ListOptions;
+import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.AsyncAppends;

@@ -125,9 +125,9 @@ public final class BucketRecordCopies {
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
         keeping.put(seen.id(), ended);
         Loop.Timer limit = loop.schedule(LONGEST_WAIT, () -> {
- catchUp();
- ended.complete(false);
-});
+            catchUp();
+            ended.complete(false);
+        });
         Predicate<RegisterRow> isOlder =
                 row -> RegisterValue.decode(row.value()).time() < seen.time();
         loop.when(copyIf(BucketRecord.registerOf(bucket), now, isOlder), (done, failure) -> {

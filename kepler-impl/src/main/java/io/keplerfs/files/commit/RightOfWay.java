@@ -2,9 +2,9 @@ package io.keplerfs.files.commit;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.keplerfs.Notes;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
+import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.CompletionFailures;
@@ -142,10 +142,7 @@ public final class RightOfWay {
                     && changed.version().equals(seen)) {
                 // A change of notes succeeds even if its version is no longer the current one. Only a mover always
                 // notices that.
-                look(
-                        file,
-                        seen,
-                        isOfMover(seen, changed.notes()));
+                look(file, seen, isOfMover(seen, changed.notes()));
             } else if (losses.containsKey(file) || pauses.containsKey(file)) {
                 loop.execute(() -> won(file));
             }

@@ -20,7 +20,6 @@ import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Futures;
-import io.keplerfs.base.async.Times;
 import io.keplerfs.base.encryption.DataKey;
 import io.keplerfs.base.encryption.Keystream;
 import io.keplerfs.base.wire.BucketNames;
@@ -74,8 +73,6 @@ import org.jspecify.annotations.Nullable;
 final class Append {
     /** A file with more parts is encrypted anew, because a mirror or a restore can send only {@link PartUpload#MAX_PARTS}. */
     private static final int MOST_PARTS = PartUpload.MAX_PARTS - 2 * KeyedJoin.MOST_NEW_PARTS;
-
-
 
     private final FileAppender appender;
     private final FilePut put;

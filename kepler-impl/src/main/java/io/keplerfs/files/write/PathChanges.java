@@ -2,31 +2,31 @@ package io.keplerfs.files.write;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import java.time.Duration;
-import io.keplerfs.base.async.Times;
-import io.keplerfs.base.async.Deadline;
-import io.keplerfs.files.format.StoredVersion;
-import io.keplerfs.text.MoveNote;
-import io.keplerfs.ForbiddenException;
 import io.keplerfs.FileInfo;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.async.Times;
 import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.commit.FileEdits;
 import io.keplerfs.files.commit.RightOfWay;
 import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.format.NameRules;
+import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.Lister;
 import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.inner.MoveProtocol;
 import io.keplerfs.inner.PathChange;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.text.MoveNote;
 import io.keplerfs.values.VersionId;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -95,11 +95,13 @@ public record PathChanges(
         return awaitMove(register, source, patience(node, call), call);
     }
 
-    private CompletableFuture<Boolean> awaitMove(RegisterKey register, VersionId source, Deadline patience, CallContext call) {
+    private CompletableFuture<Boolean> awaitMove(
+            RegisterKey register, VersionId source, Deadline patience, CallContext call) {
         return files.versions().newest(register, call.left()).thenCompose(value -> {
             Optional<FileInfo> claimed = StoredVersion.current(value)
                     .map(version -> version.info(register))
-                    .filter(file -> file.version().equals(source) && MoveNote.claims(file.etag(), file.notes().pairs()));
+                    .filter(file -> file.version().equals(source)
+                            && MoveNote.claims(file.etag(), file.notes().pairs()));
             if (claimed.isEmpty() || patience.isOver() || call.isOver()) {
                 return completedFuture(claimed.isEmpty());
             }

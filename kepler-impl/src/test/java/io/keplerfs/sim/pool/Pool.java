@@ -213,7 +213,7 @@ public final class Pool {
             }
             List<String> names = buckets.getOrDefault(home, List.of(BUCKET));
             String bucket = world.oneIn(4) ? BUCKET : world.anyOf(names);
-            pairs.add(new FilePair(pairs.size(), bucket, home, world.oneIn(3)));
+            pairs.add(new FilePair(pairs.size(), bucket, home, world.oneIn(3) && plan.allowsWrappedPaths()));
             return pairs.get(pairs.size() - 1);
         });
     }

@@ -141,6 +141,12 @@ class PoolOverHttpTest {
             return !purpose.equals("restless") && (!purpose.equals("wrapped watcher") || seed % 3 == 0);
         }
 
+        /** Such a mover would stand still while a node waits for it in real time. */
+        @Override
+        public boolean allowsWrappedPaths() {
+            return false;
+        }
+
         @Override
         public int meetingsPerCrowd() {
             return MEETINGS / 2;

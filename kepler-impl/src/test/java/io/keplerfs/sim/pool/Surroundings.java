@@ -15,6 +15,11 @@ public interface Surroundings {
     /** A choice that depends on the seed and the purpose alone. */
     boolean choice(String purpose);
 
+    /** Whether a file system may lie on a wrapper that changes the keys. Nodes wait for its moves, and cannot complete them. */
+    default boolean allowsWrappedPaths() {
+        return true;
+    }
+
     /** If the plan has appends, one of so many meetings is a crowd of appenders on one log. */
     int meetingsPerCrowd();
 
