@@ -3,6 +3,7 @@ package io.keplerfs;
 import io.keplerfs.inner.BlockingSteps;
 import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.inner.MoveProtocol;
+import io.keplerfs.inner.Turn;
 import io.keplerfs.text.AttributeNotes;
 import io.keplerfs.text.ClientDigests;
 import io.keplerfs.text.S3Notes;
@@ -70,6 +71,7 @@ final class JoinedAppend {
     }
 
     private FileInfo untilWon() throws IOException {
+        Turn turn = new Turn(bucket);
         for (int race = 1; race <= MOST_RACES; race++) {
             Optional<FileInfo> base = bucket.find(key);
             Optional<KeplerException> refusal = refusal(base);
@@ -80,13 +82,14 @@ final class JoinedAppend {
                 continue;
             }
             try {
-                return attempt(base);
+                return turn.won(attempt(base));
             } catch (PreconditionFailedException | NotFoundException | UnavailableException failure) {
                 // The read of a version that was replaced fails in the last two ways. A stream cannot be read again.
                 if ((first.length > SMALL_BYTES && large == null)
                         || bucket.find(key).equals(base)) {
                     throw failure;
                 }
+                base.ifPresent(turn::lost);
                 pause(race);
             }
         }

@@ -20,6 +20,9 @@ final class AppendingFile extends OpenFile {
     /** The size to which the file was truncated after its deletion. It takes the place of the size of the stored version. */
     private Optional<Long> unlinkedBytes = Optional.empty();
 
+    /** The size that the caller has last been told, or -1. */
+    private long toldBytes = -1;
+
     AppendingFile(OpenRequest request, Optional<FileInfo> found, PutOptions description) {
         super(
                 request,
@@ -36,6 +39,11 @@ final class AppendingFile extends OpenFile {
 
     @Override
     synchronized long size() throws IOException {
+        toldBytes = knownSize();
+        return toldBytes;
+    }
+
+    private long knownSize() throws IOException {
         requireOpen();
         return unlinkedBytes.or(() -> seen().map(FileInfo::sizeBytes)).orElse(0L) + draft().sizeBytes();
     }
@@ -72,7 +80,11 @@ final class AppendingFile extends OpenFile {
     /** The draft cannot express a shorter file, so that is stored at once. */
     @Override
     void cut(long newSize) throws IOException {
-        if (newSize < size() || newSize < currentSize() + draft().sizeBytes()) {
+        if (newSize == toldBytes && newSize == knownSize()) {
+            // On a disk, truncate(size()) cuts nothing, whatever others have appended before.
+            return;
+        }
+        if (newSize < knownSize() || newSize < currentSize() + draft().sizeBytes()) {
             discardOnFailure(() -> {
                 boolean stores = state().hasChanges();
                 store();
@@ -82,7 +94,9 @@ final class AppendingFile extends OpenFile {
                     if (draft().sizeBytes() > 0) {
                         draft().truncate(0);
                     }
-                } else if (newSize < size()) {
+                } else if (newSize == 0) {
+                    goOnFrom(nextVersion(state()).empty());
+                } else if (newSize < knownSize()) {
                     try (Draft shorter = Draft.of(bucket(), repeats(), seen().orElseThrow())) {
                         shorter.truncate(newSize);
                         goOnFrom(nextVersion(state()).storeIfSeen(FileTree.findFileToChange(path()), shorter));

@@ -21,8 +21,10 @@ import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.inner.PathChange;
 import io.keplerfs.lock.file.Takeover;
 import io.keplerfs.nio.protocol.AtomicMoves;
+import io.keplerfs.nio.protocol.FileLocks;
 import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.nio.protocol.Repeats;
+import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Interrupts;
 import io.keplerfs.work.Retry;
@@ -47,7 +49,7 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
                 FileTree.require(from), to, options.contains(REPLACE_EXISTING), options.contains(COPY_ATTRIBUTES));
         to.getFileSystem().repeats().untilWon(to, () -> {
             Optional<Entry> old = FileTree.findToChange(to);
-            return old.filter(copy.source::isSameAs).isPresent() ? Optional.of(Moved.NO_FILE) : copy.tryOver(old);
+            return isSameFile(copy.source, old) ? Optional.of(Moved.NO_FILE) : copy.tryOver(old);
         });
     }
 
@@ -139,7 +141,7 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
             // That answer may be older than the source, and no condition of a write would check it here.
             old = FileTree.findToChange(to);
         }
-        if (old.filter(source::isSameAs).isPresent()) {
+        if (isSameFile(source, old)) {
             return Optional.of(Moved.NO_FILE);
         }
         FileCopy move = new FileCopy(source, to, replace, true);
@@ -153,7 +155,7 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
                     from.toString(),
                     target.toString(),
                     "only a file moves in one step. Move the files of a directory one by one");
-        } else if (!isSameBucket(from, target)) {
+        } else if (!isSameBucket(source, target)) {
             throw new AtomicMoveNotSupportedException(
                     from.toString(),
                     target.toString(),
@@ -166,7 +168,7 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
 
     /** As on a disk, a plain move is atomic wherever it can be. Otherwise the loser of a race would leave a copy. */
     private Optional<Moved> tryPlainly(Optional<Entry> old) throws IOException {
-        if (source.isRegularFile() && old.filter(Entry::isDirectory).isEmpty() && isSameBucket(source.path(), target)) {
+        if (source.isRegularFile() && old.filter(Entry::isDirectory).isEmpty() && isSameBucket(source, target)) {
             try {
                 return tryWithinBucket(old);
             } catch (ForbiddenException | InvalidRequestException noClaim) {
@@ -223,14 +225,49 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
         }
     }
 
-    /** Names repeat in other clusters. Only the id of a version tells that two file systems show one bucket. */
-    private static boolean isSameBucket(BucketPath from, BucketPath to) throws KeplerException {
-        return from.getFileSystem().equals(to.getFileSystem())
-                || (from.bucket().name().equals(to.bucket().name())
-                        && to.bucket()
-                                .find(from.key())
-                                .map(FileInfo::version)
-                                .equals(from.bucket().find(from.key()).map(FileInfo::version)));
+    /** Two lookups of a busy file find different versions. */
+    private static boolean isSameFile(Entry source, Optional<Entry> target) throws IOException {
+        if (target.isEmpty() || !source.path().key().equals(target.get().path().key())) {
+            return false;
+        }
+        return source.isSameAs(target.get())
+                || (source.isRegularFile() && isSameBucket(source, target.get().path()));
+    }
+
+    /** Names repeat in other clusters. So two file systems show one bucket if both see a version, and two if only one does while it lasts. */
+    private static boolean isSameBucket(Entry file, BucketPath to) throws IOException {
+        BucketPath from = file.path();
+        if (from.getFileSystem().equals(to.getFileSystem()) || isSameHandle(from, to)) {
+            return true;
+        }
+        return from.bucket().name().equals(to.bucket().name())
+                && (shows(to, file) || (!shows(from, file) && seesLockOf(from, to)));
+    }
+
+    @SuppressWarnings("ReferenceEquality") // A wrapper may pass equals on to the bucket whose keys it changes.
+    private static boolean isSameHandle(BucketPath from, BucketPath to) {
+        return from.bucket() == to.bucket();
+    }
+
+    private static boolean shows(BucketPath anyPath, Entry file) throws KeplerException {
+        return anyPath.bucket()
+                .find(file.path().key())
+                .filter(found -> file.hasVersion(found.version()))
+                .isPresent();
+    }
+
+    /** A file that keeps changing proves nothing. The lock of a random name does, and needs neither quota nor a clean-up after a crash. */
+    private static boolean seesLockOf(BucketPath from, BucketPath to) throws IOException {
+        String name =
+                to.key() + "." + to.getFileSystem().repeats().environment().random();
+        FileLocks.Region witness = to.getFileSystem().locks().reserve(name, 0, 1);
+        try {
+            return witness.lock(true, () -> true) && from.bucket().exists(ReservedKeys.lockOf(name));
+        } catch (ForbiddenException unproven) {
+            return false;
+        } finally {
+            witness.release();
+        }
     }
 
     private void requireMovable() throws IOException {

@@ -113,7 +113,7 @@ final class NewFile {
         }
     }
 
-    private static boolean isCalledBy(String type, String method) {
+    static boolean isCalledBy(String type, String method) {
         return StackWalker.getInstance()
                 .walk(frames -> frames.limit(FRAMES_TO_CALLER)
                         .anyMatch(frame -> frame.getClassName().equals(type)

@@ -15,6 +15,7 @@ import io.keplerfs.work.Interrupts.Step;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
+import java.nio.file.Files;
 import java.util.List;
 import java.util.Optional;
 
@@ -27,6 +28,9 @@ final class SeekableFile extends OpenFile {
 
     /** The smallest size to which the channel has truncated the file. */
     private long keptBytes = Long.MAX_VALUE;
+
+    /** Whether the last truncation was to no bytes. */
+    private boolean wasCutToNothing;
 
     private volatile boolean ignoresInterrupt;
 
@@ -158,13 +162,21 @@ final class SeekableFile extends OpenFile {
             // Another writer has made the file longer. The next store treats that like any other race.
             change(newSize, () -> {});
         }
+        wasCutToNothing = newSize == 0;
         keptBytes = Math.min(keptBytes, newSize);
         position = Math.min(position, newSize);
     }
 
     @Override
     FileInfo storeDraft(OpenFileState changes) throws IOException {
-        // The lookup shows attributes that others have set meanwhile. The first store of a plain writer does without.
+        if (changes == OpenFileState.EDITED
+                && wasCutToNothing
+                && draft().sizeBytes() == 0
+                && seen().isPresent()
+                && !request().reads()) {
+            // Nothing that this channel has done depends on the old content.
+            return nextVersion(changes).empty();
+        }
         boolean isPlain = request().isPlain(opened) && seen().equals(opened);
         if (isPlain
                 && opened.isEmpty()
@@ -172,10 +184,26 @@ final class SeekableFile extends OpenFile {
                 && !request().options().contains(CREATE_NEW)) {
             return NewFile.storeShared(path(), draft(), keptBytes, last -> nextVersion(changes, last));
         }
-        Optional<FileInfo> current = isPlain ? opened : FileTree.findFileToChange(path());
+        Optional<FileInfo> current = isPlain ? withPresentAttributes() : FileTree.findFileToChange(path());
         return changes == OpenFileState.REPLACING
                 ? nextVersion(changes).replace(current, draft())
                 : nextVersion(changes).storeIfSeen(current, draft());
+    }
+
+    /**
+     * The file that a plain writer replaces, with the attributes that others have set since the open. {@code Files.write} opens and closes
+     * in one call, so its lookup is still fresh.
+     */
+    private Optional<FileInfo> withPresentAttributes() throws KeplerException {
+        if (opened.isEmpty() || NewFile.isCalledBy(Files.class.getName(), "write")) {
+            return opened;
+        }
+        try {
+            return bucket().find(path().key()).or(() -> opened);
+        } catch (UnavailableException leftToStore) {
+            // The store of a large file waits for the cluster, and must not fail here.
+            return opened;
+        }
     }
 
     @Override

@@ -23,13 +23,16 @@ import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.inner.PathChange;
+import io.keplerfs.sim.whole.SimThreads;
 import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
 import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -161,6 +164,37 @@ class BusyFileTest {
         cluster.pass(Duration.ofSeconds(1));
 
         assertThat(append.isDone()).isEqualTo(!isMover);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"OFF", "ON"})
+    void theAppendOfAnApplicationsBucketGetsItsTurn(BucketSettings.Versioning versioning) {
+        setVersioning(versioning);
+        cluster.await(append(KEY, "start;"));
+        cluster.nodes.forEach(each -> cluster.network.slow(each.id(), each == cluster.node(2) ? 8 : 2));
+        CompletableFuture<FileInfo> appender = appendWithoutRest();
+        AtomicInteger calls = new AtomicInteger();
+        try (SimThreads threads = new SimThreads()) {
+            Bucket real = threads.blocking(cluster.node(2).cluster).bucket(VirtualCluster.BUCKET);
+            Bucket wrapper = Reflection.newProxy(Bucket.class, (self, method, arguments) -> {
+                assertThat(calls.incrementAndGet()).isLessThan(60);
+                for (int delay = 0; delay < 12; delay++) {
+                    real.find("far away");
+                }
+                try {
+                    return method.getName().equals("append")
+                            ? InvocationHandler.invokeDefault(self, method, arguments)
+                            : method.invoke(real, arguments);
+                } catch (InvocationTargetException failure) {
+                    throw failure.getCause();
+                }
+            });
+            cluster.await(threads.start(cluster.node(2).life(), () -> wrapper.append(KEY, "mine".getBytes(UTF_8))));
+        }
+
+        rests = true;
+        cluster.await(appender);
+        assertThat(content(KEY)).matches("start;\\.*mine\\.*");
     }
 
     private MoveClaim claim(String sourceKey) {

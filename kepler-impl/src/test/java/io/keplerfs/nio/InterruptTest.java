@@ -12,11 +12,15 @@ import io.keplerfs.Bucket;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.lock.Lease;
 import io.keplerfs.lock.LeaseOptions;
+import io.keplerfs.work.Interrupts;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.FileLockInterruptionException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.WatchService;
@@ -24,6 +28,7 @@ import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -122,6 +127,57 @@ class InterruptTest {
 
         assertThat(Thread.interrupted()).isTrue();
         assertThat(Lease.acquire(bucket, "lease", options).token()).isGreaterThan(lease.token());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void anInterruptDuringAWriteOfALockLeavesItFree(int write) throws IOException {
+        Bucket bucket = newBucket("remote");
+        Path file = Files.createFile(KeplerFileSystems.of(bucket).getPath("/lock"));
+        AtomicInteger writes = new AtomicInteger();
+        Intercepted interrupting = (name, arguments, call) -> {
+            Object result = call.run();
+            if (name.equals("put") && writes.incrementAndGet() == write) {
+                Thread.currentThread().interrupt();
+                if (Interrupts.mustStop()) {
+                    throw new UnavailableException("the caller has not waited for the answer");
+                }
+            }
+            return result;
+        };
+        FileChannel channel =
+                FileChannel.open(KeplerFileSystems.of(interrupting.wrap(bucket)).getPath("/lock"), WRITE);
+
+        assertThatThrownBy(channel::lock).isInstanceOf(FileLockInterruptionException.class);
+
+        assertThat(Thread.interrupted()).isTrue();
+        try (FileChannel next = FileChannel.open(file, WRITE)) {
+            assertThat(next.tryLock()).isNotNull();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anInterruptedHolderFreesItsLockAndFailsOnlyIfItLosesBytes(boolean forces) throws IOException {
+        Bucket bucket = newBucket("embedded");
+        Path file = Files.createFile(KeplerFileSystems.of(bucket).getPath("/lock"));
+        FileChannel channel = FileChannel.open(KeplerFileSystems.of(bucket).getPath("/lock"), WRITE);
+        FileLock lock = channel.lock();
+        channel.write(UTF_8.encode("pid"));
+        if (forces) {
+            channel.force(true);
+            Thread.currentThread().interrupt();
+            lock.release();
+            channel.close();
+        } else {
+            Thread.currentThread().interrupt();
+            assertThatThrownBy(lock::release).isInstanceOf(ClosedByInterruptException.class);
+        }
+
+        assertThat(Files.readString(file)).isEqualTo(forces ? "pid" : "");
+        try (FileChannel next = FileChannel.open(file, WRITE)) {
+            assertThat(next.tryLock()).isNotNull();
+        }
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.keplerfs.nio.protocol;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.work.Backoff;
+import io.keplerfs.work.Interrupts;
 import java.io.IOException;
 import java.nio.channels.AsynchronousCloseException;
 import java.nio.channels.FileLockInterruptionException;
@@ -82,15 +83,18 @@ public final class FileLocks {
         }
 
         /**
-         * Keeps other processes out too. Returns false if one of them has a lock.
+         * Keeps other processes out too. Returns false if one of them has a lock. After an exception, the caller releases the region.
          *
          * @param waits whether to wait for a living holder. Any call waits for one that seems dead, until that is certain
          * @param isWanted false once the channel is closed
          */
         public boolean lock(boolean waits, BooleanSupplier isWanted) throws IOException {
             for (int attempt = 1; isWanted.getAsBoolean(); attempt++) {
-                holding = file.lease.tryEnter().orElse(null);
-                if (holding != null || (!waits && !file.lease.seemsAbandoned())) {
+                // An abandoned write would still land, and leave a lease that nobody releases.
+                holding = Interrupts.deferred(file.lease::tryEnter).orElse(null);
+                if (Interrupts.mustStop()) {
+                    throw new FileLockInterruptionException();
+                } else if (holding != null || (!waits && !file.lease.seemsAbandoned())) {
                     return holding != null;
                 }
                 try {
@@ -124,7 +128,10 @@ public final class FileLocks {
             }
             HeldLease lease = holding;
             if (lease != null) {
-                file.lease.leave(lease);
+                Interrupts.deferred(() -> {
+                    file.lease.leave(lease);
+                    return true;
+                });
             }
         }
     }

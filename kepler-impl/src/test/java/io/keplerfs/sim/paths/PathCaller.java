@@ -58,6 +58,10 @@ final class PathCaller extends Caller {
     }
 
     private final Path root;
+
+    /** The same directory in a second file system of the process. */
+    private final Path twin;
+
     private @Nullable SeekableByteChannel channel;
     private @Nullable FileLock lock;
 
@@ -68,6 +72,7 @@ final class PathCaller extends Caller {
     PathCaller(String name, Round round, CallerProcess process, SplittableRandom random) {
         super(name, round, process, random);
         root = process.fileSystem(process.bucket).getPath("/" + round.directory);
+        twin = process.fileSystem(process.bucket).getPath("/" + round.directory);
     }
 
     @Override
@@ -287,7 +292,7 @@ final class PathCaller extends Caller {
             close(
                     open,
                     "truncate to " + size + " and ",
-                    (model, call) -> model.closeEdited(open, call, edit),
+                    (model, call) -> size == 0 ? model.closeEmptied(open, call) : model.closeEdited(open, call, edit),
                     target -> target.truncate(size));
         }
     }
@@ -301,12 +306,13 @@ final class PathCaller extends Caller {
     private void move(String file, List<CopyOption> options) {
         String target =
                 anyOf(round.files.stream().filter(other -> !other.equals(file)).toList());
+        Path to = (round.history.calls().size() % 4 == 0 ? twin : root).resolve(target);
         Call move = change(
                 Kind.MOVES,
                 file,
                 "move " + file + " to " + target + " " + options,
                 (model, call) -> model.move(call, target, !options.isEmpty()),
-                () -> Files.move(at(file), at(target), options.toArray(CopyOption[]::new)));
+                () -> Files.move(at(file), to, options.toArray(CopyOption[]::new)));
         move.target = target;
         if (move.is(Outcome.UNKNOWN)
                 && !move.isTroubled

@@ -109,11 +109,16 @@ public final class PartWrite {
     private CompletableFuture<PartInfo> copyRange(CopySource source, ByteRange range) {
         boolean plain = encryption instanceof Encryption.None && source.encryption() instanceof Encryption.None;
         return plain && upload.algorithm().isEmpty()
-                ? join(Piece.of(source.info()).withRange(range.first(), range.length()))
-                : source.read(
-                        range,
-                        upload.algorithm().orElse(ChecksumAlgorithm.DEFAULT),
-                        content -> store(content, content::finish));
+                ? call.onEventLoop(join(Piece.of(source.info()).withRange(range.first(), range.length())))
+                        .exceptionallyCompose(Failures.on(NotFoundException.class, replaced -> rewrite(source, range)))
+                : rewrite(source, range);
+    }
+
+    private CompletableFuture<PartInfo> rewrite(CopySource source, ByteRange range) {
+        return source.read(
+                range,
+                upload.algorithm().orElse(ChecksumAlgorithm.DEFAULT),
+                content -> store(content, content::finish));
     }
 
     /** If the upload is still open, the source is what has gone. */

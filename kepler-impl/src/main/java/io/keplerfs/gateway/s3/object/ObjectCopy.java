@@ -103,11 +103,22 @@ public final class ObjectCopy {
         Optional<Encryption> shared =
                 target.encryption().sharing(encryptionOfSource()).filter(same -> keepsChecksum());
         Encryption encryption = shared.orElse(target.encryption());
-        CompletableFuture<FileInfo> written = call.exchange()
-                .join(0, () -> shared.isPresent() ? join(encryption) : rewrite())
+        CompletableFuture<Written> written = call.exchange()
+                .join(0, () -> shared.isPresent() ? joinOrRewrite(encryption) : rewrite())
                 .exceptionallyCompose(Failures.on(NotFoundException.class, this::explain));
         call.exchange()
-                .answerWhenDone(encryption, call.onEventLoop(written).thenApply(copy -> reply(copy, encryption)));
+                .answerWhenDone(
+                        encryption, call.onEventLoop(written).thenApply(copy -> reply(copy.file, copy.encryption)));
+    }
+
+    private record Written(FileInfo file, Encryption encryption) {}
+
+    /** A version that was replaced cannot be shared, but its snapshot still has the bytes. They must not replace their own successor. */
+    private CompletableFuture<Written> joinOrRewrite(Encryption shared) {
+        return call.onEventLoop(join(shared))
+                .thenApply(copy -> new Written(copy, shared))
+                .exceptionallyCompose(
+                        Failures.on(NotFoundException.class, gone -> isOntoItself() ? failedFuture(gone) : rewrite()));
     }
 
     /** A native file has no ETag that shows or hides an MD5, so it suits every kind of key. */
@@ -157,15 +168,15 @@ public final class ObjectCopy {
                 .exceptionallyCompose(Writes.explainCondition(call));
     }
 
-    private CompletableFuture<FileInfo> rewrite() {
+    private CompletableFuture<Written> rewrite() {
         ChecksumAlgorithm algorithm = askedAlgorithm
                 .or(() -> checksumOfSource.map(Checksum::algorithm))
                 .orElse(ChecksumAlgorithm.DEFAULT);
-        return source.read(
-                source.whole(), algorithm, content -> target.put(call, conditions, content, content::finish));
+        return source.read(source.whole(), algorithm, content -> target.put(call, conditions, content, content::finish))
+                .thenApply(copy -> new Written(copy, target.encryption()));
     }
 
-    private CompletableFuture<FileInfo> explain(NotFoundException gone) {
+    private CompletableFuture<Written> explain(NotFoundException gone) {
         return call.bucket()
                 .findAsync(request.key())
                 .thenCompose(present -> conditions.onlyIfPresent() && present.isEmpty()

@@ -20,6 +20,8 @@ import io.keplerfs.gateway.s3.protocol.ObjectNote;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import java.io.IOException;
 import java.util.Base64;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -42,6 +44,29 @@ class ObjectCopyTest {
 
     private static S3Client.Request copy(String from, String to) {
         return ANN.put(to).header("x-amz-copy-source", from);
+    }
+
+    @Test
+    void aBusyLogIsCopiedAsItWasOpened() throws Exception {
+        Bucket files = S3Cluster.cluster().bucket(bucket);
+        files.put("log", new byte[] {7});
+        AtomicBoolean rests = new AtomicBoolean();
+        FutureTask<Boolean> appender = new FutureTask<>(() -> {
+            while (!rests.get()) {
+                files.append("log", new byte[] {7});
+            }
+            return true;
+        });
+        new Thread(appender).start();
+        try {
+            for (int round = 0; round < 15; round++) {
+                copy(bucket + "/log", target).send().isOk();
+                assertThat(files.get("target")).containsOnly(7);
+            }
+        } finally {
+            rests.set(true);
+            appender.get();
+        }
     }
 
     @Test

@@ -1,0 +1,117 @@
+package io.keplerfs.nio;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.PutOptions;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Moves, empties and rewrites a log that another instance changes between the steps. */
+class OvertakenLogTest {
+    @RegisterExtension
+    static final Instances INSTANCES = new Instances();
+
+    private Path log;
+    private Bucket bucket;
+
+    @BeforeEach
+    void begin() throws IOException {
+        log = INSTANCES.begin(Instances.Setup.EMBEDDED).resolve("log");
+        bucket = INSTANCES.bucket;
+        bucket.put("log", "old".getBytes(UTF_8), PutOptions.defaults().withContentType("text/x-log"));
+    }
+
+    /** A file system whose first lookup of the log lies between two appends. */
+    private Path overtaken() {
+        AtomicInteger lookups = new AtomicInteger();
+        return INSTANCES.next((name, arguments, call) -> {
+            if (name.equals("put") && arguments[0].toString().startsWith("log")) {
+                Files.writeString(log, "after the copy has read it", APPEND);
+            }
+            if (!name.startsWith("find") || !arguments[0].equals("log") || lookups.incrementAndGet() > 1) {
+                return call.run();
+            }
+            Files.writeString(log, "1", APPEND);
+            Object found = call.run();
+            Files.writeString(log, "2", APPEND);
+            return found;
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"log.1", "log"})
+    void aMoveToAnotherFileSystemOfTheBucketKeepsEachLineOnce(String target) throws IOException {
+        Files.move(log, overtaken().resolve(target), REPLACE_EXISTING);
+
+        assertThat(INSTANCES.keys()).containsExactly(target);
+        assertThat(bucket.get(target)).asString(UTF_8).isEqualTo("old12");
+    }
+
+    @Test
+    void aCopyOntoItselfWritesNothing() throws IOException {
+        Files.copy(log, overtaken().resolve("log"));
+
+        assertThat(log).hasContent("old12");
+    }
+
+    @Test
+    void aStreamKeepsThePermissionsThatWereSetWhileItWasOpen() throws IOException {
+        try (OutputStream out = Files.newOutputStream(INSTANCES.next().resolve("log"))) {
+            Files.setPosixFilePermissions(log, PosixFilePermissions.fromString("rw-------"));
+            out.write('x');
+        }
+        assertThat(Files.getPosixFilePermissions(log)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"WRITE", "APPEND"})
+    void aChannelEmptiesALogThatHasGrown(StandardOpenOption option) throws IOException {
+        Path other = INSTANCES.before("put", () -> Files.writeString(log, "2", APPEND));
+        try (FileChannel channel = FileChannel.open(other.resolve("log"), option)) {
+            Files.writeString(log, "1", APPEND);
+            channel.truncate(0);
+        }
+        assertThat(bucket.get("log")).isEmpty();
+        assertThat(bucket.find("log").orElseThrow().contentType()).isEqualTo("text/x-log");
+    }
+
+    @Test
+    void aChannelThatReadsRemovesNoLineThatItCouldNotRead() throws IOException {
+        FileChannel channel = FileChannel.open(INSTANCES.next().resolve("log"), READ, WRITE);
+        Files.writeString(log, "1", APPEND);
+
+        assertThatThrownBy(() -> channel.truncate(0).close()).isInstanceOf(FileSystemException.class);
+        assertThat(log).hasContent("old1");
+    }
+
+    @Test
+    void anAppenderThatCutsAtItsOwnSizeGoesOnAfterARotation() throws IOException {
+        try (FileChannel channel = FileChannel.open(INSTANCES.next().resolve("log"), CREATE, APPEND)) {
+            Files.move(log, log.resolveSibling("log.1"));
+            Files.writeString(log, "longer");
+            channel.truncate(channel.size()).write(UTF_8.encode("!"));
+        }
+        assertThat(log).hasContent("longer!");
+    }
+}
