@@ -120,13 +120,14 @@ final class SetAsideContents implements SetAsideFiles.Contents {
 
     /**
      * Owners keep far more writes in memory than in a row, but tell no times. So they must also remember each ancestor, which they do
-     * not if a client has repeated the write on an older state.
+     * not if a client has repeated the write on an older state. One owner is enough, because a forced view may have left no more.
      */
     private CompletableFuture<Boolean> ownersRecall(RegisterKey key, RegisterValue aside, RegisterValue present) {
         Function<VersionId, CompletableFuture<Boolean>> recall = write -> registers
                 .registers()
                 .recall(key, write, present, Registers.ROUND_TIMEOUT)
-                .thenApply(Registers.Recollection.REMEMBERED::equals);
+                .thenCompose(known -> known != Registers.Recollection.REMEMBERED || present.names(write)
+ ? completedFuture(present.names(write)) : registers.registers().witnesses(key, write, Registers.ROUND_TIMEOUT).thenApply(witnesses -> witnesses != Registers.Witnesses.NONE));
         CompletableFuture<Boolean> all = recall.apply(aside.id());
         for (RegisterValue.PastWrite ancestor : aside.ancestors()) {
             all = all.thenCompose(soFar -> soFar ? recall.apply(ancestor.id()) : completedFuture(false));

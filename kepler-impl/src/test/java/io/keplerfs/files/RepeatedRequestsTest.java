@@ -3,6 +3,8 @@ package io.keplerfs.files;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.ListOptions;
+import io.keplerfs.Durability;
 import io.keplerfs.Bucket;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
@@ -383,6 +385,29 @@ class RepeatedRequestsTest {
         cluster.await(later);
 
         assertThat(content()).isEqualTo("later;");
+    }
+
+    /** The first attempt stands for a delivery that has reached one owner, and that nobody continues. */
+    @Test
+    void aFastPutThatOnlyOneOwnerRemembersIsKept() {
+        NodeId first = cluster.node(1).id();
+        NodeId third = cluster.node(3).id();
+        put("start;");
+        PutOptions options = firstAttempt().withTimeout(Duration.ofSeconds(1));
+        cluster.network.courier((from, to, kind) -> kind == MessageKind.ACCEPT && !to.equals(first) ? Courier.LOST : 0);
+        cluster.failureOf(cluster.putLater(1, KEY, "fast;".getBytes(UTF_8), options));
+        cluster.network.courier((from, to, kind) -> from.equals(first) || to.equals(first) ? Courier.LOST : 0);
+        cluster.await(putThroughSecond("later;", PutOptions.defaults()));
+        cluster.network.courier((from, to, kind) -> kind == MessageKind.RECALL && to.equals(third) ? Courier.LOST : 0);
+        restart(2);
+
+        cluster.await(putThroughSecond("fast;", options.withDurability(Durability.FAST)));
+        cluster.pass(Duration.ofSeconds(60));
+
+        assertThat(content()).isEqualTo("later;");
+        assertThat(cluster.await(cluster.node(2).bucket().conflicts().listPageAsync(ListOptions.prefix(KEY))).conflicts())
+                .extracting(conflict -> conflict.loser().version())
+                .containsExactly(options.version().orElseThrow());
     }
 
     @Test

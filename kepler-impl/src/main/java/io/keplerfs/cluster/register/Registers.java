@@ -56,13 +56,16 @@ public final class Registers {
         TURNED_AWAY
     }
 
+    /** The owners that say that they have accepted a write. What only a minority has accepted may never have taken effect. */
+    public enum Witnesses { NONE, MINORITY, MAJORITY }
+
     /** What is known about an earlier attempt of a write. */
     public enum Recollection {
         /** Nothing points to one. */
         NONE,
         /** No owner remembers one, but a majority has forgotten writes that are as young as its id. */
         FORGOTTEN,
-        /** The value names the write, or an owner has accepted it. */
+        /** The value names the write, or an owner may have accepted it. This is a reason not to write again, but no proof of success. */
         REMEMBERED
     }
 
@@ -177,6 +180,11 @@ public final class Registers {
         return onLoop(new WriteRecall(acceptors, key, write, deadline)::start)
                 .thenCompose(told -> told.map(CompletableFuture::completedFuture)
                         .orElseGet(() -> recallByPromises(key, write, timeout, deadline)));
+    }
+
+    /** Asks who remembers a write. Unlike {@link #recall}, it counts no doubt as a memory. */
+    public CompletableFuture<Witnesses> witnesses(RegisterKey key, VersionId write, Duration timeout) {
+        return onLoop(new WriteRecall(acceptors, key, write, acceptors.deadline(timeout))::count);
     }
 
     /** Silence proves nothing. The promise of an owner of any release tells whether it remembers the write, but disturbs other writers. */

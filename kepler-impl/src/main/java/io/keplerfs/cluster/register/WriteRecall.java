@@ -1,5 +1,6 @@
 package io.keplerfs.cluster.register;
 
+import io.keplerfs.cluster.register.Registers.Witnesses;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.cluster.register.RegisterAnswer.Behind;
 import io.keplerfs.cluster.register.RegisterAnswer.Recalled;
@@ -27,6 +28,7 @@ final class WriteRecall {
     private final long deadline;
     private final CompletableFuture<Optional<Recollection>> result = new CompletableFuture<>();
     private int pauses;
+    private Witnesses witnesses = Witnesses.NONE;
 
     WriteRecall(AcceptorClient acceptors, RegisterKey key, VersionId write, long deadline) {
         this.acceptors = acceptors;
@@ -38,6 +40,11 @@ final class WriteRecall {
     CompletableFuture<Optional<Recollection>> start() {
         ask();
         return result;
+    }
+
+    /** Asks how many owners remember the write. */
+    CompletableFuture<Witnesses> count() {
+        return start().thenApply(told -> witnesses);
     }
 
     private void ask() {
@@ -66,6 +73,7 @@ final class WriteRecall {
                 .anyMatch(one -> one instanceof Stale || one instanceof Behind)) {
             askLater();
         } else if (owners.owners().stream().anyMatch(told(answers, Recalled::remembers))) {
+            witnesses = owners.isMajority(told(answers, Recalled::remembers)) ? Witnesses.MAJORITY : Witnesses.MINORITY;
             result.complete(Optional.of(Recollection.REMEMBERED));
         } else if (owners.isMajorityOfAny(told(answers, Recalled::mayHaveAccepted))) {
             result.complete(Optional.of(Recollection.FORGOTTEN));

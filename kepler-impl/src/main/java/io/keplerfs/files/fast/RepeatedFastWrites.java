@@ -82,7 +82,7 @@ final class RepeatedFastWrites {
      * Applies the change that delivers a pending write.
      *
      * @param whenNew runs before the change of a write that has turned out to be new
-     * @return empty if the write is a repetition. The node that has sent it before delivers it, or keeps it as a conflict
+     * @return empty if the write is the repetition of one that a majority has accepted
      */
     CompletableFuture<Optional<ChangeResult>> deliver(
             PendingWriteRow pending, ChangeFunction change, Terms terms, Runnable whenNew) {
@@ -118,11 +118,16 @@ final class RepeatedFastWrites {
             if (known == Registers.Recollection.NONE && !olderThanMemory.contains(nameOf(pending))) {
                 return repeat(pending, asNew, terms);
             } else if (known == Registers.Recollection.REMEMBERED && states.get(nameOf(pending)) == State.UNSENT) {
-                return completedFuture(Optional.empty());
+                return registers.witnesses(pending.key(), pending.id(), terms.timeout())
+ .thenCompose(witnesses -> witnesses == Registers.Witnesses.MAJORITY ? completedFuture(Optional.empty()) : repeatInDoubt(pending, change, terms));
             }
-            states.remove(nameOf(pending), State.UNSENT);
-            return repeat(pending, current -> inDoubt(pending.id(), change.apply(current), current), terms);
+            return repeatInDoubt(pending, change, terms);
         });
+    }
+
+    private CompletableFuture<Optional<ChangeResult>> repeatInDoubt(PendingWriteRow pending, ChangeFunction change, Terms terms) {
+        states.remove(nameOf(pending), State.UNSENT);
+        return repeat(pending, current -> inDoubt(pending.id(), change.apply(current), current), terms);
     }
 
     /** A write that may have happened gives way to every version that may have followed it, and becomes a conflict. */
