@@ -127,7 +127,11 @@ final class SetAsideContents implements SetAsideFiles.Contents {
                 .registers()
                 .recall(key, write, present, Registers.ROUND_TIMEOUT)
                 .thenCompose(known -> known != Registers.Recollection.REMEMBERED || present.names(write)
- ? completedFuture(present.names(write)) : registers.registers().witnesses(key, write, Registers.ROUND_TIMEOUT).thenApply(witnesses -> witnesses != Registers.Witnesses.NONE));
+                        ? completedFuture(present.names(write))
+                        : registers
+                                .registers()
+                                .witnesses(key, write, Registers.ROUND_TIMEOUT)
+                                .thenApply(witnesses -> witnesses != Registers.Witnesses.NONE));
         CompletableFuture<Boolean> all = recall.apply(aside.id());
         for (RegisterValue.PastWrite ancestor : aside.ancestors()) {
             all = all.thenCompose(soFar -> soFar ? recall.apply(ancestor.id()) : completedFuture(false));

@@ -3,12 +3,12 @@ package io.keplerfs.files;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.keplerfs.ListOptions;
-import io.keplerfs.Durability;
 import io.keplerfs.Bucket;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
+import io.keplerfs.ListOptions;
 import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
@@ -405,7 +405,8 @@ class RepeatedRequestsTest {
         cluster.pass(Duration.ofSeconds(60));
 
         assertThat(content()).isEqualTo("later;");
-        assertThat(cluster.await(cluster.node(2).bucket().conflicts().listPageAsync(ListOptions.prefix(KEY))).conflicts())
+        assertThat(cluster.await(cluster.node(2).bucket().conflicts().listPageAsync(ListOptions.prefix(KEY)))
+                        .conflicts())
                 .extracting(conflict -> conflict.loser().version())
                 .containsExactly(options.version().orElseThrow());
     }

@@ -57,7 +57,11 @@ public final class Registers {
     }
 
     /** The owners that say that they have accepted a write. What only a minority has accepted may never have taken effect. */
-    public enum Witnesses { NONE, MINORITY, MAJORITY }
+    public enum Witnesses {
+        NONE,
+        MINORITY,
+        MAJORITY
+    }
 
     /** What is known about an earlier attempt of a write. */
     public enum Recollection {

@@ -1,11 +1,11 @@
 package io.keplerfs.cluster.register;
 
-import io.keplerfs.cluster.register.Registers.Witnesses;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.cluster.register.RegisterAnswer.Behind;
 import io.keplerfs.cluster.register.RegisterAnswer.Recalled;
 import io.keplerfs.cluster.register.RegisterAnswer.Stale;
 import io.keplerfs.cluster.register.Registers.Recollection;
+import io.keplerfs.cluster.register.Registers.Witnesses;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;

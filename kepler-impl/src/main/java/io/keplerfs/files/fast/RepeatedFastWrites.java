@@ -118,14 +118,18 @@ final class RepeatedFastWrites {
             if (known == Registers.Recollection.NONE && !olderThanMemory.contains(nameOf(pending))) {
                 return repeat(pending, asNew, terms);
             } else if (known == Registers.Recollection.REMEMBERED && states.get(nameOf(pending)) == State.UNSENT) {
-                return registers.witnesses(pending.key(), pending.id(), terms.timeout())
- .thenCompose(witnesses -> witnesses == Registers.Witnesses.MAJORITY ? completedFuture(Optional.empty()) : repeatInDoubt(pending, change, terms));
+                return registers
+                        .witnesses(pending.key(), pending.id(), terms.timeout())
+                        .thenCompose(witnesses -> witnesses == Registers.Witnesses.MAJORITY
+                                ? completedFuture(Optional.empty())
+                                : repeatInDoubt(pending, change, terms));
             }
             return repeatInDoubt(pending, change, terms);
         });
     }
 
-    private CompletableFuture<Optional<ChangeResult>> repeatInDoubt(PendingWriteRow pending, ChangeFunction change, Terms terms) {
+    private CompletableFuture<Optional<ChangeResult>> repeatInDoubt(
+            PendingWriteRow pending, ChangeFunction change, Terms terms) {
         states.remove(nameOf(pending), State.UNSENT);
         return repeat(pending, current -> inDoubt(pending.id(), change.apply(current), current), terms);
     }

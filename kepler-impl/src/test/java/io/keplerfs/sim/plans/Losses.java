@@ -3,11 +3,13 @@ package io.keplerfs.sim.plans;
 import com.google.common.collect.Sets;
 import io.keplerfs.backend.memory.DiskTables;
 import io.keplerfs.cluster.register.OwnerLookup;
+import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.view.FormerClusterRows;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.files.format.BucketRecord;
+import io.keplerfs.files.format.Manifest;
 import io.keplerfs.sim.whole.DiskContent;
 import io.keplerfs.sim.whole.TroubledStore;
 import io.keplerfs.sim.whole.WholeNode;
@@ -110,6 +112,19 @@ public final class Losses {
         return anyDiskLostSince(nanos) || damagedNanos.values().stream().anyMatch(damaged -> damaged >= nanos);
     }
 
+    /** Whether any disk was lost, or a replica damaged that belongs to these keys or to the cluster's own records. */
+    public boolean anyHarmTo(Predicate<String> keys, boolean needsAllRegisters) {
+        return anyDiskLostSince(0)
+                || damagedNanos.keySet().stream()
+                        .anyMatch(item -> item instanceof RegisterKey register
+                                ? needsAllRegisters || register.bucket().startsWith("$") || keys.test(register.key())
+                                : world.nodes.stream()
+                                        .flatMap(node ->
+                                                node.onDisk(tables -> tables.references((ChunkId) item)).stream())
+                                        .anyMatch(reference ->
+                                                keys.test(reference.pin().key())));
+    }
+
     private boolean anyDiskLostSince(long nanos) {
         return lostDisks.stream().anyMatch(disk -> disk.nanos() >= nanos);
     }
@@ -203,6 +218,27 @@ public final class Losses {
         nodes.forEach(this::noteLoss);
     }
 
+    /** As {@link #lose}, but excuses neither these fast writes nor the chunks that only they need. */
+    private void loseExcept(WholeNode node, Predicate<PendingWriteRow> mustSurvive) {
+        Set<VersionId> uploads = pendingOf(node).stream()
+                .filter(mustSurvive)
+                .flatMap(write -> Manifest.ifChunked(RegisterValue.decode(write.value())).stream())
+                .map(Manifest::upload)
+                .collect(Collectors.toSet());
+        excuseReplicas(List.of(node), node, item -> !(item instanceof ChunkId chunk && isOnlyOf(uploads, node, chunk)));
+        harmedMemberships.put(node, joinedEpochOf(node));
+        pendingOf(node).stream().filter(mustSurvive.negate()).forEach(write -> excuse(forgotten, nameOf(write.key())));
+        formerRowsOf(node).forEach(row -> excuse(forgotten, nameOf(row.key())));
+        noteLoss(node);
+    }
+
+    private static boolean isOnlyOf(Set<VersionId> uploads, WholeNode node, ChunkId chunk) {
+        var references = node.onDisk(tables -> tables.references(chunk));
+        return !references.isEmpty()
+                && references.stream()
+                        .allMatch(reference -> uploads.contains(reference.pin().upload()));
+    }
+
     private void noteLoss(WholeNode node) {
         Set<Object> items = new HashSet<>(node.diskContent.files.keySet());
         rowsOf(node).forEach(row -> items.add(row.key()));
@@ -240,6 +276,7 @@ public final class Losses {
         private final WholeNode reporter;
         private final long askedNanos = run.now();
         private final Optional<Long> stageBefore;
+        private final Optional<View> viewBefore;
         private final Set<VersionId> pendingBefore = run.owners().stream()
                 .flatMap(owner -> pendingOf(owner).stream())
                 .map(PendingWriteRow::id)
@@ -248,6 +285,14 @@ public final class Losses {
         private RedundancyReport(WholeNode reporter) {
             this.reporter = reporter;
             stageBefore = stage();
+            viewBefore = reporter.lastOwnership().map(Ownership::current);
+        }
+
+        private boolean hasStayedMember(WholeNode node) {
+            return Stream.of(viewBefore, run.newestAround(reporter).map(Ownership::newest))
+                    .allMatch(view -> view.flatMap(known -> known.member(node.id()))
+                            .filter(member -> member.joinedEpoch() == joinedEpochOf(node))
+                            .isPresent());
         }
 
         private Optional<Long> stage() {
@@ -257,7 +302,8 @@ public final class Losses {
         /** Call it before this node is wiped. The cluster knows nothing of the writes that an evicted node has not delivered. */
         void believe(WholeNode node, boolean isEvicted) {
             if (anyDiskLostSince(askedNanos) || !stage().equals(stageBefore)) {
-                lose(List.of(node));
+                boolean isCovered = !isEvicted && hasStayedMember(node);
+                loseExcept(node, write -> isCovered && pendingBefore.contains(write.id()));
                 return;
             }
             if (isEvicted) {

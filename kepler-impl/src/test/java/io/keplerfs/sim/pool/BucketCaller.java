@@ -421,10 +421,9 @@ final class BucketCaller extends Caller {
     void list(int file) {
         record(Kind.READ, file, call -> {
             call.isListing = true;
-            if (!bucket.listPage(ListOptions.prefix(key(file))).files().isEmpty()) {
-                throw new UnavailableException("the listing has the file");
+            if (bucket.listPage(ListOptions.prefix(key(file))).files().isEmpty()) {
+                call.seen = Seen.ABSENT;
             }
-            call.seen = Seen.ABSENT;
         });
     }
 

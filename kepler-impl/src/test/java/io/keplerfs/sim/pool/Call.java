@@ -119,6 +119,20 @@ final class Call {
         return kind.isFast() && outcome == Outcome.DONE ? deliveredNanos : returnedNanos;
     }
 
+    /** Whether it has made a version through a path, which does not tell the id. */
+    boolean isStoreOfPath() {
+        return way == Way.PATH
+                && outcome == Outcome.DONE
+                && kind != Kind.READ
+                && kind != Kind.DELETE
+                && kind != Kind.NOTES;
+    }
+
+    /** The file that it writes. */
+    int target() {
+        return transfers ? 1 - file : file;
+    }
+
     boolean touches(int other) {
         return file == other || transfers;
     }

@@ -1,5 +1,6 @@
 package io.keplerfs.sim.pool;
 
+import io.keplerfs.BucketSettings;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
@@ -107,9 +108,9 @@ abstract class Caller {
         if (pool.isHealthy()) {
             world.loop.after(ENDS_WITHIN, () -> requireEnded(call));
         }
-        connection.beginCall(
-                hasTroubles && (kind != Kind.READ || world.oneIn(4)) ? drawTrouble() : Trouble.NONE,
-                () -> pair.calls.size() - call.number);
+        Trouble trouble = hasTroubles && (kind != Kind.READ || world.oneIn(4)) ? drawTrouble() : Trouble.NONE;
+        boolean beginsAtEase = trouble == Trouble.NONE && isUnharmed(call);
+        connection.beginCall(trouble, () -> pair.calls.size() - call.number);
         Outcome outcome = Outcome.DONE;
         try {
             body.run(call);
@@ -121,9 +122,27 @@ abstract class Caller {
             world.count("death of a caller");
             outcome = connection.hasWritten() ? Outcome.MAYBE : Outcome.NOTHING;
         }
-        end(call, kind == Kind.READ && outcome != Outcome.DONE ? Outcome.NOTHING : outcome);
+        // A read during a merge may have asked the other cluster.
+        boolean tellsNothing = kind == Kind.READ && (outcome != Outcome.DONE || call.seen == null || hasEnded());
+        end(call, tellsNothing ? Outcome.NOTHING : outcome);
+        if (beginsAtEase && hasTimedOut() && isUnharmed(call)) {
+            world.violation("a call does not end in a healthy cluster, except by its timeout: " + pair + " " + call
+                    + pair.history());
+        }
         end.complete(call);
         return call;
+    }
+
+    /** An earlier doubt is allowed, because the owners of a busy file may be unable to tell whether a write has happened. */
+    private boolean hasTimedOut() {
+        Duration timeout = pair.isWrapped(way) ? Tenant.LIMIT : PutOptions.DEFAULT_TIMEOUT;
+        return connection.longestDoubt().compareTo(timeout.minus(timeout.dividedBy(20))) >= 0;
+    }
+
+    private boolean isUnharmed(Call call) {
+        return pool.isHealthy()
+                && pool.plan.isUnharmed(pair::needs, call.isListing || way == Way.PATH)
+                && !pair.isDestroyed(pool.plan);
     }
 
     private Trouble drawTrouble() {
@@ -143,10 +162,7 @@ abstract class Caller {
 
     private Outcome judge(Call call, IOException failure) {
         if (failure instanceof UnavailableException) {
-            if (pool.isHealthy()
-                    && pool.plan.isUnharmed()
-                    && !call.isListing
-                    && !Thread.currentThread().isInterrupted()) {
+            if (isUnharmed(call) && !Thread.currentThread().isInterrupted()) {
                 world.violation("a call is unavailable in a healthy cluster: " + pair + " " + call + pair.history());
             }
             return Outcome.NOTHING;
@@ -181,7 +197,8 @@ abstract class Caller {
 
         call.isTroubled = connection.hasFailed();
         call.remarks += (wasInterrupted ? " (interrupted)" : "") + connection.story();
-        pair.hasRivals |= hasEnded();
+        pair.hasRivals |= (call.kind != Kind.READ || call.hasWritten) && hasEnded();
+        call.isKept |= call.isStoreOfPath() && keepsVersions(call);
         world.count("pool " + call.kind + " " + outcome);
         world.trace(pair + " #" + call.number + " " + call.kind + " " + outcome);
         boolean worksOnDisk = way == Way.PATH
@@ -196,6 +213,12 @@ abstract class Caller {
         if (outcome == Outcome.DONE && call.kind != Kind.READ) {
             pool.plan.acknowledged(call.through);
         }
+    }
+
+    private boolean keepsVersions(Call call) {
+        return pair.bucket.equals(Pool.BUCKET)
+                ? pool.plan.settings().versioning() == BucketSettings.Versioning.ON
+                : pool.plan.mustKeepVersion(pair.bucket, call.through, call.calledNanos);
     }
 
     private void awaitDelivery(Call call, VersionId id) {

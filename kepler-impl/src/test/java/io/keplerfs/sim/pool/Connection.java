@@ -80,6 +80,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
     private boolean hasWritten;
     private boolean hasFailed;
     private boolean failsOver;
+    private long longestDoubtNanos;
     private String story = "";
 
     /**
@@ -106,6 +107,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         requestsBeforeTrouble = world.oneIn(2) ? 0 : world.random.nextInt(world.oneIn(4) ? 16 : 6);
         hasWritten = false;
         hasFailed = false;
+        longestDoubtNanos = 0;
         failsOver = false;
         story = "";
         if (trouble == Trouble.INTERRUPT && requestsBeforeTrouble == 0) {
@@ -147,6 +149,11 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         return hasFailed;
     }
 
+    /** The longest time after which a request of the present call has ended as indeterminate. */
+    Duration longestDoubt() {
+        return Duration.ofNanos(longestDoubtNanos);
+    }
+
     /** What has happened to the requests of the present call. */
     String story() {
         return story;
@@ -182,7 +189,11 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
             answer = world.call(node, any -> invoke(target, method, arguments));
         }
         requireAlive(dies);
+        long sentNanos = nanoTime();
         Throwable failure = failureOf(answer);
+        if (failure instanceof IndeterminateException) {
+            longestDoubtNanos = Math.max(longestDoubtNanos, nanoTime() - sentNanos);
+        }
         requireAlive(life.isDead());
         hasFailed |= isUnclear(failure);
         if (Boolean.getBoolean("sim.calls")) {

@@ -1,6 +1,7 @@
 package io.keplerfs.sim.pool;
 
 import com.google.common.collect.ImmutableList;
+import com.google.common.collect.Sets;
 import io.keplerfs.history.Linearizability;
 import io.keplerfs.history.Operation;
 import io.keplerfs.sim.pool.Call.Outcome;
@@ -67,20 +68,37 @@ final class FileModel {
     /** A move or copy that has taken its source. */
     private record Transfer(File taken, boolean hasArrived) {}
 
-    /** @param transfers by the numbers of their calls */
-    private record State(List<File> files, Map<Integer, Transfer> transfers) {
+    /**
+     * @param transfers by the numbers of their calls
+     * @param delivered the numbers of the fast writes that have taken effect, as far as that matters
+     * @param passedNanos fast writes that end by this time can no longer take effect
+     */
+    private record State(List<File> files, Map<Integer, Transfer> transfers, Set<Integer> delivered, long passedNanos) {
+        State withDelivered(Call call) {
+            return new State(
+                    files, transfers, Sets.union(delivered, Set.of(call.number)).immutableCopy(), passedNanos);
+        }
+
+        State at(long nanos) {
+            return new State(files, transfers, delivered, nanos);
+        }
+
         File of(Call call) {
             return files.get(call.file);
         }
 
         State with(int file, File next) {
-            return new State(file == 0 ? List.of(next, files.get(1)) : List.of(files.get(0), next), transfers);
+            return new State(
+                    file == 0 ? List.of(next, files.get(1)) : List.of(files.get(0), next),
+                    transfers,
+                    delivered,
+                    passedNanos);
         }
 
         State with(Call call, @Nullable Transfer transfer) {
             Map<Integer, Transfer> next = new HashMap<>(transfers);
             next.compute(call.number, (same, before) -> transfer);
-            return new State(files, next);
+            return new State(files, next, delivered, passedNanos);
         }
     }
 
@@ -93,7 +111,8 @@ final class FileModel {
     static Optional<String> violation(FilePair pair, Records records) {
         FileModel model = new FileModel(pair, records);
         pair.calls.forEach(model::add);
-        if (Linearizability.holds(new State(List.of(File.NEW, File.NEW), Map.of()), model.operations)) {
+        if (Linearizability.holds(
+                new State(List.of(File.NEW, File.NEW), Map.of(), Set.of(), Long.MIN_VALUE), model.operations)) {
             return Optional.empty();
         }
         return Optional.of("not linearizable: " + pair + " at "
@@ -126,8 +145,10 @@ final class FileModel {
             if (!call.keepsSource) {
                 add(call, isDone && !(call.isTroubled && call.way == Way.PATH), state -> leave(call, state));
             }
+        } else if (call.kind.isFast()) {
+            addFast(call);
         } else {
-            add(call, call.outcome == Outcome.DONE && !mayHaveLost(call), state -> after(call, state));
+            add(call, call.outcome == Outcome.DONE, state -> after(call, state));
         }
     }
 
@@ -178,16 +199,42 @@ final class FileModel {
         return pair.calls(Call::mayHaveChanged).anyMatch(call::races);
     }
 
-    /** Whether a fast write need never have been the current version. A delete through its node discards it, and does not count it as a file. */
-    private boolean mayHaveLost(Call call) {
-        return call.kind.isFast()
-                && (pair.kept.contains(call.version)
-                        || pair.calls(other ->
-                                        other.kind.isFast() || (other.kind == Kind.DELETE && other.way != Way.PATH))
-                                .filter(Call::mayHaveChanged)
-                                .anyMatch(other -> other.through == call.through
-                                        && other.races(call)
-                                        && other.returnedNanos >= call.calledNanos));
+    /**
+     * A fast write need never have been the current version if it is kept, or if its node has replaced it. Its delivery may then be under
+     * way until the calls that replace it have ended. Of writes that may have replaced each other, one remains.
+     */
+    private void addFast(Call call) {
+        Set<Call> chain = new HashSet<>();
+        collectReplacements(call, chain);
+        boolean mayAllLose = chain.stream()
+                .anyMatch(any -> !any.kind.isFast() || any.outcome != Outcome.DONE || pair.kept.contains(any.version));
+        long end = chain.stream().mapToLong(Call::endNanos).max().orElseThrow();
+        boolean isCertain = chain.size() == 1 && !mayAllLose;
+        add(call, isCertain, state -> {
+            State next = state.passedNanos < end ? after(call, state) : null;
+            return next == null || mayAllLose ? next : next.withDelivered(call);
+        });
+        if (!isCertain && end != Operation.NEVER) {
+            operations.add(Operation.certain(
+                    "",
+                    end,
+                    end,
+                    state -> mayAllLose || chain.stream().anyMatch(any -> state.delivered.contains(any.number))
+                            ? state.at(end)
+                            : null));
+        }
+    }
+
+    /** A delete through the node of a fast write discards it, and does not count it as a file. */
+    private void collectReplacements(Call call, Set<Call> chain) {
+        if (chain.add(call) && call.kind.isFast()) {
+            pair.calls(other -> other.kind.isFast() || (other.kind == Kind.DELETE && other.way != Way.PATH))
+                    .filter(Call::mayHaveChanged)
+                    .filter(other -> other.through == call.through
+                            && other.races(call)
+                            && other.returnedNanos >= call.calledNanos)
+                    .forEach(other -> collectReplacements(other, chain));
+        }
     }
 
     /** Returns the state after a call that has one step, or null if the call cannot succeed in this state. */

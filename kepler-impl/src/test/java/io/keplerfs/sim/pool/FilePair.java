@@ -40,7 +40,7 @@ final class FilePair {
     /** The versions that were found as a conflict or in the history. */
     final Set<VersionId> kept = new HashSet<>();
 
-    /** Whether a call has run while its cluster joined another one, so that its writers need not have seen each other. */
+    /** Whether a change has run while its cluster joined another one, so that its writers need not have seen each other. */
     boolean hasRivals;
 
     private final String stem;
@@ -76,6 +76,15 @@ final class FilePair {
     /** Whether another pair should take its place. */
     boolean isFull() {
         return calls(call -> call.outcome == Outcome.MAYBE).count() >= MOST_UNKNOWN;
+    }
+
+    /** Whether this key belongs to its files, or to those from which it copies. */
+    boolean needs(String key) {
+        return key.contains(stem) || sources.stream().anyMatch(source -> key.contains(source.stem));
+    }
+
+    Stream<Call> removals() {
+        return calls(call -> call.kind == Kind.REMOVAL && call.mayHaveChanged());
     }
 
     boolean isForgotten(Surroundings plan) {

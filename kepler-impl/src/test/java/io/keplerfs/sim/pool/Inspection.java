@@ -129,19 +129,40 @@ final class Inspection {
                 .map(call -> call.version)
                 .collect(Collectors.toSet());
         Set<VersionId> ids = new HashSet<>();
+        List<List<Integer>> ofUnknownMakers = new ArrayList<>();
         for (FileInfo version : versions) {
             if (!ids.add(version.version())) {
                 world.violation("a change has happened twice: " + version + pair.history());
             } else if (!appended.contains(version.version()) || world.random.nextInt(versions.size()) < VERSIONS_READ) {
-                checkBytes(
-                        pair,
-                        version,
-                        reader.recordsOf(bucket.versions().snapshot(key, version.version(), GetOptions.defaults())));
+                List<Integer> content =
+                        reader.recordsOf(bucket.versions().snapshot(key, version.version(), GetOptions.defaults()));
+                checkBytes(pair, version, content);
+                if (pair.calls(call -> call.kind != Kind.HOLD && call.kind != Kind.REMOVAL)
+                        .noneMatch(call -> version.version().equals(call.version))) {
+                    ofUnknownMakers.add(content);
+                }
             }
         }
         pair.kept.addAll(ids);
-        pair.calls(call -> (call.transfers ? 1 - call.file : call.file) == file && call.outcome == Outcome.DONE)
+        pair.calls(call -> call.target() == file && call.way != Way.PATH && call.outcome == Outcome.DONE)
                 .forEach(call -> checkVersion(pair, call, ids.contains(call.version)));
+        if (!pair.hasRivals && lacksStoreOfPath(pair, file, ofUnknownMakers)) {
+            world.violation(
+                    "a version is lost: of a path to " + key + ", which has " + ofUnknownMakers + pair.history());
+        }
+    }
+
+    /** Finds such versions by their records, and counts those of copies and moves. Each removal may have taken one. */
+    static boolean lacksStoreOfPath(FilePair pair, int file, List<List<Integer>> versions) {
+        List<Call> stores = pair.calls(call -> call.isStoreOfPath() && call.isKept && call.target() == file)
+                .toList();
+        long unfound = stores.stream()
+                .filter(call -> call.kind.appends()
+                        ? versions.stream().noneMatch(content -> content.containsAll(call.records))
+                        : !call.transfers && !versions.contains(call.records))
+                .count();
+        return Math.max(unfound, stores.size() - versions.size())
+                > pair.removals().filter(removal -> removal.file == file).count();
     }
 
     private void checkBytes(FilePair pair, FileInfo version, List<Integer> content) {
@@ -155,8 +176,7 @@ final class Inspection {
 
     /** A version stays until it is removed, and a removed one never comes back. No removal takes one that is held. */
     private void checkVersion(FilePair pair, Call call, boolean exists) {
-        boolean mayBeRemoved = pair.calls(other -> other.kind == Kind.REMOVAL && other.mayHaveChanged())
-                .anyMatch(removal -> Objects.equals(removal.version, call.version));
+        boolean mayBeRemoved = pair.removals().anyMatch(removal -> Objects.equals(removal.version, call.version));
         if (!exists && ((call.isKept && !mayBeRemoved) || call.kind == Kind.HOLD) && !pair.hasRivals) {
             world.violation("a version is lost: " + pair + " " + call + pair.history());
         } else if (exists && call.kind == Kind.REMOVAL && !pair.hasRivals) {

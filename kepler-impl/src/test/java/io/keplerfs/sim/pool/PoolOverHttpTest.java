@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -191,7 +192,7 @@ class PoolOverHttpTest {
         }
 
         @Override
-        public boolean isUnharmed() {
+        public boolean isUnharmed(Predicate<String> keys, boolean lists) {
             return true;
         }
 

@@ -6,6 +6,7 @@ import io.keplerfs.values.VersionId;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /** What a {@link Pool} needs to know of the plan in which it runs. */
 public interface Surroundings {
@@ -44,8 +45,12 @@ public interface Surroundings {
     /** Whether such a key is forgotten, or every replica of a part of it is damaged or gone. */
     boolean isUnreadable(String bucket, String partOfKey);
 
-    /** Whether no disk or replica was ever lost, and the nodes have had time to notice the end of the last fault. */
-    boolean isUnharmed();
+    /**
+     * Whether no disk and no replica of these keys was ever lost, and the nodes have had time to notice the end of the last fault.
+     *
+     * @param lists whether the call may also read the registers of other keys
+     */
+    boolean isUnharmed(Predicate<String> keys, boolean lists);
 
     /** Whether the only replica of any file may be on a node that is no member at present. */
     boolean mayBeAway();

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class Tenant {
     static final String FOLDER = "tenant/";
 
-    private static final Duration LIMIT = Duration.ofSeconds(15);
+    static final Duration LIMIT = Duration.ofSeconds(15);
     private static final List<Class<?>> HANDLES =
             List.of(Versions.class, PartUploads.class, PartUpload.class, FileSnapshot.class);
 

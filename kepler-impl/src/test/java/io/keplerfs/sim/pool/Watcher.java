@@ -105,7 +105,7 @@ final class Watcher {
                 .filter(call -> call.version != null && call.version.equals(last.version()))
                 .mapToLong(call -> call.calledNanos)
                 .findFirst()
-                .orElse(pair.calls.get(0).calledNanos);
+                .orElseGet(() -> last.exists() ? lastStoreNanos(pair, file) : pair.calls.get(0).calledNanos);
         boolean isTold = last.exists()
                 ? event != null && !event.isDelete && event.nanos >= writtenNanos
                 : event == null || event.isDelete;
@@ -113,6 +113,15 @@ final class Watcher {
                 ? Optional.empty()
                 : Optional.of("a watcher%s has missed a change: %s is %s, and its last event is %s%s"
                         .formatted(isWrapped ? " behind a wrapper" : "", pair.name(file), last, event, pair.history()));
+    }
+
+    /** The current version is no older than any store through a path, unless a removal or a merge has brought an older one back. */
+    private static long lastStoreNanos(FilePair pair, int file) {
+        boolean mayBeOlder = pair.hasRivals || pair.removals().anyMatch(removal -> removal.file == file);
+        return pair.calls(call -> !mayBeOlder && call.isStoreOfPath() && call.target() == file)
+                .mapToLong(call -> call.calledNanos)
+                .max()
+                .orElse(pair.calls.get(0).calledNanos);
     }
 
     private void note(WatchEvent<?> event) {

@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 
 /** Runs the {@link Pool} in a {@link Plan}, and tells it what only the simulation knows: the features, the clusters and the disks. */
 public final class PlannedPool implements Surroundings {
@@ -173,8 +174,8 @@ public final class PlannedPool implements Surroundings {
     }
 
     @Override
-    public boolean isUnharmed() {
-        return !run.losses.anyHarmSince(0)
+    public boolean isUnharmed(Predicate<String> keys, boolean lists) {
+        return !run.losses.anyHarmTo(keys, lists)
                 && run.faults.isCalmSince(run.now() - Duration.ofSeconds(10).toNanos());
     }
 
