@@ -394,8 +394,11 @@ class RepeatedRequestsTest {
         NodeId third = cluster.node(3).id();
         put("start;");
         PutOptions options = firstAttempt().withTimeout(Duration.ofSeconds(1));
-        cluster.network.courier((from, to, kind) -> kind == MessageKind.ACCEPT && !to.equals(first) ? Courier.LOST : 0);
-        cluster.failureOf(cluster.putLater(1, KEY, "fast;".getBytes(UTF_8), options));
+        cluster.network.courier(
+                (from, to, kind) -> kind != MessageKind.ACCEPT ? 0 : to.equals(first) ? 300 : Courier.LOST);
+        putThroughSecond("fast;", options);
+        cluster.pass(Duration.ofMillis(200));
+        restart(2);
         cluster.network.courier((from, to, kind) -> from.equals(first) || to.equals(first) ? Courier.LOST : 0);
         cluster.await(putThroughSecond("later;", PutOptions.defaults()));
         cluster.network.courier((from, to, kind) -> kind == MessageKind.RECALL && to.equals(third) ? Courier.LOST : 0);
