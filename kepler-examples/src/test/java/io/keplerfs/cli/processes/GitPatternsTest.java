@@ -2,6 +2,7 @@ package io.keplerfs.cli.processes;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.keplerfs.folder.NameFilter;
 import io.keplerfs.sim.SeedReplay;
@@ -110,8 +111,14 @@ class GitPatternsTest {
             boolean matches = ignored.contains(path);
             boolean takesBack =
                     Stream.of(globs).anyMatch(glob -> glob.replace("\uFEFF", "").startsWith("!"));
+            boolean isBlank = Stream.of(globs).allMatch(glob -> glob.matches(" +"));
+            if (isBlank) {
+                assertThatIllegalArgumentException().isThrownBy(() -> NameFilter.ALL.withInclude(globs));
+            }
             if (NameFilter.ALL.withExclude(globs).test(name) == matches
-                    || (!takesBack && NameFilter.ALL.withInclude(globs).test(name) != matches)) {
+                    || (!takesBack
+                            && !isBlank
+                            && NameFilter.ALL.withInclude(globs).test(name) != matches)) {
                 wrong.add(List.of(globs) + (matches ? " must match '" : " must not match '") + name + "'");
             }
         });
