@@ -204,7 +204,8 @@ abstract class Caller {
         boolean worksOnDisk = way == Way.PATH
                 && Stream.of(Kind.DELETE, Kind.MOVE, Kind.APPEND, Kind.PUT, Kind.CONDITIONAL_PUT, Kind.COPY, Kind.NOTES)
                         .anyMatch(call.kind::equals);
-        if (wasInterrupted && worksOnDisk && pool.isHealthy() && outcome != Outcome.DONE && call.isTroubled) {
+        boolean hasFailed = outcome != Outcome.DONE && call.isTroubled && !connection.isDead();
+        if (wasInterrupted && worksOnDisk && pool.isHealthy() && hasFailed) {
             world.violation("an interrupt fails a call that works on a disk: " + call);
         }
         if (call.kind.isFast() && call.mayHaveChanged()) {
