@@ -40,7 +40,7 @@ record FastWriteReupload(
         NodeContext node, HybridClock clock, PendingWriteIndex index, Map<VersionId, Long> lostSinceNanos) {
     private static final String REASON = "fast write that waited too long";
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
-    /** The other nodes of a former cluster have become members by then, and may have brought a missing index chunk. */
+    /** The other nodes of a former cluster have become members by then, and may have brought a missing index chunk or page. */
     private static final Duration LOST_FOR = Duration.ofMinutes(2);
 
     private static final Logger log = LoggerFactory.getLogger(FastWriteReupload.class);
@@ -101,11 +101,13 @@ record FastWriteReupload(
 
     /**
      * A write with a lost index chunk is delivered too, so that its file is reported as missing and can be deleted. If that chunk returns,
-     * the audit pins the chunks that it lists. The write waits once for all its index chunks.
+     * the audit pins the chunks that it lists. The write waits once for all its index chunks, and once for all pages of versions.
+     *
+     * @param waiting the upload that lacks an index chunk, or the write that lacks a page
      */
-    private boolean staysLost(VersionId upload) {
+    boolean staysLost(VersionId waiting) {
         long now = node.loop().nanoTime();
-        return now - lostSinceNanos.computeIfAbsent(upload, first -> now) >= LOST_FOR.toNanos();
+        return now - lostSinceNanos.computeIfAbsent(waiting, first -> now) >= LOST_FOR.toNanos();
     }
 
     /**

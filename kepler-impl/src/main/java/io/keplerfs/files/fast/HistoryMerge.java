@@ -1,9 +1,12 @@
 package io.keplerfs.files.fast;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.keplerfs.CorruptFileException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeFunction;
@@ -32,6 +35,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Adds the versions of one pending write to a key that keeps versions. They come from a former cluster, or from a fast write that was
@@ -40,6 +46,9 @@ import java.util.concurrent.CompletableFuture;
  * <p>The newest of them becomes the current version if it was written later than that one. Each side keeps its own order. A few
  * versions are added in each commit, and those that the key has already are left out. So several nodes can merge the same history, and
  * a merge that has failed can begin again. It runs once, and each step waits for the one before.
+ *
+ * <p>A page of which no node has a good copy delays the merge, but does not stop it. The merged history lists that page, so its versions
+ * are reported as missing until an operator gives them up.
  */
 final class HistoryMerge {
 
@@ -51,7 +60,7 @@ final class HistoryMerge {
     private final RegisterKey key;
     private final RegisterValue written;
 
-    /** The last version that was merged. The next one goes behind it. */
+    /** The last version or lost page that was merged. The next one goes behind it. */
     private Optional<VersionId> last = Optional.empty();
 
     HistoryMerge(
@@ -136,7 +145,9 @@ final class HistoryMerge {
         if (run.get(0) instanceof HistoryPage page) {
             return writer.reader
                     .read(key, page)
-                    .thenCompose(versions -> writer.loop.forEach(inRuns(versions), this::merge));
+                    .thenApply(HistoryMerge::inRuns)
+                    .exceptionallyCompose(ifPageStaysLost(() -> addLost(page).thenApply(added -> List.of())))
+                    .thenCompose(runs -> writer.loop.forEach(runs, this::merge));
         }
         List<StoredVersion> versions =
                 run.stream().map(StoredVersion.class::cast).toList();
@@ -149,10 +160,51 @@ final class HistoryMerge {
                         last = Optional.of(versions.get(versions.size() - 1).id()));
     }
 
+    private <T> Function<Throwable, CompletableFuture<T>> ifPageStaysLost(Supplier<CompletableFuture<T>> instead) {
+        return Futures.recover(CorruptFileException.class, lost -> reupload.staysLost(written.id()) ? instead.get() : failedFuture(lost));
+    }
+
+    /** Adds the page unread, under a new upload. */
+    private CompletableFuture<Void> addLost(HistoryPage old) {
+        return reupload.pinAnew(key, old.manifest()).thenCompose(pinned -> {
+            LostPage edit = new LostPage(new HistoryPage(pinned.upload(), old.chunk(), old.ids(), old.uploads(), old.hasUnversioned()), last);
+            Terms terms = Terms.quorum(reupload.ballots(pinned), TIMEOUT);
+            return writer.committer
+                    .newId()
+                    .thenCompose(write -> writer.commitInTurn(key, write, edit, terms))
+                    .thenAccept(done -> edit.findIn(History.of(done.value())).ifPresent(page -> {
+                        reupload.confirm(page.manifest());
+                        last = Optional.of(page.id());
+                    }));
+        });
+    }
+
+    /** A version that only a lost page may have counts as lacking. */
+    private CompletableFuture<Boolean> has(History history, VersionId version) {
+        return writer.reader
+                .findAmongKept(key, history, version)
+                .thenApply(Optional::isPresent)
+                .exceptionallyCompose(ifPageStaysLost(() -> isInReadablePage(history, version)));
+    }
+
+    private CompletableFuture<Boolean> isInReadablePage(History history, VersionId version) {
+        AtomicBoolean isFound = new AtomicBoolean();
+        return writer.loop
+                .forEach(history.pages().filter(page -> page.mayHave(version)).toList(), page -> writer.reader
+                        .read(key, page)
+                        .exceptionallyCompose(Futures.fallback(CorruptFileException.class, List.of()))
+                        .thenAccept(paged -> {
+                            if (paged.stream().anyMatch(one -> one.isNamed(version))) {
+                                isFound.set(true);
+                            }
+                        }))
+                .thenApply(searched -> isFound.get());
+    }
+
     /** Pins the chunks anew, because owners in this cluster may have taken the old upload for dead. */
     private CompletableFuture<Void> prepare(Addition addition, StoredVersion version) {
-        return writer.reader.findAmongKept(key, addition.searched, version.id()).thenCompose(found -> {
-            if (found.isPresent()) {
+        return has(addition.searched, version.id()).thenCompose(isThere -> {
+            if (isThere) {
                 return completedFuture(null);
             }
             Manifest manifest = version.manifest().takenOver();
@@ -193,6 +245,36 @@ final class HistoryMerge {
         return new ChangeFunction.Write(payload, current.absent(), token.orElse(0), written.ancestors());
     }
 
+    /** The place behind this version or page. It is the end if the register itself does not list the item. */
+    private static int placeBehind(VersionId item, History history) {
+        return history.find(item)
+                .map(History.Item.class::cast)
+                .or(() -> history.findPage(item))
+                .map(found -> history.items().indexOf(found) + 1)
+                .orElse(history.items().size());
+    }
+
+    /**
+     * Adds a page that cannot be read, unless another node or an earlier attempt has done so.
+     *
+     * @param newer the item before the page
+     */
+    private record LostPage(HistoryPage page, Optional<VersionId> newer) implements HistoryEdit {
+        Optional<HistoryPage> findIn(History history) {
+            return history.pages().filter(other -> other.chunk().equals(page.chunk())).findFirst();
+        }
+
+        @Override
+        public History apply(RegisterValue current, History history) {
+            // An empty history means that somebody has removed all versions meanwhile.
+            if (history.items().isEmpty() || findIn(history).isPresent()) {
+                return history;
+            }
+            int at = newer.map(item -> placeBehind(item, history)).orElse(history.items().size());
+            return history.replace(at, at, List.of(page));
+        }
+    }
+
     /**
      * Adds the versions of one run.
      *
@@ -228,9 +310,7 @@ final class HistoryMerge {
         private static int placeOf(StoredVersion version, Optional<VersionId> before, History history) {
             int end = history.items().size();
             if (before.isPresent()) {
-                return history.find(before.get())
-                        .map(found -> history.items().indexOf(found) + 1)
-                        .orElse(end);
+                return placeBehind(before.get(), history);
             }
             WriteTime time = version.manifest().written();
             return history.newest()
