@@ -6,6 +6,7 @@ import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Change;
+import io.keplerfs.ChangePage;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileVersion;
 import io.keplerfs.InvalidRequestException;
@@ -101,6 +102,9 @@ public final class MirrorWorkload implements Workload, FaultySite.Faults {
     private final Map<WholeNode, Integer> followingLives = new LinkedHashMap<>();
     private final Set<String> events = new HashSet<>();
 
+    /** The versions that the pool wrote before the first cursor of the webhook. They are owed no event. */
+    private final Set<String> olderThanWebhook = new HashSet<>();
+
     /** The copies that a thread has begun to write, in a delivery that has not ended well. */
     private final Set<Write> brokenOff = new HashSet<>();
 
@@ -151,11 +155,13 @@ public final class MirrorWorkload implements Workload, FaultySite.Faults {
     private boolean createSource(KeplerCluster cluster) throws IOException {
         if (!hasSource) {
             cluster.createBucket(BUCKET, keepsVersions ? VERSIONED : BucketSettings.DEFAULTS);
-            String now = cluster.bucket(BUCKET).changePage(Optional.empty()).cursor();
+            ChangePage before = cluster.bucket(BUCKET).changePage(Optional.empty());
+            String now = before.cursor();
             homes.add(ChangeCursor.parse(BUCKET, now).cluster());
             FollowRule mirror = FollowRule.mirror(OFFSITE.name(), 1, MirrorOptions.defaults());
             FollowRule webhook = FollowRule.webhook(RECEIVER.name(), 1, now, Map.of());
             cluster.changeBucket(BUCKET, settings -> mirror.addTo(webhook.addTo(settings)));
+            before.changes().stream().filter(change -> Pool.owns(change.key())).forEach(change -> olderThanWebhook.add(change.key() + " " + change.version()));
             hasSource = true;
             run.overlaps.reach(Feature.MIRRORS);
         }
@@ -499,7 +505,7 @@ public final class MirrorWorkload implements Workload, FaultySite.Faults {
         return client.insist(cluster -> cluster.bucket(BUCKET).changePage(Optional.empty())).changes().stream()
                 .filter(change -> !isDestroyed(change.key()) && FeedQuery.matches(hookedPrefixes, change.key()))
                 .map(change -> change.key() + " " + change.version())
-                .filter(event -> !events.contains(event))
+                .filter(event -> !events.contains(event) && !olderThanWebhook.contains(event))
                 .toList();
     }
 
