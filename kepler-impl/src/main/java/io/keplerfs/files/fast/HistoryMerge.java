@@ -161,13 +161,17 @@ final class HistoryMerge {
     }
 
     private <T> Function<Throwable, CompletableFuture<T>> ifPageStaysLost(Supplier<CompletableFuture<T>> instead) {
-        return Futures.recover(CorruptFileException.class, lost -> reupload.staysLost(written.id()) ? instead.get() : failedFuture(lost));
+        return Futures.recover(
+                CorruptFileException.class,
+                lost -> reupload.staysLost(written.id()) ? instead.get() : failedFuture(lost));
     }
 
     /** Adds the page unread, under a new upload. */
     private CompletableFuture<Void> addLost(HistoryPage old) {
         return reupload.pinAnew(key, old.manifest()).thenCompose(pinned -> {
-            LostPage edit = new LostPage(new HistoryPage(pinned.upload(), old.chunk(), old.ids(), old.uploads(), old.hasUnversioned()), last);
+            LostPage edit = new LostPage(
+                    new HistoryPage(pinned.upload(), old.chunk(), old.ids(), old.uploads(), old.hasUnversioned()),
+                    last);
             Terms terms = Terms.quorum(reupload.ballots(pinned), TIMEOUT);
             return writer.committer
                     .newId()
@@ -190,14 +194,16 @@ final class HistoryMerge {
     private CompletableFuture<Boolean> isInReadablePage(History history, VersionId version) {
         AtomicBoolean isFound = new AtomicBoolean();
         return writer.loop
-                .forEach(history.pages().filter(page -> page.mayHave(version)).toList(), page -> writer.reader
-                        .read(key, page)
-                        .exceptionallyCompose(Futures.fallback(CorruptFileException.class, List.of()))
-                        .thenAccept(paged -> {
-                            if (paged.stream().anyMatch(one -> one.isNamed(version))) {
-                                isFound.set(true);
-                            }
-                        }))
+                .forEach(
+                        history.pages().filter(page -> page.mayHave(version)).toList(),
+                        page -> writer.reader
+                                .read(key, page)
+                                .exceptionallyCompose(Futures.fallback(CorruptFileException.class, List.of()))
+                                .thenAccept(paged -> {
+                                    if (paged.stream().anyMatch(one -> one.isNamed(version))) {
+                                        isFound.set(true);
+                                    }
+                                }))
                 .thenApply(searched -> isFound.get());
     }
 
@@ -261,7 +267,9 @@ final class HistoryMerge {
      */
     private record LostPage(HistoryPage page, Optional<VersionId> newer) implements HistoryEdit {
         Optional<HistoryPage> findIn(History history) {
-            return history.pages().filter(other -> other.chunk().equals(page.chunk())).findFirst();
+            return history.pages()
+                    .filter(other -> other.chunk().equals(page.chunk()))
+                    .findFirst();
         }
 
         @Override
@@ -270,7 +278,8 @@ final class HistoryMerge {
             if (history.items().isEmpty() || findIn(history).isPresent()) {
                 return history;
             }
-            int at = newer.map(item -> placeBehind(item, history)).orElse(history.items().size());
+            int at = newer.map(item -> placeBehind(item, history))
+                    .orElse(history.items().size());
             return history.replace(at, at, List.of(page));
         }
     }

@@ -161,7 +161,9 @@ public final class MirrorWorkload implements Workload, FaultySite.Faults {
             FollowRule mirror = FollowRule.mirror(OFFSITE.name(), 1, MirrorOptions.defaults());
             FollowRule webhook = FollowRule.webhook(RECEIVER.name(), 1, now, Map.of());
             cluster.changeBucket(BUCKET, settings -> mirror.addTo(webhook.addTo(settings)));
-            before.changes().stream().filter(change -> Pool.owns(change.key())).forEach(change -> olderThanWebhook.add(change.key() + " " + change.version()));
+            before.changes().stream()
+                    .filter(change -> Pool.owns(change.key()))
+                    .forEach(change -> olderThanWebhook.add(change.key() + " " + change.version()));
             hasSource = true;
             run.overlaps.reach(Feature.MIRRORS);
         }

@@ -53,11 +53,14 @@ class LostPageMergeTest {
     /** The clusters take turns, so the pages of each cover ids of the other. */
     private List<VersionId> putVersionsInTurn() {
         List<WholeNode> writers = List.of(large, small);
-        writers.forEach(node -> apart.await(node.cluster().changeBucketAsync(World.BUCKET, old -> old.withVersioning(Versioning.ON))));
+        writers.forEach(node ->
+                apart.await(node.cluster().changeBucketAsync(World.BUCKET, old -> old.withVersioning(Versioning.ON))));
         PutOptions wordy = PutOptions.defaults().withMetadata("text", "x".repeat(900));
         List<VersionId> ids = new ArrayList<>();
         for (int number = 0; number < 120; number++) {
-            ids.add(apart.await(ClustersApart.files(writers.get(number % 2)).putAsync(KEY, new byte[] {(byte) number}, wordy)).version());
+            ids.add(apart.await(ClustersApart.files(writers.get(number % 2))
+                            .putAsync(KEY, new byte[] {(byte) number}, wordy))
+                    .version());
         }
         return ids;
     }
@@ -70,7 +73,12 @@ class LostPageMergeTest {
                 .toList();
         assertThat(pages).hasSizeGreaterThan(1);
         var chunk = pages.get(0).chunk().id();
-        List<VersionId> lost = HistoryFormat.readPage(ByteBuffer.wrap(cluster.get(0).diskContent.files.get(chunk))).stream().map(History.Item::id).toList();
+        List<VersionId> lost =
+                HistoryFormat.readPage(
+                                ByteBuffer.wrap(cluster.get(0).diskContent.files.get(chunk)))
+                        .stream()
+                        .map(History.Item::id)
+                        .toList();
         for (WholeNode node : cluster) {
             node.crash();
             assertThat(node.diskContent.rot(chunk, 0)).isPresent();
@@ -81,10 +89,17 @@ class LostPageMergeTest {
     }
 
     private List<VersionId> missing() {
-        return apart.await(large.cluster().admin().repair().missingFilesAsync("", 10)).files().stream().flatMap(file -> file.versions().stream()).toList();
+        return apart.await(large.cluster().admin().repair().missingFilesAsync("", 10)).files().stream()
+                .flatMap(file -> file.versions().stream())
+                .toList();
     }
 
     private List<VersionId> versions() {
-        return apart.await(ClustersApart.files(large).versions().listPageAsync(ListOptions.prefix(KEY), Optional.empty())).versions().stream().map(version -> version.file().version()).toList();
+        return apart
+                .await(ClustersApart.files(large).versions().listPageAsync(ListOptions.prefix(KEY), Optional.empty()))
+                .versions()
+                .stream()
+                .map(version -> version.file().version())
+                .toList();
     }
 }

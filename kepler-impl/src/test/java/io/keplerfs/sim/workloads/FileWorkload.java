@@ -12,6 +12,8 @@ import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
+import io.keplerfs.FileVersion;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.GetOptions;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
@@ -671,7 +673,17 @@ public final class FileWorkload implements Workload {
                                                 && file.key().equals(key))
                                         .flatMap(file -> file.versions().stream())
                                         .toList(),
-                                id -> bucket.versions().deleteAsync(key, id, DeleteOptions.defaults()))));
+                                id -> giveUp(bucket, key, id))));
+    }
+
+    /** A bucket with holds gives up a lost page only with the override that its refusal names. */
+    private static CompletableFuture<Optional<FileVersion>> giveUp(Bucket bucket, String key, VersionId id) {
+        DeleteOptions options = DeleteOptions.defaults();
+        return bucket.versions()
+                .deleteAsync(key, id, options)
+                .exceptionallyCompose(Futures.recover(
+                        ForbiddenException.class,
+                        refused -> bucket.versions().deleteAsync(key, id, options.withHoldOverridden())));
     }
 
     private CompletableFuture<?> eraseOnce(String name, String key, DeleteOptions options) {
