@@ -8,6 +8,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.nio.Intercepted;
 import io.keplerfs.nio.VirtualEnvironment;
 import io.keplerfs.values.VersionId;
+import java.io.Serializable;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -16,6 +17,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 
 /**
  * The process of one caller, from its start until it dies. It delays each call to the cluster by a random time, which decides the races.
@@ -48,13 +50,17 @@ final class CallerProcess extends VirtualEnvironment implements Intercepted {
     private final Bucket real;
     private final SplittableRandom random;
     private final Faults rates;
+    private Consumer<String> beforeRequest = method -> {};
     private int faults;
     private int pausesOfCall;
     private boolean isKilled;
 
     /** One of so many writes has each fault, and none if that is 0. A read has an eighth of the kills and stalls. */
-    record Faults(int kill, int stall, int lostRequest, int lostResponse) {
+    record Faults(int kill, int stall, int lostRequest, int lostResponse) implements Serializable {
         static final Faults NONE = new Faults(0, 0, 0, 0);
+        static final Faults KILLS = new Faults(8, 0, 0, 0);
+        static final Faults STALLS = new Faults(0, 12, 0, 0);
+        static final Faults LOST_RESPONSES = new Faults(0, 0, 0, 4);
 
         static Faults draw(SplittableRandom random) {
             return random.nextInt(4) == 0
@@ -68,7 +74,13 @@ final class CallerProcess extends VirtualEnvironment implements Intercepted {
     }
 
     CallerProcess(
-            String name, Site site, Site.Connection connection, String bucket, SplittableRandom random, Faults rates) {
+            String name,
+            Site site,
+            Site.Connection connection,
+            String bucket,
+            SplittableRandom random,
+            Faults rates,
+            boolean takesSingleSteps) {
         super(random.nextLong(), new AtomicLong());
         this.name = name;
         this.site = site;
@@ -76,9 +88,14 @@ final class CallerProcess extends VirtualEnvironment implements Intercepted {
         this.real = connection.cluster().bucket(bucket);
         // Half of the file systems take the steps of a move themselves, and race with those that leave it to their
         // node.
-        this.bucket = random.nextBoolean() ? wrapInner(real) : wrap(real);
+        this.bucket = !takesSingleSteps && random.nextBoolean() ? wrapInner(real) : wrap(real);
         this.random = random;
         this.rates = rates;
+    }
+
+    /** @param listener gets the name of the method, on the thread of the caller */
+    void beforeEachRequest(Consumer<String> listener) {
+        beforeRequest = listener;
     }
 
     /** Counts the faults so far. */
@@ -155,6 +172,7 @@ final class CallerProcess extends VirtualEnvironment implements Intercepted {
     }
 
     private Object sendNow(String method, Object[] arguments, Call call) throws Throwable {
+        beforeRequest.accept(method);
         boolean writes = WRITES.contains(method);
         isKilled = isKilled || strikes("kill", rates.kill * (writes ? 1 : 8));
         requireAlive();

@@ -92,13 +92,7 @@ final class PathCaller extends Caller {
             case LIST -> list(random.nextBoolean() ? directory : ModelState.parentOf(file));
             case READ -> readSomehow(file, directory);
             case CREATE_DIRECTORIES -> createDirectory(directory, random.nextInt(3) > 0);
-            case DELETE_DIRECTORY ->
-                change(
-                        Kind.REMOVES_DIRECTORY,
-                        directory,
-                        "delete " + directory,
-                        DirectoryModel::deleteDirectory,
-                        () -> Files.delete(at(directory)));
+            case DELETE_DIRECTORY -> deleteDirectory(directory);
             case MOVE_DIRECTORY -> moveDirectory(directory);
             case LOCK -> editLocked(round.files.get(0));
         }
@@ -264,7 +258,7 @@ final class PathCaller extends Caller {
         }
     }
 
-    private void overwrite(String file) {
+    void overwrite(String file) {
         String content = round.newContent();
         Call open = open(Kind.OTHER, file, false, DirectoryModel::openPlain, CREATE, WRITE);
         UnaryOperator<String> edit = old -> content + old.substring(Math.min(old.length(), content.length()));
@@ -303,7 +297,7 @@ final class PathCaller extends Caller {
         return change(Kind.DELETES, file, "delete " + file, DirectoryModel::delete, () -> Files.delete(at(file)));
     }
 
-    private void move(String file, List<CopyOption> options) {
+    void move(String file, List<CopyOption> options) {
         String target =
                 anyOf(round.files.stream().filter(other -> !other.equals(file)).toList());
         Path to = (round.history.calls().size() % 4 == 0 ? twin : root).resolve(target);
@@ -341,6 +335,15 @@ final class PathCaller extends Caller {
         if (call.is(Outcome.REFUSED) || (call.isTroubled && !call.is(Outcome.OK))) {
             call.result = Call.Result.of(Outcome.UNKNOWN);
         }
+    }
+
+    void deleteDirectory(String directory) {
+        change(
+                Kind.REMOVES_DIRECTORY,
+                directory,
+                "delete " + directory,
+                DirectoryModel::deleteDirectory,
+                () -> Files.delete(at(directory)));
     }
 
     private void moveDirectory(String directory) {

@@ -7,7 +7,6 @@ import io.keplerfs.nio.AllowedDifference;
 import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.recorded.RecordedSeeds;
 import java.util.EnumSet;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
@@ -62,7 +61,7 @@ class PathsModelTest {
         Set<String> race = Set.of(AllowedDifference.MOVE_RACE.name());
         RecordedSeeds.of(getClass(), "move-race")
                 .cover(race, MOST_SEEDS, RecordedSeeds.Search.inOrder(any -> true), seed -> {
-                    PathsWorkload run = PathsSimulation.run(seed, Optional.of(Theme.PUBLISHING));
+                    PathsWorkload run = PathsSimulation.run(seed, ScriptedRace.PUT_OVER_A_CLAIMED_SOURCE);
                     assertThat(run.world.violations).as("seed %d", seed).isEmpty();
                     return needs(run, AllowedDifference.MOVE_RACE) ? race : Set.of();
                 });

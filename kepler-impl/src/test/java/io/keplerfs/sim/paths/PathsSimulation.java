@@ -11,17 +11,30 @@ import java.util.concurrent.CompletableFuture;
 /** Runs the {@link PathsWorkload} alone, on one node or on three. Only its callers have faults, so a seed is cheap. */
 final class PathsSimulation {
     private static final int ROUNDS = 4;
+    private static final String BUCKET = "shared";
 
     private PathsSimulation() {}
 
     /** Returns the workload after its check. Its world has the violations. */
     static PathsWorkload run(long seed) {
-        return run(seed, Optional.empty());
+        return runOnNewNodes(seed, new PathsWorkload(new World(seed), BUCKET, Optional.empty()));
     }
 
-    static PathsWorkload run(long seed, Optional<Theme> theme) {
-        World world = new World(seed);
-        PathsWorkload workload = new PathsWorkload(world, "shared", theme);
+    static PathsWorkload run(long seed, Focus focus) {
+        return runOnNewNodes(seed, new PathsWorkload(new World(seed), BUCKET, Optional.of(focus)));
+    }
+
+    static PathsWorkload run(long seed, ScriptedRace race) {
+        return runOnNewNodes(seed, new PathsWorkload(new World(seed), BUCKET, Optional.of(race.focus())) {
+            @Override
+            public CompletableFuture<?> step() {
+                return race.run(newRound());
+            }
+        });
+    }
+
+    private static PathsWorkload runOnNewNodes(long seed, PathsWorkload workload) {
+        World world = workload.world;
         return run(workload, () -> {
             found(world, seed % 8 == 2 ? 3 : 1);
             if (seed % 16 == 2) {

@@ -33,19 +33,19 @@ class PathsWorkload implements Workload, Site {
     final String bucket;
     final List<Round> rounds = new ArrayList<>();
 
-    private final Optional<Theme> theme;
+    private final Optional<Focus> focus;
     private BucketSettings settings;
     private boolean hasQuota;
 
-    PathsWorkload(World world, String bucket, Optional<Theme> theme) {
-        this.theme = theme;
+    PathsWorkload(World world, String bucket, Optional<Focus> focus) {
+        this.focus = focus;
         this.world = world;
         this.bucket = bucket;
         BucketSettings kept = world.oneIn(2)
                 ? BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON)
                 : BucketSettings.DEFAULTS;
         settings = world.oneIn(3) ? kept.withEncryption() : kept;
-        hasQuota = world.oneIn(5);
+        hasQuota = focus.isEmpty() && world.oneIn(5);
     }
 
     /** For a cluster whose format level may lack versions, encryption and quotas. */
@@ -83,9 +83,13 @@ class PathsWorkload implements Workload, Site {
 
     @Override
     public CompletableFuture<?> step() {
-        Round round = new Round(this, bucket, "round" + rounds.size(), hasQuota, theme, world.random.split());
+        return newRound().run();
+    }
+
+    Round newRound() {
+        Round round = new Round(this, bucket, "round" + rounds.size(), hasQuota, focus, world.random.split());
         rounds.add(round);
-        return round.run();
+        return round;
     }
 
     @Override

@@ -1,13 +1,30 @@
 package io.keplerfs.sim.paths;
 
+import static io.keplerfs.sim.paths.BucketCaller.Job.EXPIRE;
+import static io.keplerfs.sim.paths.BucketCaller.Job.PUT;
+import static io.keplerfs.sim.paths.BucketCaller.Job.SWEEP;
+import static io.keplerfs.sim.paths.BucketCaller.Job.UNDELETE;
+import static io.keplerfs.sim.paths.CallerProcess.Faults.KILLS;
+import static io.keplerfs.sim.paths.CallerProcess.Faults.LOST_RESPONSES;
+import static io.keplerfs.sim.paths.CallerProcess.Faults.STALLS;
+import static io.keplerfs.sim.paths.PathCaller.Job.APPEND;
+import static io.keplerfs.sim.paths.PathCaller.Job.ATOMIC_MOVE;
+import static io.keplerfs.sim.paths.PathCaller.Job.CREATE_NEW;
+import static io.keplerfs.sim.paths.PathCaller.Job.DELETE;
+import static io.keplerfs.sim.paths.PathCaller.Job.DELETE_ON_CLOSE;
+import static io.keplerfs.sim.paths.PathCaller.Job.LIST;
+import static io.keplerfs.sim.paths.PathCaller.Job.LOCK;
+import static io.keplerfs.sim.paths.PathCaller.Job.MOVE;
+import static io.keplerfs.sim.paths.PathCaller.Job.READ;
+import static io.keplerfs.sim.paths.PathCaller.Job.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.PatchedCode;
 import io.keplerfs.sim.recorded.RecordedSeeds;
+import java.io.Serializable;
 import java.util.List;
-import java.util.Optional;
-import org.jspecify.annotations.Nullable;
+import java.util.function.LongFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,31 +37,55 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("busy")
 @Isolated
 class PlantedPathBugsTest {
-    private static final long MOST_SEEDS = 2_000;
+    private static final long MOST_SEEDS = 200;
 
-    /** A theme shortens the search. The bugs without one must be found by the seeds that every run has. */
+    /** Runs one seed, also in a copy of the code. */
+    private interface Run extends LongFunction<PathsWorkload>, Serializable {}
+
+    /** Each focus has only jobs, names and rates of faults that the workload also draws by itself. */
     static List<Arguments> bugs() {
         return List.of(
-                Arguments.of("close-deletes-by-name", null),
-                Arguments.of("delete-ignores-a-claim", Theme.INBOX),
-                Arguments.of("create-new-reserves-nothing", null),
-                Arguments.of("restored-source-keeps-its-claim", null),
-                Arguments.of("directory-marker-expires", null),
-                Arguments.of("marker-follows-the-delete", null),
-                Arguments.of("deleted-lock-file-is-free", null),
-                Arguments.of("crashed-move-replaces-a-newer-file", Theme.PUBLISHING),
-                Arguments.of("reader-ignores-a-claim", Theme.PUBLISHING),
-                Arguments.of("append-is-repeated-as-a-new-write", Theme.LOG),
-                Arguments.of("append-ignores-a-claim", Theme.LOG),
-                Arguments.of("renewal-is-not-noticed", Theme.FILE_LOCK),
-                Arguments.of("lost-lock-overwrites", Theme.FILE_LOCK));
+                Arguments.of("close-deletes-by-name", Focus.on(DELETE_ON_CLOSE, WRITE, READ)),
+                Arguments.of(
+                        "delete-ignores-a-claim",
+                        Focus.on(ATOMIC_MOVE, DELETE).beside(PUT).inSingleSteps()),
+                Arguments.of("create-new-reserves-nothing", Focus.on(CREATE_NEW, DELETE)),
+                Arguments.of(
+                        "restored-source-keeps-its-claim",
+                        Focus.on(ATOMIC_MOVE, READ).beside(UNDELETE)),
+                Arguments.of("directory-marker-expires", Focus.on(LIST).beside(EXPIRE)),
+                Arguments.of(
+                        "marker-follows-the-delete",
+                        Focus.on(DELETE, LIST).withFiles("d/x", "d/e/z").with(KILLS)),
+                Arguments.of("deleted-lock-file-is-free", Focus.on(LOCK).beside(SWEEP)),
+                Arguments.of(
+                        "crashed-move-replaces-a-newer-file",
+                        Focus.on(MOVE, MOVE, WRITE)
+                                .withFiles("a", "b", "d/x")
+                                .with(KILLS)
+                                .inSingleSteps()),
+                Arguments.of(
+                        "reader-ignores-a-claim",
+                        Focus.on(ATOMIC_MOVE, LIST, LIST)
+                                .withFiles("d/x", "a")
+                                .with(KILLS)
+                                .inSingleSteps()),
+                Arguments.of(
+                        "append-is-repeated-as-a-new-write", Focus.on(APPEND).with(LOST_RESPONSES)),
+                Arguments.of(
+                        "append-ignores-a-claim", Focus.on(APPEND, ATOMIC_MOVE).inSingleSteps()),
+                Arguments.of("renewal-is-not-noticed", Focus.on(LOCK).withLongWork()),
+                Arguments.of("lost-lock-overwrites", Focus.on(LOCK).with(STALLS)));
     }
 
     @ParameterizedTest
     @MethodSource("bugs")
     @Tag("recorded")
-    void aPlantedBugIsFound(String bug, @Nullable Theme theme) {
-        hunt(RecordedSeeds.of(getClass(), bug), Patch.named(bug).plant().inPlace(), theme);
+    void aPlantedBugIsFound(String bug, Focus focus) {
+        hunt(
+                RecordedSeeds.of(getClass(), bug),
+                Patch.named(bug).plant().inPlace(),
+                seed -> PathsSimulation.run(seed, focus));
     }
 
     /**
@@ -53,31 +94,27 @@ class PlantedPathBugsTest {
      */
     @ParameterizedTest
     @CsvSource({
-        "completed-move-brings-no-directory-back,",
-        "overwritten-copy-leaves-no-doubt,",
-        "successful-move-has-one-claim,"
+        "completed-move-brings-no-directory-back, SLOW_HELPER_OF_A_MOVE",
+        "overwritten-copy-leaves-no-doubt, PUT_OVER_THE_COPY_OF_A_HELPER",
+        "successful-move-has-one-claim, EDIT_MEETS_THE_FIRST_CLAIM"
     })
     @Tag("recorded")
-    void theModelNeedsEachOfItsRareOutcomes(String patch, @Nullable Theme theme) {
-        hunt(RecordedSeeds.of(getClass(), patch), Patch.named(patch).plant(), theme);
+    void theModelNeedsEachOfItsRareOutcomes(String patch, ScriptedRace race) {
+        hunt(RecordedSeeds.of(getClass(), patch), Patch.named(patch).plant(), seed -> PathsSimulation.run(seed, race));
     }
 
     /** The recorded seed fails with the patch, and passes without it. */
-    private static void hunt(RecordedSeeds seeds, PatchedCode planted, @Nullable Theme theme) {
+    private static void hunt(RecordedSeeds seeds, PatchedCode planted, Run run) {
         seeds.hunt(MOST_SEEDS, seed -> {
-            List<String> violations = planted.call(() -> violations(seed, theme)).stream()
+            List<String> violations = planted.call(() -> run.apply(seed).world.violations).stream()
                     .filter(text -> !text.startsWith(Round.UNDECIDED))
                     .toList();
             if (!violations.isEmpty()) {
-                assertThat(violations(seed, theme))
+                assertThat(run.apply(seed).world.violations)
                         .as("seed %d without the bug", seed)
                         .isEmpty();
             }
             return violations;
         });
-    }
-
-    private static List<String> violations(long seed, @Nullable Theme theme) {
-        return PathsSimulation.run(seed, Optional.ofNullable(theme)).world.violations;
     }
 }

@@ -50,42 +50,49 @@ public final class Round {
     private final String bucket;
     private final SplittableRandom random;
     private final CallerProcess.Faults faults;
+    private final boolean takesSingleSteps;
     private final int largeOneIn;
     private final List<String> failures = new ArrayList<>();
     private int contents;
     private boolean isOver;
 
-    private interface NewCaller<C extends Caller> {
+    interface NewCaller<C extends Caller> {
         C of(String name, Round round, CallerProcess process, SplittableRandom random);
     }
 
     /**
      * @param mayHaveQuota the same for all rounds in the bucket, because a node learns late that a quota is gone
-     * @param theme empty to draw the jobs
+     * @param focus empty to draw the jobs, names and faults
      */
-    public Round(
+    Round(
             Site site,
             String bucket,
             String directory,
             boolean mayHaveQuota,
-            Optional<Theme> theme,
+            Optional<Focus> focus,
             SplittableRandom random) {
         this.site = site;
         this.bucket = bucket;
         this.directory = directory;
         this.random = random;
         hasQuota = mayHaveQuota;
-        faults = CallerProcess.Faults.draw(random);
-        hasLongWork = random.nextInt(4) == 0;
+        faults = focus.map(Focus::faults).orElseGet(() -> CallerProcess.Faults.draw(random));
+        takesSingleSteps = focus.map(Focus::takesSingleSteps).orElse(false);
+        hasLongWork = focus.map(Focus::hasLongWork).orElseGet(() -> random.nextInt(4) == 0);
         largeOneIn = random.nextInt(16) == 0 ? 4 : Integer.MAX_VALUE;
-        files = some(FILES, random.nextInt(3) == 0 ? 3 : 2);
+        files = focus.map(Focus::files).orElseGet(() -> some(FILES, random.nextInt(3) == 0 ? 3 : 2));
         directories = some(DIRECTORIES, random.nextInt(1, 3));
-        jobs = theme.map(given -> given.jobs).orElseGet(this::drawJobs);
-        bucketJobs = some(List.of(BucketCaller.Job.values()), random.nextInt(4));
-        bucketJobs.remove(BucketCaller.Job.QUOTA);
+        jobs = focus.map(Focus::jobs).orElseGet(this::drawJobs);
+        bucketJobs = focus.map(Focus::bucketJobs).orElseGet(this::drawBucketJobs);
+    }
+
+    private List<BucketCaller.Job> drawBucketJobs() {
+        List<BucketCaller.Job> drawn = some(List.of(BucketCaller.Job.values()), random.nextInt(4));
+        drawn.remove(BucketCaller.Job.QUOTA);
         if (hasQuota) {
-            bucketJobs.add(BucketCaller.Job.QUOTA);
+            drawn.add(BucketCaller.Job.QUOTA);
         }
+        return drawn;
     }
 
     private List<PathCaller.Job> drawJobs() {
@@ -157,11 +164,18 @@ public final class Round {
         }
     }
 
-    private <C extends Caller> C healthy(NewCaller<C> factory) throws KeplerException {
+    <C extends Caller> C healthy(NewCaller<C> factory) throws KeplerException {
         return factory.of(
                 "p0",
                 this,
-                new CallerProcess("p0", site, site.connect(0), bucket, random.split(), CallerProcess.Faults.NONE),
+                new CallerProcess(
+                        "p0",
+                        site,
+                        site.connect(0),
+                        bucket,
+                        random.split(),
+                        CallerProcess.Faults.NONE,
+                        takesSingleSteps),
                 random.split());
     }
 
@@ -177,7 +191,14 @@ public final class Round {
                         caller = factory.of(
                                 name,
                                 this,
-                                new CallerProcess(name, site, site.connect(number), bucket, own.split(), faults),
+                                new CallerProcess(
+                                        name,
+                                        site,
+                                        site.connect(number),
+                                        bucket,
+                                        own.split(),
+                                        faults,
+                                        takesSingleSteps),
                                 own);
                     }
                     caller.think();
