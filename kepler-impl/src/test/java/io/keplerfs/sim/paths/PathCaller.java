@@ -293,7 +293,7 @@ final class PathCaller extends Caller {
 
     // Deleting, moving and directories
 
-    private Call delete(String file) {
+    Call delete(String file) {
         return change(Kind.DELETES, file, "delete " + file, DirectoryModel::delete, () -> Files.delete(at(file)));
     }
 

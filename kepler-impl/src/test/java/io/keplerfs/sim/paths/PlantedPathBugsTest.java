@@ -1,7 +1,6 @@
 package io.keplerfs.sim.paths;
 
 import static io.keplerfs.sim.paths.BucketCaller.Job.EXPIRE;
-import static io.keplerfs.sim.paths.BucketCaller.Job.PUT;
 import static io.keplerfs.sim.paths.BucketCaller.Job.SWEEP;
 import static io.keplerfs.sim.paths.BucketCaller.Job.UNDELETE;
 import static io.keplerfs.sim.paths.CallerProcess.Faults.KILLS;
@@ -46,9 +45,6 @@ class PlantedPathBugsTest {
     static List<Arguments> bugs() {
         return List.of(
                 Arguments.of("close-deletes-by-name", Focus.on(DELETE_ON_CLOSE, WRITE, READ)),
-                Arguments.of(
-                        "delete-ignores-a-claim",
-                        Focus.on(ATOMIC_MOVE, DELETE).beside(PUT).inSingleSteps()),
                 Arguments.of("create-new-reserves-nothing", Focus.on(CREATE_NEW, DELETE)),
                 Arguments.of(
                         "restored-source-keeps-its-claim",
@@ -86,6 +82,16 @@ class PlantedPathBugsTest {
                 RecordedSeeds.of(getClass(), bug),
                 Patch.named(bug).plant().inPlace(),
                 seed -> PathsSimulation.run(seed, focus));
+    }
+
+    @ParameterizedTest
+    @CsvSource("delete-ignores-a-claim, DELETE_OF_A_COPIED_SOURCE")
+    @Tag("recorded")
+    void aPlantedBugOfARareRaceIsFound(String bug, ScriptedRace race) {
+        hunt(
+                RecordedSeeds.of(getClass(), bug),
+                Patch.named(bug).plant().inPlace(),
+                seed -> PathsSimulation.run(seed, race));
     }
 
     /**

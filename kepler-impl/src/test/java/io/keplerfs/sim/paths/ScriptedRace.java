@@ -18,6 +18,16 @@ enum ScriptedRace {
             move.finish();
         }
     },
+    /** A move claims and copies a file between the lookup and the request of a delete. */
+    DELETE_OF_A_COPIED_SOURCE("a", "b") {
+        @Override
+        void play(Round round, BucketCaller direct, PathCaller other) throws KeplerException {
+            HeldCall delete = HeldCall.before("delete", round, deleter -> deleter.delete(source));
+            HeldCall move = holdMoveBefore("delete", round);
+            delete.finish();
+            move.finish();
+        }
+    },
     /** A reader that has helped a move keeps the directory of the source, which somebody has deleted since. */
     SLOW_HELPER_OF_A_MOVE("d/x", "a") {
         @Override
