@@ -43,6 +43,7 @@ class BusyFileCostTest {
     private final Bucket bucket = cluster.node(1).bucket();
     private FileInfo newest = cluster.put(1, KEY, new byte[0]);
     private int ids;
+    private int ownPromises;
 
     private PutOptions withId() {
         return PutOptions.defaults().withVersion(VersionId.notBefore(cluster.millis(), ++ids));
@@ -64,6 +65,9 @@ class BusyFileCostTest {
         Multiset<MessageKind> requests = EnumMultiset.create(MessageKind.class);
         cluster.network.courier((from, to, kind) -> {
             requests.add(kind);
+            if (kind == PREPARE && from.equals(to)) {
+                ownPromises++;
+            }
             return 0;
         });
         run(callers, call);
@@ -95,10 +99,21 @@ class BusyFileCostTest {
         assertCosts(requests(callers, () -> append(withId())), 1);
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {1, 32})
-    void aPutCostsAtMostOneAccept(int callers) {
-        assertCosts(requests(callers, () -> bucket.putAsync(KEY, oneByte(), withId())), 0);
+    /**
+     * A proxy may repeat a put, and an owner that has missed it would accept it over later writes. So the node promises the ballot to
+     * itself first, once for each put. That request does not leave the node.
+     */
+    @Test
+    void aPutCostsOneOwnPromiseAndOneAccept() {
+        Multiset<MessageKind> requests = requests(1, () -> bucket.putAsync(KEY, oneByte(), withId()));
+
+        requests.remove(PREPARE, Math.min(ownPromises, CALLS));
+        assertCosts(requests, 0);
+    }
+
+    @Test
+    void putsThatWaitShareTheirPromises() {
+        assertCosts(requests(32, () -> bucket.putAsync(KEY, oneByte(), withId())), 0);
     }
 
     /** An owner reads its own ballot before it sends a delta. */

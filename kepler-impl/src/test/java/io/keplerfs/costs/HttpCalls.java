@@ -79,10 +79,10 @@ final class HttpCalls {
                         "{\"tag\":\"new\"}"),
                 route(
                         "POST /v1/moves/{bucket}/{key}",
-                        node -> "/v1/moves/box/" + node.newFile(),
+                        node -> "/v1/moves/box/" + fileInDirectory(node),
                         "{\"to\":\"moved\",\"replace\":true}",
                         200),
-                route("POST /v1/unlinks/{bucket}/{key}", node -> "/v1/unlinks/box/" + node.newFile(), "{}", 200),
+                route("POST /v1/unlinks/{bucket}/{key}", node -> "/v1/unlinks/box/" + fileInDirectory(node), "{}", 200),
                 route(
                         "POST /v1/attributes/{bucket}/{key}",
                         node -> "/v1/attributes/box/" + node.newFile(),
@@ -212,6 +212,12 @@ final class HttpCalls {
                 node -> "/v1/mirrors/history/offsite" + operation,
                 "",
                 200);
+    }
+
+    /** A node takes a file out of a directory only if a marker keeps that directory. */
+    private static String fileInDirectory(FilledNode node) throws IOException {
+        node.box.put("files/", new byte[0]);
+        return node.newFile();
     }
 
     private static String conflict(FilledNode node) throws IOException {
