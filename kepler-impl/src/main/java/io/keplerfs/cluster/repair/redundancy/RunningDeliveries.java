@@ -29,6 +29,11 @@ record RunningDeliveries(RepairContext node, UniqueData unique) {
     /** More tasks or keys are a backlog, which is not worth the reading. */
     private static final int MOST_AWAITED = 500;
 
+    /** So many keys with fast writes are a backlog too, if the first has waited for longer than {@link #HELD_UP}. */
+    private static final int MANY_KEYS = 128;
+
+    private static final Duration HELD_UP = Duration.ofSeconds(2);
+
     /** The delivery of a fast write can leave hints, so those are awaited in a second pass. */
     private static final int PASSES = 2;
 
@@ -68,6 +73,9 @@ record RunningDeliveries(RepairContext node, UniqueData unique) {
 
     /** Empty if it cannot be delivered soon. */
     private Optional<Owed> owed(Store.Snapshot tables) {
+        if (areFastWritesHeldUp(tables)) {
+            return Optional.empty();
+        }
         return node.queue().owed(tables, MOST_AWAITED).flatMap(tasks -> {
             List<RegisterKey> keys = tables.pendingKeysAfter(null, MOST_AWAITED);
             if (keys.size() == MOST_AWAITED
@@ -81,6 +89,14 @@ record RunningDeliveries(RepairContext node, UniqueData unique) {
                             .map(row -> new FastWrite(row.key(), row.id()))
                             .toList()));
         });
+    }
+
+    private boolean areFastWritesHeldUp(Store.Snapshot tables) {
+        List<RegisterKey> keys = tables.pendingKeysAfter(null, MANY_KEYS);
+        return keys.size() == MANY_KEYS
+                && tables.pendingWrites(keys.get(0)).stream()
+                        .anyMatch(row ->
+                                node.loop().time().millis() - row.ballot().millis() > HELD_UP.toMillis());
     }
 
     private CompletableFuture<Boolean> awaitDelivery(Owed owed, long deadlineNanos) {
