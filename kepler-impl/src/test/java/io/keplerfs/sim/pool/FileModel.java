@@ -242,6 +242,8 @@ final class FileModel {
         File file = state.of(call);
         if (call.kind == Kind.READ) {
             return read(call, state);
+        } else if (!file.mayExist() && mayEndReservation(call)) {
+            return state;
         } else if (!mayMatch(call.seen, file) || (call.token > 0 && call.token < file.token)) {
             return null;
         } else if (respectsClaims(call) && isClaimed(call.file, state)) {
@@ -261,6 +263,15 @@ final class FileModel {
             case MOVE, READ -> throw new IllegalArgumentException(call.toString());
         };
         return next == null ? null : state.with(call.file, next);
+    }
+
+    /** A delete of a path also succeeds if a {@code CREATE_NEW} has only reserved the name. One that had trouble may leave it reserved. */
+    private boolean mayEndReservation(Call call) {
+        return call.kind == Kind.DELETE
+                && call.way == Way.PATH
+                && pair.calls(other -> other.kind == Kind.CONDITIONAL_PUT && other.way == Way.PATH)
+                        .filter(writer -> writer.file == call.file && writer.calledNanos <= call.returnedNanos)
+                        .anyMatch(writer -> writer.isTroubled || writer.endNanos() >= call.calledNanos);
     }
 
     private @Nullable File appended(Call call, File file) {

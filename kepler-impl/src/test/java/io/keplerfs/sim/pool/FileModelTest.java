@@ -57,6 +57,25 @@ class FileModelTest {
         assertThat(mayEndWith(found)).isEqualTo(isAllowed);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "PATH, PATH, 12, false, true",
+        "PATH, PATH, 30, true, true",
+        "PATH, PATH, 30, false, false",
+        "PATH, PATH, 1, true, false",
+        "PATH, BUCKET, 12, false, false",
+        "BUCKET, PATH, 12, false, false"
+    })
+    void aDeleteFindsAMissingFileOnlyIfItsPathIsReserved(
+            Way ofWriter, Way ofDelete, long deleteNanos, boolean isTroubled, boolean isAllowed) {
+        Call writer = call(Kind.CONDITIONAL_PUT, ofWriter, 10, 20);
+        writer.outcome = Outcome.NOTHING;
+        writer.isTroubled = isTroubled;
+        call(Kind.DELETE, ofDelete, deleteNanos, deleteNanos + 1).seen = Seen.PRESENT;
+
+        assertThat(FileModel.violation(pair, new Records(world)).isEmpty()).isEqualTo(isAllowed);
+    }
+
     @Test
     void aVersionOfAPathStaysUntilItIsRemoved() {
         call(Kind.PUT, Way.PATH, 1, 2).isKept = true;
