@@ -244,6 +244,28 @@ class BackupIndexTest {
     }
 
     @Test
+    void aHolderWhoseDeliveryNeverFailsNoticesTheOtherIndexWithinAnHour() throws IOException {
+        write("a");
+        MirrorDelivery stays = mirror;
+        ManualPosition ofStaying = position;
+        position.isComparing = false;
+        takeOver();
+        write("b");
+
+        mirror = stays;
+        position = ofStaying;
+        write("c");
+        assertThat(restore().counts()).isEqualTo(Map.of(RESTORED, 3L));
+        pass(Duration.ofHours(1));
+        page();
+        pass(Duration.ofMinutes(1));
+        page();
+        compareIfAsked();
+
+        assertThat(IndexCheck.faultsAt(two.site)).isEmpty();
+    }
+
+    @Test
     void copiesThatAreNewerThanTheIndexAreInOrderAlsoAfterATakeover() throws IOException {
         write("a");
         write("b");

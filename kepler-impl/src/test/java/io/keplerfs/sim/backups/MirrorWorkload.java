@@ -297,10 +297,24 @@ public final class MirrorWorkload implements Workload, FaultySite.Faults {
         expect("no event", this::versionsWithoutEvent);
         skipAWeek();
         expectEqual("after a comparison");
-        expect("the index", () -> client.insist(cluster -> IndexCheck.faultsAt(site(), this::isDestroyed)));
+        expectTrueIndex();
         pauseInABatch(choice("paused") ? OFFSITE : RECEIVER, choice("frozen"));
         // Hours of clean-up would take long beside the threads of the followers.
         followers.isOver = run.plan.cleansUp;
+    }
+
+    /** In a merge, a second holder of the lease can leave a head that hides that of the first. The hourly audit must mend this. */
+    private void expectTrueIndex() {
+        Supplier<List<String>> faults = () -> client.insist(cluster -> IndexCheck.faultsAt(site(), this::isDestroyed));
+        List<String> found = lasting(faults);
+        if (found.isEmpty()) {
+            return;
+        } else if (!run.invariants.hasAnyEnded()
+                || client.insist(cluster -> IndexCheck.headsAt(site())) < 2) {
+            world.violation("the index: " + found);
+        }
+        followers.skippedUptime = Duration.ofHours(1);
+        expect("the index, an hour after a merge", faults);
     }
 
     private void pauseInABatch(Target paused, boolean freezes) {
@@ -425,15 +439,21 @@ public final class MirrorWorkload implements Workload, FaultySite.Faults {
     }
 
     private void expect(String what, Supplier<List<String>> problems) {
+        List<String> found = lasting(problems);
+        if (!found.isEmpty()) {
+            world.violation(what + ": " + found);
+        }
+    }
+
+    /** Returns the problems that are left when the followers have had the time to come to rest. */
+    private List<String> lasting(Supplier<List<String>> problems) {
         long end = run.now() + AT_REST_WITHIN.toNanos();
         while (true) {
             world.pass(Duration.ofSeconds(3));
             List.copyOf(stops.keySet()).forEach(this::followAdvice);
             List<String> found = problems.get();
-            if (found.isEmpty()) {
-                return;
-            } else if (run.now() > end) {
-                world.violation(what + ": " + found);
+            if (found.isEmpty() || run.now() > end) {
+                return found;
             }
         }
     }

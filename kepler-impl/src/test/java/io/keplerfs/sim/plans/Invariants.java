@@ -137,6 +137,12 @@ public final class Invariants {
         return ended.contains(cluster);
     }
 
+    /** Whether any cluster has agreed to join another one. */
+    public boolean hasAnyEnded() {
+        observeViews();
+        return !ended.isEmpty();
+    }
+
     /** Checks that a majority of the owners had made these chunks durable when a write was acknowledged. A drained node does not count. */
     public void acknowledged(KeyHistory.Call call, List<ChunkId> chunks) {
         observeViews();
