@@ -309,8 +309,7 @@ public final class MirrorWorkload implements Workload, FaultySite.Faults {
         List<String> found = lasting(faults);
         if (found.isEmpty()) {
             return;
-        } else if (!run.invariants.hasAnyEnded()
-                || client.insist(cluster -> IndexCheck.headsAt(site())) < 2) {
+        } else if (!run.invariants.hasAnyEnded() || client.insist(cluster -> IndexCheck.headsAt(site())) < 2) {
             world.violation("the index: " + found);
         }
         followers.skippedUptime = Duration.ofHours(1);
