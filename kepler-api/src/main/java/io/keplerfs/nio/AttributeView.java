@@ -3,6 +3,7 @@ package io.keplerfs.nio;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.keplerfs.FileInfo;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.inner.CurrentNotes;
@@ -150,7 +151,7 @@ record AttributeView(BucketPath path, String name) implements PosixFileAttribute
                         "the key " + path.prefix() + " has content, so it cannot hold attributes");
             }
             return Optional.empty();
-        } catch (PreconditionFailedException changed) {
+        } catch (PreconditionFailedException | NotFoundException changed) {
             return Optional.empty();
         }
     }

@@ -10,16 +10,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -66,6 +69,24 @@ class OvertakenLogTest {
 
         assertThat(INSTANCES.keys()).containsExactly(target);
         assertThat(bucket.get(target)).asString(UTF_8).isEqualTo("old12");
+    }
+
+    @Test
+    void aChangeOfAttributesThatADeleteOvertakesFindsNoFile() {
+        Intercepted network = (name, arguments, call) -> {
+            if (name.startsWith("changePath")) {
+                throw new PreconditionFailedException("the node declines");
+            } else if (name.contains("replace")) {
+                bucket.delete("log");
+            }
+            return call.run();
+        };
+        Path other = new BucketFileSystem("", network.wrapInner(bucket), new VirtualEnvironment(1, new AtomicLong()))
+                .getPath("/");
+
+        assertThatThrownBy(() -> Files.setPosixFilePermissions(
+                        other.resolve("log"), PosixFilePermissions.fromString("rw-------")))
+                .isInstanceOf(NoSuchFileException.class);
     }
 
     @Test
