@@ -202,13 +202,27 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
                 count = (int) Math.max(0, Math.min(target.remaining(), draft.sizeBytes() - offset));
                 stored = draft.unchangedReader(offset, count);
                 if (stored.isEmpty()) {
-                    return draft.read(target, offset);
+                    return readDraft(target, offset);
                 }
             }
             // The reader is closed if the channel has just ended, or has gone on to another version.
             if (stored.get().readIfOpen(target, offset, count)) {
                 return count;
             }
+        }
+    }
+
+    /** The draft may open its stored version only now. */
+    private int readDraft(ByteBuffer target, long offset) throws IOException {
+        try {
+            return draft.read(target, offset);
+        } catch (NotFoundException gone) {
+            IOException replaced = new FileSystemException(
+                    path.toString(),
+                    null,
+                    "somebody else has written, moved or deleted it before this channel could read it. Open it again");
+            replaced.initCause(gone);
+            throw replaced;
         }
     }
 

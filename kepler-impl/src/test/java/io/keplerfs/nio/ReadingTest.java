@@ -7,6 +7,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.PartInfo;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.values.ChunkId;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,9 +16,11 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.file.ClosedFileSystemException;
 import java.nio.file.FileSystem;
+import java.nio.file.FileSystemException;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -85,6 +88,23 @@ class ReadingTest {
 
     private static ChunkId chunk(int index) {
         return ChunkId.of(ByteBuffer.wrap(CONTENT, index * CHUNK, CHUNK));
+    }
+
+    @Test
+    void aVersionThatIsGoneBeforeItCouldBeOpenedFailsTheReadAsAFileSystemDoes() throws IOException {
+        FILES.bucket.put("gone", new byte[1]);
+        Intercepted unavailable = (name, arguments, call) -> {
+            if (name.equals("snapshot")) {
+                throw new UnavailableException("no owner answers");
+            }
+            return call.run();
+        };
+        Path path = KeplerFileSystems.of(unavailable.wrap(FILES.bucket)).getPath("gone");
+        try (SeekableByteChannel channel = Files.newByteChannel(path, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+            FILES.bucket.delete("gone");
+
+            assertThatThrownBy(() -> channel.read(ByteBuffer.allocate(1))).isExactlyInstanceOf(FileSystemException.class);
+        }
     }
 
     @Test
