@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -168,6 +169,28 @@ class FastWritesAndChangesTest {
     }
 
     /** A patch and a move read the file first. They would be refused if they got the version before the fast put. */
+    @Test
+    void aFastPutOfANodeThatWaitsToJoinAppearsOnlyWhenReadersCanFindItsChunks() {
+        cluster = new VirtualCluster(2);
+        putOld();
+        cluster.network.gate = (from, to, kind) -> Stream.of(MessageKind.SYNC_PULL, MessageKind.PIN, MessageKind.CHUNK_PUT)
+                .anyMatch(held -> held.code() == kind);
+        VirtualCluster.Node first = cluster.startNode();
+        cluster.until(() -> first.views.ownership().isPresent() && !first.views.isOutside());
+        VirtualCluster.Node waiting = cluster.startNode();
+        cluster.pass(Duration.ofSeconds(3));
+        waiting.views.peerIsAhead(cluster.node(1).id(), Long.MAX_VALUE);
+        cluster.until(waiting.views::isOutside);
+
+        cluster.await(cluster.putLater(4, KEY, VirtualCluster.content(1), FAST));
+        cluster.pass(Duration.ofMillis(200));
+
+        assertThat(cluster.get(1, KEY)).isEqualTo(bytes("old "));
+        cluster.network.gate = (from, to, kind) -> false;
+        cluster.pass(Duration.ofSeconds(30));
+        assertThat(cluster.get(1, KEY)).isEqualTo(VirtualCluster.content(1));
+    }
+
     @Test
     void aReadThroughTheSameNodeReturnsTheVersionThatAConditionMeets() {
         putOld();

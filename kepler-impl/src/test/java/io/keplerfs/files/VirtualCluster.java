@@ -252,10 +252,16 @@ public final class VirtualCluster {
         pass(Duration.ofMillis(500));
     }
 
+    /** Adds a node, which has yet to join. */
+    Node startNode() {
+        Node added = new Node();
+        added.restart();
+        return added;
+    }
+
     /** Adds a node, and waits until it owns its share. */
     Node join() {
-        Node joined = new Node();
-        joined.restart();
+        Node joined = startNode();
         until(() -> nodes.stream()
                 .filter(Node::isUp)
                 .allMatch(node -> node.views.ownership().isPresent()

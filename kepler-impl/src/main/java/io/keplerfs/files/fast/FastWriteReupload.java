@@ -63,6 +63,17 @@ record FastWriteReupload(
                 .isPresent();
     }
 
+    /**
+     * Whether readers would take the chunks of this value for lost, because they ask only the nodes that their view names. Some nodes
+     * never join, so the wait ends when the queue has had time to send the chunks.
+     */
+    boolean awaitsJoin(RegisterValue value) {
+        return node.views().isOutside()
+                && node.views().ownership().filter(known -> known.newest().departed().contains(node.rpc().self())).isEmpty()
+                && Manifest.ifChunked(value).isPresent()
+                && !staysLost(value.id());
+    }
+
     /** The ballots under which the value may be delivered. */
     BallotWindow ballots(RegisterValue value) {
         return Manifest.ifChunked(value).map(this::ballots).orElse(BallotWindow.ANY);
@@ -103,7 +114,7 @@ record FastWriteReupload(
      * A write with a lost index chunk is delivered too, so that its file is reported as missing and can be deleted. If that chunk returns,
      * the audit pins the chunks that it lists. The write waits once for all its index chunks, and once for all pages of versions.
      *
-     * @param waiting the upload that lacks an index chunk, or the write that lacks a page
+     * @param waiting the upload that lacks an index chunk, or the write that lacks a page or waits for a join
      */
     boolean staysLost(VersionId waiting) {
         long now = node.loop().nanoTime();

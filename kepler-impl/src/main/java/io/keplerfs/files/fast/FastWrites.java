@@ -477,6 +477,8 @@ public final class FastWrites {
         RegisterKey register = target.inShardOfBucket(key);
         if (!register.equals(key)) {
             return reshard(attempt.pending(), register);
+        } else if (attempt.former().isEmpty() && reupload.awaitsJoin(attempt.value())) {
+            return failedFuture(new UnavailableException("the write waits until this node has joined its cluster"));
         }
         return histories.takes(key, attempt.value()) ? addToHistory(attempt) : deliver(attempt);
     }
