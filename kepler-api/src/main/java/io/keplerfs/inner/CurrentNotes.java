@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
+import io.keplerfs.FileVersion;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
@@ -57,13 +58,13 @@ public final class CurrentNotes {
             }
         }
         FileInfo changed = bucket.versions().replaceNotes(seen, notes, false);
-        Optional<FileInfo> current;
+        Optional<FileVersion> newest;
         try {
-            current = seen.versioned() ? bucket.find(seen.key()) : Optional.empty();
+            newest = needsCheck(seen, notes) ? bucket.versions().find(seen.key(), Optional.empty()) : Optional.empty();
         } catch (UnavailableException failure) {
             throw unchecked(seen, failure);
         }
-        if (isLeftBehind(current, seen, notes)) {
+        if (isLeftBehind(newest, seen, notes)) {
             throw replaced(seen);
         }
         return changed;
@@ -84,12 +85,13 @@ public final class CurrentNotes {
     private static CompletableFuture<FileInfo> replaceAndCheck(
             Bucket bucket, FileInfo seen, Notes notes, boolean overridesHold) {
         CompletableFuture<FileInfo> changed = bucket.versions().replaceNotesAsync(seen, notes, overridesHold);
-        return !seen.versioned()
-                ? changed
-                : changed.thenCompose(done -> bucket.findAsync(seen.key())
-                        .exceptionallyCompose(failure -> failedFuture(unchecked(seen, failure)))
-                        .thenCompose(current ->
-                                isLeftBehind(current, seen, notes) ? failedFuture(replaced(seen)) : changed));
+        if (!needsCheck(seen, notes)) {
+            return changed;
+        }
+        return changed.thenCompose(done -> bucket.versions()
+                .findAsync(seen.key(), Optional.empty())
+                .exceptionallyCompose(failure -> failedFuture(unchecked(seen, failure)))
+                .thenCompose(newest -> isLeftBehind(newest, seen, notes) ? failedFuture(replaced(seen)) : changed));
     }
 
     /** A change of the notes about the stored content can only mean the version that was seen. */
@@ -97,24 +99,38 @@ public final class CurrentNotes {
         return InnerBucket.of(bucket).filter(any -> withKeyOf(seen, notes).equals(notes));
     }
 
-    /** Whether only an older version has the change. The node lets the move of a claimed version end before it changes the notes. */
-    private static boolean isLeftBehind(Optional<FileInfo> current, FileInfo seen, Notes notes) {
-        return current.map(file -> hasMissed(file, seen, notes))
-                .orElseGet(() -> MoveNote.claims(seen.etag(), seen.notes().pairs()));
+    /**
+     * Whether the change may have reached only an older version. Without versioning, a replaced version refuses the change. A delete
+     * marker can belong to a move, whose target lacks the change.
+     */
+    private static boolean isLeftBehind(Optional<FileVersion> newest, FileInfo seen, Notes notes) {
+        return newest.filter(later -> !later.file().version().equals(seen.version()))
+                .filter(later -> seen.versioned() || later.file().versioned())
+                .filter(later -> later.marker() || hasMissed(later.file(), seen, notes))
+                .isPresent();
     }
 
-    /** Whether a later version still has the old value of each pair that has changed. No version inherits a tag or a hold. */
-    private static boolean hasMissed(FileInfo current, FileInfo seen, Notes notes) {
+    private static boolean hasMissed(FileInfo later, FileInfo seen, Notes notes) {
+        List<String> changed = inheritedChanges(seen, notes);
+        return !changed.isEmpty()
+                && changed.stream()
+                        .noneMatch(name -> Objects.equals(
+                                notes.pairs().get(name), later.notes().pairs().get(name)));
+    }
+
+    /** Whether a later version or the target of a move would have to show the change. */
+    private static boolean needsCheck(FileInfo seen, Notes notes) {
+        return !inheritedChanges(seen, notes).isEmpty()
+                || MoveNote.claims(seen.etag(), seen.notes().pairs());
+    }
+
+    /** The names of the changed pairs that an append keeps. No version inherits a tag or a hold. */
+    private static List<String> inheritedChanges(FileInfo seen, Notes notes) {
         Map<String, String> old = seen.notes().pairs();
-        List<String> changed = Stream.concat(old.keySet().stream(), notes.pairs().keySet().stream())
+        return Stream.concat(old.keySet().stream(), notes.pairs().keySet().stream())
                 .filter(name -> AttributeNotes.outlivesChange(name)
                         && !Objects.equals(old.get(name), notes.pairs().get(name)))
                 .toList();
-        return !current.version().equals(seen.version())
-                && !changed.isEmpty()
-                && changed.stream()
-                        .allMatch(name -> Objects.equals(
-                                old.get(name), current.notes().pairs().get(name)));
     }
 
     private static PreconditionFailedException replaced(FileInfo seen) {

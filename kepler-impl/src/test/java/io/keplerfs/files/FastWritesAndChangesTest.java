@@ -173,7 +173,8 @@ class FastWritesAndChangesTest {
     void aFastPutOfANodeThatWaitsToJoinAppearsOnlyWhenReadersCanFindItsChunks() {
         cluster = new VirtualCluster(2);
         putOld();
-        cluster.network.gate = (from, to, kind) -> Stream.of(MessageKind.SYNC_PULL, MessageKind.PIN, MessageKind.CHUNK_PUT)
+        cluster.network.gate = (from, to, kind) -> Stream.of(
+                        MessageKind.SYNC_PULL, MessageKind.PIN, MessageKind.CHUNK_PUT)
                 .anyMatch(held -> held.code() == kind);
         VirtualCluster.Node first = cluster.startNode();
         cluster.until(() -> first.views.ownership().isPresent() && !first.views.isOutside());

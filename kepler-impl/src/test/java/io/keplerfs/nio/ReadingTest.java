@@ -100,10 +100,12 @@ class ReadingTest {
             return call.run();
         };
         Path path = KeplerFileSystems.of(unavailable.wrap(FILES.bucket)).getPath("gone");
-        try (SeekableByteChannel channel = Files.newByteChannel(path, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+        try (SeekableByteChannel channel =
+                Files.newByteChannel(path, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             FILES.bucket.delete("gone");
 
-            assertThatThrownBy(() -> channel.read(ByteBuffer.allocate(1))).isExactlyInstanceOf(FileSystemException.class);
+            assertThatThrownBy(() -> channel.read(ByteBuffer.allocate(1)))
+                    .isExactlyInstanceOf(FileSystemException.class);
         }
     }
 

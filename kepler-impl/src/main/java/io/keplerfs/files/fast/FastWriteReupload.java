@@ -69,7 +69,11 @@ record FastWriteReupload(
      */
     boolean awaitsJoin(RegisterValue value) {
         return node.views().isOutside()
-                && node.views().ownership().filter(known -> known.newest().departed().contains(node.rpc().self())).isEmpty()
+                && node.views()
+                        .ownership()
+                        .filter(known ->
+                                known.newest().departed().contains(node.rpc().self()))
+                        .isEmpty()
                 && Manifest.ifChunked(value).isPresent()
                 && !staysLost(value.id());
     }

@@ -281,7 +281,10 @@ final class BucketCaller extends Caller {
         readPresent(file);
         record(Kind.NOTES, file, call -> {
             call.seen = Seen.PRESENT;
-            bucket.annotate(key(file), Optional.empty(), notes -> notes.with(MARK, Integer.toString(call.number)));
+            bucket.annotate(key(file), Optional.empty(), notes -> {
+                call.attempts++;
+                return notes.with(MARK, Integer.toString(call.number));
+            });
         });
     }
 
@@ -436,6 +439,7 @@ final class BucketCaller extends Caller {
             return Seen.ABSENT;
         }
         FileInfo info = found.info();
+        pair.hasVersions |= info.versioned();
         List<Integer> content = recordsOf(found);
         if (info.isEncrypted()) {
             checkKeystreams(info, content);

@@ -76,6 +76,25 @@ class FileModelTest {
         assertThat(FileModel.violation(pair, new Records(world)).isEmpty()).isEqualTo(isAllowed);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "WRAPPER, true, 2, 30, true",
+        "WRAPPER, true, 2, 14, false",
+        "WRAPPER, true, 1, 30, false",
+        "WRAPPER, false, 2, 30, false",
+        "BUCKET, true, 2, 30, false"
+    })
+    void onlyAWrapperChangesTheNotesOfTwoVersions(
+            Way way, boolean isVersioned, int attempts, long endNanos, boolean isAllowed) {
+        call(Kind.PUT, Way.BUCKET, 1, 2).isKept = isVersioned;
+        call(Kind.NOTES, way, 10, endNanos).attempts = attempts;
+        call(Kind.READ, Way.BUCKET, 11, 12).seen = new Seen(true, List.of(1), null, 2);
+        call(Kind.PUT, Way.BUCKET, 15, 16);
+        call(Kind.READ, Way.BUCKET, 40, 41).seen = new Seen(true, List.of(4), null, 2);
+
+        assertThat(mayEndWith(4)).isEqualTo(isAllowed);
+    }
+
     @Test
     void aVersionOfAPathStaysUntilItIsRemoved() {
         call(Kind.PUT, Way.PATH, 1, 2).isKept = true;

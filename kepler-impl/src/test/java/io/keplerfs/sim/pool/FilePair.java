@@ -43,6 +43,9 @@ final class FilePair {
     /** Whether a change has run while its cluster joined another one, so that its writers need not have seen each other. */
     boolean hasRivals;
 
+    /** Whether a read has found a version that its bucket keeps. */
+    boolean hasVersions;
+
     private final String stem;
 
     FilePair(int number, String bucket, UUID home, boolean hasWrappedPaths) {

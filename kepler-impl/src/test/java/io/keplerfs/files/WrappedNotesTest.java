@@ -1,0 +1,46 @@
+package io.keplerfs.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileInfo;
+import io.keplerfs.Notes;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.inner.CurrentNotes;
+import io.keplerfs.sim.pool.Tenant;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** An application's wrapper changes the notes of the version that it has read, which a versioned bucket may have replaced. */
+class WrappedNotesTest {
+    private final VirtualCluster cluster = new VirtualCluster(1, FormatLevel.NEWEST);
+    private final Bucket tenant = Tenant.of(cluster.node(1).bucket());
+
+    private FileInfo put(Notes notes) {
+        return cluster.await(
+                tenant.putAsync("log", new byte[1], PutOptions.defaults().withNotes(notes)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, false", "true, true", "false, false", "false, true"})
+    void aChangeThatOnlyAReplacedVersionHasMustBeRepeated(boolean predatesVersioning, boolean isDeleted) {
+        FileInfo first = put(Notes.NONE.with("state", "old"));
+        cluster.await(cluster.node(1)
+                .cluster
+                .changeBucketAsync(
+                        VirtualCluster.BUCKET, settings -> settings.withVersioning(BucketSettings.Versioning.ON)));
+        FileInfo seen = predatesVersioning ? first : put(first.notes());
+        put(Notes.NONE);
+        if (isDeleted) {
+            cluster.await(tenant.deleteAsync("log", DeleteOptions.defaults()));
+        }
+
+        assertThat(cluster.failureOf(
+                        CurrentNotes.replaceAsync(tenant, seen, seen.notes().with("state", "new"), false)))
+                .isInstanceOf(PreconditionFailedException.class);
+    }
+}
