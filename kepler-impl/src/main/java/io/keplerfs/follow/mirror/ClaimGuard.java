@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Lets a mirror write only while the site holds the copies of this very bucket, and the bucket has not gone back in time. See
@@ -31,7 +32,7 @@ final class ClaimGuard {
 
     private final Site site;
     private final TargetLink link;
-    private final MirrorRuns.Stored stored;
+    private volatile MirrorRuns.Stored stored;
     private final SourceNode node;
     private final Bucket files;
     private BucketInfo source;
@@ -41,6 +42,11 @@ final class ClaimGuard {
 
     /** Whether the claim was read for the present step. Only a page with one change skips that, so one thread makes up for it. */
     private volatile boolean isChecked = true;
+
+    /** The last step that this delivery has taken or read. */
+    private volatile Optional<MirrorMark> lastSeen = Optional.empty();
+
+    private final AtomicBoolean hasSeenOtherWriter = new AtomicBoolean();
 
     private record Found(Site.Entry entry, MirrorClaim claim) {}
 
@@ -54,7 +60,8 @@ final class ClaimGuard {
     }
 
     /** Checks the claim, or claims a site that is empty. */
-    void begin(Delivery.Position position) throws IOException {
+    void begin(Delivery.Position position, MirrorRuns.Outage outage) throws IOException {
+        stored = stored.waitingOut(outage);
         follower = Optional.of(position);
         readClaim();
         MirrorRuns known = stored.read();
@@ -69,6 +76,7 @@ final class ClaimGuard {
             // The site may lack any file that it was sent.
             position.forget();
             runs = stored.change(this::nextStep);
+            lastSeen = Optional.of(mark());
             writeClaim(coverage().incomplete());
         }
     }
@@ -167,6 +175,11 @@ final class ClaimGuard {
         return runs.last();
     }
 
+    /** Whether a step of another delivery was found since the last call. */
+    boolean pollOtherWriter() {
+        return hasSeenOtherWriter.getAndSet(false);
+    }
+
     /** Empty if this delivery has taken none. */
     Optional<Long> lastStep() {
         return runs.runs().isEmpty() ? Optional.empty() : Optional.of(mark().step());
@@ -201,6 +214,7 @@ final class ClaimGuard {
             requireCurrent(present);
             return nextStep(present);
         });
+        lastSeen = Optional.of(mark());
     }
 
     private MirrorRuns nextStep(MirrorRuns present) throws OperatorNeededException {
@@ -233,6 +247,10 @@ final class ClaimGuard {
     /** The failure ends this delivery, and the next one begins with every file. */
     private void requireCurrent(MirrorRuns known) throws IOException {
         requireOwn(known);
+        if (!known.runs().isEmpty() && !lastSeen.equals(Optional.of(known.last()))) {
+            lastSeen = Optional.of(known.last());
+            hasSeenOtherWriter.set(true);
+        }
         if (hasGoneBack(known)) {
             throw new TargetDownException(
                     "the target was put back to an earlier state, so the mirror checks every file");

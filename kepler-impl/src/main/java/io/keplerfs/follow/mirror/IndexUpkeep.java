@@ -28,6 +28,9 @@ import org.slf4j.LoggerFactory;
 final class IndexUpkeep {
     private static final Duration HOURLY = Duration.ofHours(1);
 
+    /** Another node writes its head some time after it has taken its step, so one audit may come too early. */
+    private static final Duration SECOND_AUDIT_AFTER = Duration.ofMinutes(1);
+
     /** While the site refuses the index, more lines are given up. */
     private static final int MOST_UNWRITTEN_LINES = 20_000;
 
@@ -75,6 +78,7 @@ final class IndexUpkeep {
     private long retryAtNanos;
     private long commitAtNanos;
     private long auditAtNanos;
+    private boolean needsSecondAudit;
 
     IndexUpkeep(Delivery.Position position, TargetLink link) {
         this.position = position;
@@ -210,9 +214,17 @@ final class IndexUpkeep {
             commit(means);
         }
         writer.compact(means.objects);
-        if (writer.hasGarbage() || link.clock().isDue(auditAtNanos)) {
+        if (means.guard.pollOtherWriter()) {
+            // After a merge, two nodes hold the lease for a moment. The head of the other one may hide this one.
+            auditAtNanos = link.clock().nanoTime();
+            needsSecondAudit = true;
+        }
+        if (link.clock().isDue(auditAtNanos)) {
             sweep(means);
-            auditAtNanos = link.clock().after(HOURLY);
+            auditAtNanos = link.clock().after(needsSecondAudit ? SECOND_AUDIT_AFTER : HOURLY);
+            needsSecondAudit = false;
+        } else if (writer.hasGarbage()) {
+            sweep(means);
         }
     }
 

@@ -48,7 +48,7 @@ public final class MirrorDelivery implements Delivery {
     private long checkAtNanos;
 
     /** What the next delivery takes over after a failure. */
-    private record Memory(KnownNames names, IndexUpkeep index, AtomicBoolean hasCheckedKey) {}
+    private record Memory(KnownNames names, IndexUpkeep index, AtomicBoolean hasCheckedKey, MirrorRuns.Outage outage) {}
 
     /** The delivery closes the site. */
     public MirrorDelivery(
@@ -71,9 +71,14 @@ public final class MirrorDelivery implements Delivery {
     @Override
     public void begin(Position position) throws IOException {
         memory = position.kept(
-                Memory.class, () -> new Memory(new KnownNames(), new IndexUpkeep(position, link), new AtomicBoolean()));
+                Memory.class,
+                () -> new Memory(
+                        new KnownNames(),
+                        new IndexUpkeep(position, link),
+                        new AtomicBoolean(),
+                        new MirrorRuns.Outage(link.clock())));
         requireHistory();
-        guard.begin(position);
+        guard.begin(position, memory.outage);
         if (!memory.hasCheckedKey.getAndSet(true)) {
             warnOfKey();
         }

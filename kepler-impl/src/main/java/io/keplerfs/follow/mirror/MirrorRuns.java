@@ -11,9 +11,12 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.base.wire.Codec;
+import io.keplerfs.follow.targets.FollowClock;
+import io.keplerfs.follow.targets.TargetDownException;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -115,23 +118,62 @@ record MirrorRuns(long salt, String doubt, long serial, List<MirrorMark> runs) {
         return JSON.parse(text).orElseGet(() -> NONE.withDoubt("its record of what it has sent cannot be read"));
     }
 
-    /** Where a cluster keeps the runs of one mirror. */
-    record Stored(Bucket system, String key) {
+    /** Tells a lost record from one that a failing disk withholds for a moment. It outlives a delivery. Thread-safe. */
+    static final class Outage {
+        private static final Duration LOST_AFTER = Duration.ofMinutes(1);
+
+        private final FollowClock clock;
+        private volatile Optional<Long> lostAtNanos = Optional.empty();
+
+        Outage(FollowClock clock) {
+            this.clock = clock;
+        }
+
+        private void end() {
+            lostAtNanos = Optional.empty();
+        }
+
+        /** Records a failed read, and returns whether the record may still come back. */
+        private boolean mayPass() {
+            long deadline = lostAtNanos.orElseGet(() -> clock.after(LOST_AFTER));
+            lostAtNanos = Optional.of(deadline);
+            return !clock.isDue(deadline);
+        }
+    }
+
+    /**
+     * Where a cluster keeps the runs of one mirror.
+     *
+     * @param outage empty for an operator's command, which takes an unreadable record for lost at once
+     */
+    record Stored(Bucket system, String key, Optional<Outage> outage) {
         static Stored in(KeplerCluster cluster, String bucket, String target) {
-            return new Stored(cluster.bucket(ReservedNotes.SYSTEM_BUCKET), "claims/" + target + "/" + bucket);
+            return new Stored(
+                    cluster.bucket(ReservedNotes.SYSTEM_BUCKET), "claims/" + target + "/" + bucket, Optional.empty());
+        }
+
+        Stored waitingOut(Outage shared) {
+            return new Stored(system, key, Optional.of(shared));
         }
 
         MirrorRuns read() throws IOException {
             return read(StoredContent.find(system, key));
         }
 
-        private static MirrorRuns read(Optional<FileSnapshot> file) throws IOException {
+        private MirrorRuns read(Optional<FileSnapshot> file) throws IOException {
             if (file.isEmpty()) {
                 return NONE;
             }
             try (InputStream bytes = file.get().stream()) {
-                return parse(new String(bytes.readAllBytes(), UTF_8));
-            } catch (CorruptFileException lost) {
+                String text = new String(bytes.readAllBytes(), UTF_8);
+                outage.ifPresent(Outage::end);
+                return parse(text);
+            } catch (CorruptFileException unreadable) {
+                if (outage.isPresent() && outage.get().mayPass()) {
+                    throw new TargetDownException(
+                            "the mirror waits for its record of what it has sent: " + unreadable.getMessage(),
+                            unreadable);
+                }
                 return parse("");
             }
         }

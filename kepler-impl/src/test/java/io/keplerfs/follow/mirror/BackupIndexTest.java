@@ -593,4 +593,24 @@ class BackupIndexTest {
         assertThatThrownBy(() -> TwoSites.deliver(mirror, "a")).isInstanceOf(OperatorNeededException.class);
         assertThat(text(two.copies, "a")).isEqualTo("a");
     }
+
+    @Test
+    void aHeadThatASecondHolderWritesLateHidesTheIndexForAMinuteAtMost() throws IOException {
+        write("a");
+        MirrorDelivery second = two.begin(two.source, MirrorOptions.defaults(), two.site, 99, position.stored());
+        TwoSites.deliver(second, "a");
+        write("b");
+        second.afterChanges(true, false);
+        write("c");
+        position.isComparing = false;
+        assertThat(IndexCheck.faultsAt(two.site)).isNotEmpty();
+
+        pass(Duration.ofMinutes(1));
+        page();
+        pass(Duration.ofSeconds(5));
+        page();
+        compareIfAsked();
+
+        assertThat(IndexCheck.faultsAt(two.site)).isEmpty();
+    }
 }

@@ -13,11 +13,6 @@ import java.util.function.Predicate;
 public final class IndexCheck {
     private IndexCheck() {}
 
-    public static long headsAt(Site site) throws IOException {
-        return new SiteIndexObjects(site)
-                .list().stream().filter(name -> name.contains("head-")).count();
-    }
-
     public static List<String> faultsAt(Site site) throws IOException {
         return faultsAt(site, key -> false);
     }

@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Change;
+import io.keplerfs.CorruptFileException;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
@@ -389,5 +390,25 @@ class MirrorDeliveryTest {
 
         assertThat(two.copies.find("file").orElseThrow().notes().pairs())
                 .containsEntry("s3.encryption", "KMS default bmV3");
+    }
+
+    @Test
+    void anUnreadableRecordOfRunsStopsTheMirrorOnlyIfThatLasts() throws IOException {
+        two.mirror("a");
+        ManualPosition position = new ManualPosition();
+        MirrorDelivery failing = new MirrorDelivery(
+                two.withUnreadable("claims/offsite/" + two.source.name(), new CorruptFileException("a disk fails")),
+                two.cluster.bucketInfo(two.source.name()),
+                MirrorOptions.defaults(),
+                two.site,
+                two.link(),
+                new SourceNode(1, () -> 0, () -> false));
+
+        for (int outage = 0; outage < 2; outage++) {
+            assertThatThrownBy(() -> failing.begin(position)).isInstanceOf(TargetDownException.class);
+            two.nanos.addAndGet(Duration.ofMinutes(1).toNanos());
+            assertThatThrownBy(() -> failing.begin(position)).isInstanceOf(OperatorNeededException.class);
+            deliver(two.begin(two.source, MirrorOptions.defaults(), two.site, 1, position), "a");
+        }
     }
 }

@@ -297,23 +297,10 @@ public final class MirrorWorkload implements Workload, FaultySite.Faults {
         expect("no event", this::versionsWithoutEvent);
         skipAWeek();
         expectEqual("after a comparison");
-        expectTrueIndex();
+        expect("the index", () -> client.insist(cluster -> IndexCheck.faultsAt(site(), this::isDestroyed)));
         pauseInABatch(choice("paused") ? OFFSITE : RECEIVER, choice("frozen"));
         // Hours of clean-up would take long beside the threads of the followers.
         followers.isOver = run.plan.cleansUp;
-    }
-
-    /** In a merge, a second holder of the lease can leave a head that hides that of the first. The hourly audit must mend this. */
-    private void expectTrueIndex() {
-        Supplier<List<String>> faults = () -> client.insist(cluster -> IndexCheck.faultsAt(site(), this::isDestroyed));
-        List<String> found = lasting(faults);
-        if (found.isEmpty()) {
-            return;
-        } else if (!run.invariants.hasAnyEnded() || client.insist(cluster -> IndexCheck.headsAt(site())) < 2) {
-            world.violation("the index: " + found);
-        }
-        followers.skippedUptime = Duration.ofHours(1);
-        expect("the index, an hour after a merge", faults);
     }
 
     private void pauseInABatch(Target paused, boolean freezes) {

@@ -39,9 +39,6 @@ public final class SimFollowers {
     /** Is added to the time of the cluster, so that the work of each hour or week becomes due. */
     public Duration skipped = Duration.ZERO;
 
-    /** Is added to the monotonic clock of the followers, by which they audit an index. Their leases do not notice it. */
-    public Duration skippedUptime = Duration.ZERO;
-
     /** Of the leases. The known seeds of the planted bugs depend on this value. */
     public Duration ttl = Duration.ofSeconds(12);
 
@@ -130,7 +127,7 @@ public final class SimFollowers {
         Class<?> type = Class.forName("io.keplerfs.lock.LeaseEnvironment");
         Object environment = Proxy.newProxyInstance(
                 type.getClassLoader(), new Class<?>[] {type}, (self, method, arguments) -> switch (method.getName()) {
-                    case "nanoTime" -> link.clock().nanoTime() - skippedUptime.toNanos();
+                    case "nanoTime" -> link.clock().nanoTime();
                     case "newId" -> Long.toHexString(link.random().nextLong());
                     default -> {
                         link.clock().pause((Duration) arguments[0]);
@@ -152,7 +149,7 @@ public final class SimFollowers {
         return new FollowClock() {
             @Override
             public long nanoTime() {
-                return life.nanoTime() + skippedUptime.toNanos();
+                return life.nanoTime();
             }
 
             @Override
