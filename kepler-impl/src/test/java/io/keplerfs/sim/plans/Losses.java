@@ -58,6 +58,9 @@ public final class Losses {
     /** For each drained node, the view that has ended its drain. Its owners are those whose replicas the drain has read. */
     private final Map<NodeId, View> endsOfDrains = new HashMap<>();
 
+    /** Whether a fault has left a chunk only on nodes that have yet to join, such as those of the other cluster of a merge. */
+    private boolean hasLastReplicaOutside;
+
     /**
      * A disk that was destroyed or put back.
      *
@@ -100,6 +103,11 @@ public final class Losses {
 
     public boolean isBucketForgotten(String bucket) {
         return forgotten.contains(BucketRecord.BUCKETS + "/" + bucket);
+    }
+
+    /** Whether the only good replica of a chunk may be on a node that is no member at present. */
+    public boolean mayBeAway() {
+        return run.invariants.hasEvicted() || hasLastReplicaOutside;
     }
 
     /** Whether any file or record is destroyed. */
@@ -402,7 +410,13 @@ public final class Losses {
                             || (reference.isLive()
                                     && !dropped.contains(reference.pin().upload())))
                     .forEach(reference -> excuse(unreadable, reference.pin().key()));
+        } else if (holders.stream().noneMatch(holder -> isKnownTo(lost.get(0), holder))) {
+            hasLastReplicaOutside = true;
         }
+    }
+
+    private static boolean isKnownTo(WholeNode reader, WholeNode holder) {
+        return reader.lastOwnership().flatMap(own -> own.member(holder.id())).isPresent();
     }
 
     /** Whether another member has this value or a later one, undamaged. The registers of other nodes are set aside when they join. */

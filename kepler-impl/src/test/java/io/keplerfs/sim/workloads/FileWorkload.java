@@ -496,7 +496,7 @@ public final class FileWorkload implements Workload {
 
     private boolean isExplained(KeyHistory file, Throwable failure) {
         // The last checks begin when every evicted node that has its disk is a member again.
-        boolean mayBeAway = !hasBucket && run.invariants.hasEvicted();
+        boolean mayBeAway = !hasBucket && run.losses.mayBeAway();
         return (failure instanceof CorruptFileException && (mayBeAway || isDestroyed(file)))
                 || (failure instanceof NotFoundException && (mayLackBucket() || !isAtHome(file.home)));
     }

@@ -181,7 +181,7 @@ public final class PlannedPool implements Surroundings {
 
     @Override
     public boolean mayBeAway() {
-        return !isChecking && run.invariants.hasEvicted();
+        return !isChecking && run.losses.mayBeAway();
     }
 
     @Override
