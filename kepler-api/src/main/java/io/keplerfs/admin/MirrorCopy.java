@@ -74,7 +74,8 @@ public interface MirrorCopy extends AutoCloseable {
      * grant that the replaced one lacks. One that replaces none gets public grants only if the current copies go into a new bucket, and
      * the cluster does not have the original.
      *
-     * @throws io.keplerfs.NotFoundException if the bucket at the target is missing or empty
+     * @throws io.keplerfs.NotFoundException if the bucket at the target is missing or empty, or if the backup has no file with the
+     *     selected key or prefix. Nothing was changed
      * @throws io.keplerfs.PreconditionFailedException if the copy is of a bucket with another name, and this bucket has files, unless
      *     the call overwrites or repeats an earlier restore. The note {@code kepler.restored-from} of the bucket records that one
      */
@@ -98,7 +99,7 @@ public interface MirrorCopy extends AutoCloseable {
     enum Outcome {
         /** The file and its copy are the same. */
         EQUAL,
-        /** The copy was written into the bucket. */
+        /** The copy was written into the bucket. In a dry run, it would be written. */
         RESTORED,
         /** A restore has left a newer file in place. */
         KEPT,
@@ -200,13 +201,22 @@ public interface MirrorCopy extends AutoCloseable {
         private final Optional<Duration> maxAge;
         private final boolean appliesSettings;
         private final boolean requiresMac;
+        private final Optional<String> key;
+        private final String prefix;
+        private final boolean isDryRun;
 
         private RestoreOptions(
                 Optional<Instant> time,
                 boolean overwrites,
                 Optional<Duration> maxAge,
                 boolean appliesSettings,
-                boolean requiresMac) {
+                boolean requiresMac,
+                Optional<String> key,
+                String prefix,
+                boolean isDryRun) {
+            this.key = key;
+            this.prefix = prefix;
+            this.isDryRun = isDryRun;
             this.requiresMac = requiresMac;
             this.appliesSettings = appliesSettings;
             this.maxAge = maxAge;
@@ -216,27 +226,95 @@ public interface MirrorCopy extends AutoCloseable {
 
         /** Restores the current copies. A file of the bucket is replaced only if it is older than the original of its copy. */
         public static RestoreOptions defaults() {
-            return new RestoreOptions(Optional.empty(), false, Optional.empty(), false, false);
+            return new RestoreOptions(
+                    Optional.empty(), false, Optional.empty(), false, false, Optional.empty(), "", false);
         }
 
         /** Sets {@link #time()}. The target must keep versions. */
         public RestoreOptions withTime(Instant value) {
-            return new RestoreOptions(Optional.of(value), overwrites, maxAge, appliesSettings, requiresMac);
+            return new RestoreOptions(
+                    Optional.of(value), overwrites, maxAge, appliesSettings, requiresMac, key, prefix, isDryRun);
+        }
+
+        /**
+         * Restores only the file with this key. It replaces an earlier key or prefix. A mirror passes deletes on, so a deleted file also
+         * needs {@link #withTime}.
+         *
+         * @throws IllegalArgumentException if it is empty
+         */
+        public RestoreOptions withKey(String value) {
+            return new RestoreOptions(
+                    time,
+                    overwrites,
+                    maxAge,
+                    appliesSettings,
+                    requiresMac,
+                    Optional.of(selecting(value)),
+                    "",
+                    isDryRun);
+        }
+
+        /**
+         * Restores only the files whose keys begin with this. End it with a slash to select a folder. It replaces an earlier key or prefix.
+         *
+         * @throws IllegalArgumentException if it is empty, so that a missing value never restores the whole bucket
+         */
+        public RestoreOptions withPrefix(String value) {
+            return new RestoreOptions(
+                    time,
+                    overwrites,
+                    maxAge,
+                    appliesSettings,
+                    requiresMac,
+                    Optional.empty(),
+                    selecting(value),
+                    isDryRun);
+        }
+
+        private static String selecting(String value) {
+            if (value.isEmpty()) {
+                throw new IllegalArgumentException(
+                        "the key or prefix to restore is empty. To restore all files, give none");
+            }
+            return value;
+        }
+
+        /** Replaces {@link #isDryRun()}. */
+        public RestoreOptions withDryRun(boolean value) {
+            return new RestoreOptions(time, overwrites, maxAge, appliesSettings, requiresMac, key, prefix, value);
+        }
+
+        /** The only file to restore, if one is selected. */
+        public Optional<String> key() {
+            return key;
+        }
+
+        /** The beginning of the keys to restore. Empty if no prefix is selected. */
+        public String prefix() {
+            return prefix;
+        }
+
+        /**
+         * Whether the restore only reports what it would do, and changes no file, bucket or setting. It does not read the content of the
+         * copies that it would write, so it does not find damaged ones.
+         */
+        public boolean isDryRun() {
+            return isDryRun;
         }
 
         /** Replaces {@link #overwrites()}. */
         public RestoreOptions withOverwrite(boolean value) {
-            return new RestoreOptions(time, value, maxAge, appliesSettings, requiresMac);
+            return new RestoreOptions(time, value, maxAge, appliesSettings, requiresMac, key, prefix, isDryRun);
         }
 
         /** Replaces {@link #appliesSettings()}. */
         public RestoreOptions withApplySettings(boolean value) {
-            return new RestoreOptions(time, overwrites, maxAge, value, requiresMac);
+            return new RestoreOptions(time, overwrites, maxAge, value, requiresMac, key, prefix, isDryRun);
         }
 
         /** Replaces {@link #requiresMac()}. */
         public RestoreOptions withRequireMac(boolean value) {
-            return new RestoreOptions(time, overwrites, maxAge, appliesSettings, value);
+            return new RestoreOptions(time, overwrites, maxAge, appliesSettings, value, key, prefix, isDryRun);
         }
 
         /**
@@ -264,7 +342,8 @@ public interface MirrorCopy extends AutoCloseable {
             if (value.isNegative() || value.isZero()) {
                 throw new IllegalArgumentException("the greatest age of a backup must be positive, and is " + value);
             }
-            return new RestoreOptions(time, overwrites, Optional.of(value), appliesSettings, requiresMac);
+            return new RestoreOptions(
+                    time, overwrites, Optional.of(value), appliesSettings, requiresMac, key, prefix, isDryRun);
         }
 
         /**
@@ -293,6 +372,9 @@ public interface MirrorCopy extends AutoCloseable {
                     .with("maxAge", maxAge)
                     .with("appliesSettings", appliesSettings)
                     .with("requiresMac", requiresMac)
+                    .with("key", key)
+                    .with("prefix", prefix)
+                    .with("dryRun", isDryRun)
                     .toString();
         }
     }

@@ -7,6 +7,7 @@ import io.keplerfs.admin.FollowerStatus.State;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.cli.commands.Conversions;
+import io.keplerfs.cli.commands.FilePath;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.Output;
 import java.io.IOException;
@@ -35,6 +36,7 @@ import picocli.CommandLine.Parameters;
             "These commands connect to the target directly, and exit with 1 if they report a problem with a file:",
             "  kepler mirror verify photos offsite    compare each file with its copy",
             "  kepler mirror restore offsite photos   fetch the files, into a new bucket or one that exists",
+            "                                         photos/KEY or photos/FOLDER/ fetches only that",
             "  kepler mirror adopt photos offsite     after a restore: let this bucket write to the copy"
         })
 public final class MirrorCommand extends FollowerCommand {
@@ -91,15 +93,15 @@ public final class MirrorCommand extends FollowerCommand {
     int restore(
             @Parameters(paramLabel = "TARGET", description = "The name of the target.") String target,
             @Parameters(
-                            converter = Conversions.BucketName.class,
-                            paramLabel = "BUCKET",
-                            description = "The bucket of this cluster.")
-                    String bucket,
+                            converter = Conversions.BucketOrPath.class,
+                            paramLabel = "BUCKET[/PATH]",
+                            description = "The bucket of this cluster, or one file or folder in it.")
+                    FilePath path,
             @Mixin MirrorCopyActions.TargetsFlag targets,
             @Mixin MirrorCopyActions.RestoreFlags flags)
             throws IOException {
         return exitCodeOf(cluster ->
-                copies.restore(cluster, bucket, targets.find(target, environment()), targets, flags, output()));
+                copies.restore(cluster, path, targets.find(target, environment()), targets, flags, output()));
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.cli.commands.FilePath;
 import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ExitCode;
@@ -27,6 +28,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -38,6 +40,8 @@ final class MirrorCopyActions {
     private static final int MOST_LINES = 100;
 
     private static final int MOST_REMARKS = 10;
+
+    private boolean isDryRun;
 
     private long lines;
 
@@ -115,9 +119,13 @@ final class MirrorCopyActions {
                 description = "Fail if the backup is older than this, such as 24h, or if its age is unknown.")
         private Optional<String> maxAge = Optional.empty();
 
+        @Option(names = "--dry-run", description = "List what would be restored, and change nothing.")
+        private boolean dryRun;
+
         private MirrorCopy.RestoreOptions restoreOptions(Output output) {
             MirrorCopy.RestoreOptions plain = MirrorCopy.RestoreOptions.defaults()
                     .withOverwrite(overwrite)
+                    .withDryRun(dryRun)
                     .withApplySettings(applySettings)
                     .withRequireMac(requireMac);
             MirrorCopy.RestoreOptions options = maxAge.map(
@@ -146,31 +154,59 @@ final class MirrorCopyActions {
     }
 
     int restore(
-            KeplerCluster cluster, String bucket, Target named, TargetsFlag targets, RestoreFlags flags, Output output)
+            KeplerCluster cluster, FilePath path, Target named, TargetsFlag targets, RestoreFlags flags, Output output)
             throws IOException {
+        String bucket = path.bucket();
+        isDryRun = flags.dryRun;
         Target target = flags.targetBucket.map(named::withBucket).orElse(named);
         try (InnerCopy copy = (InnerCopy) open(cluster, bucket, target)) {
-            InnerCopy.Restored restored =
-                    copy.restoreWithAdvice(flags.restoreOptions(output), finding -> print(finding, output));
+            InnerCopy.Restored restored = restorePath(copy, path.key(), flags.restoreOptions(output), output);
             MirrorCopy.Report report = restored.report();
             int exitCode = show(report, bucket, target, output);
             showSettings(report, restored.canApplySettings() && !flags.applySettings, output);
-            if (report.count(MirrorCopy.Outcome.RESTORED) > 0) {
+            if (report.count(MirrorCopy.Outcome.RESTORED) > 0 && !isDryRun) {
                 ExpiryWarning.print(cluster, bucket, "restored", output);
             }
-            advise(report, bucket, target.name(), targets, output);
+            if (!path.key().isEmpty() && flags.to.isEmpty() && report.count(MirrorCopy.Outcome.RESTORED) == 0) {
+                output.note(
+                        "A mirror also copies deletes and overwrites. To undo one, add --to with a time before it.");
+            }
+            advise(report, path, target.name(), targets, output);
             return exitCode;
         }
     }
 
+    /** A path without a slash at its end names a file, or else a folder. */
+    private InnerCopy.Restored restorePath(
+            InnerCopy copy, String path, MirrorCopy.RestoreOptions options, Output output) throws IOException {
+        Consumer<MirrorCopy.Finding> printer = finding -> print(finding, output);
+        if (path.isEmpty() || path.endsWith("/")) {
+            return copy.restoreWithAdvice(path.isEmpty() ? options : options.withPrefix(path), printer);
+        }
+        try {
+            return copy.restoreWithAdvice(options.withKey(path), printer);
+        } catch (NotFoundException noFile) {
+            gaps = 0;
+            try {
+                return copy.restoreWithAdvice(options.withPrefix(path + "/"), printer);
+            } catch (NotFoundException noFolder) {
+                noFile.addSuppressed(noFolder);
+                throw noFile;
+            }
+        }
+    }
+
     /** Says what is at risk after a restore, and what to do next. */
-    private static void advise(
-            MirrorCopy.Report report, String bucket, String target, TargetsFlag targets, Output output) {
+    private void advise(MirrorCopy.Report report, FilePath path, String target, TargetsFlag targets, Output output) {
+        String bucket = path.bucket();
         if (report.count(MirrorCopy.Outcome.KEPT) > 0) {
             output.note("The files that are listed as 'kept' differ from their copies, and were left alone."
                     + " To replace them, run this command again with --overwrite.");
         }
-        if (report.isClean()) {
+        if (isDryRun) {
+            output.note(
+                    "This was a dry run, so nothing was changed. It has not read the content of the copies that it would restore.");
+        } else if (report.isClean() && path.key().isEmpty()) {
             output.note("The restore has finished. If " + bucket
                     + " replaces a lost bucket, new writes are not backed up"
                     + " until you run 'kepler mirror adopt " + bucket + " " + target + targets.repeated()
@@ -187,11 +223,12 @@ final class MirrorCopyActions {
         }
     }
 
-    private static void showSettings(MirrorCopy.Report report, boolean flagHelps, Output output) {
+    private void showSettings(MirrorCopy.Report report, boolean flagHelps, Output output) {
         if (output.json()) {
             return;
         } else if (!report.appliedSettings().isEmpty()) {
-            output.line("set as in the backup: " + Visible.name(String.join(", ", report.appliedSettings())));
+            output.line((isDryRun ? "would be " : "") + "set as in the backup: "
+                    + Visible.name(String.join(", ", report.appliedSettings())));
         }
         report.differingSettings().forEach((name, how) -> output.line(Visible.name(name + " differs: " + how)));
         if (flagHelps) {
@@ -202,7 +239,9 @@ final class MirrorCopyActions {
 
     /** Returns the exit code. */
     private int show(MirrorCopy.Report report, String bucket, Target target, Output output) {
-        output.result(() -> bucket + "  " + asText(report), () -> asJson(report, names(bucket, target.name())));
+        output.result(
+                () -> bucket + "  " + asText(report),
+                () -> markingDryRun(asJson(report, names(bucket, target.name()))));
         if (report.completeAt().isPresent()) {
             output.note("The backup is as of " + report.completeAt().get().truncatedTo(ChronoUnit.SECONDS));
         } else if (report.isClean()) {
@@ -238,12 +277,13 @@ final class MirrorCopyActions {
     }
 
     private void print(MirrorCopy.Finding finding, Output output) {
-        if (finding.outcome() == MirrorCopy.Outcome.RESTORED) {
+        boolean isPlanned = isDryRun && finding.outcome() == MirrorCopy.Outcome.RESTORED;
+        if (finding.outcome() == MirrorCopy.Outcome.RESTORED && !isDryRun) {
             output.changes().add("restored " + finding.key());
         }
         withoutMac += finding.lacksMac() ? 1 : 0;
         boolean isLater = finding.outcome() == MirrorCopy.Outcome.LATER;
-        if (!finding.outcome().needsALook() && !isLater) {
+        if (!finding.outcome().needsALook() && !isLater && !isPlanned) {
             boolean hasRemark = finding.outcome() != MirrorCopy.Outcome.CHANGING
                     && !finding.detail().isEmpty();
             if (hasRemark && ++remarks <= MOST_REMARKS) {
@@ -252,20 +292,27 @@ final class MirrorCopyActions {
         } else if (!output.json() && finding.ofBackup()) {
             gaps++;
             output.line(finding.detail());
-        } else if (output.json() || (isLater ? ++laterLines : ++lines) <= MOST_LINES) {
+        } else if (output.json() || isPlanned || (isLater ? ++laterLines : ++lines) <= MOST_LINES) {
             output.result(
-                    () -> JsonShapes.word(finding.outcome()) + " "
-                            + Visible.name(finding.key() + ": " + finding.detail()),
+                    () -> (isPlanned ? "would restore" : JsonShapes.word(finding.outcome())) + " "
+                            + Visible.name(finding.key() + (finding.detail().isEmpty() ? "" : ": ") + finding.detail()),
                     () -> {
                         JsonObject json = new JsonObject();
                         json.addProperty("key", finding.key());
                         json.addProperty("outcome", JsonShapes.word(finding.outcome()));
                         json.addProperty("detail", finding.detail());
-                        return json;
+                        return markingDryRun(json);
                     });
         } else if ((isLater ? laterLines : lines) == MOST_LINES + 1) {
             output.line("and more. --json lists all");
         }
+    }
+
+    private JsonObject markingDryRun(JsonObject json) {
+        if (isDryRun) {
+            json.addProperty("dryRun", true);
+        }
+        return json;
     }
 
     private String asText(MirrorCopy.Report report) {
@@ -273,9 +320,14 @@ final class MirrorCopyActions {
                 outcome -> report.count(outcome) - (outcome == MirrorCopy.Outcome.MISSING ? gaps : 0);
         String counts = Stream.of(MirrorCopy.Outcome.values())
                 .filter(outcome -> files.applyAsLong(outcome) > 0)
-                .map(outcome -> files.applyAsLong(outcome) + " " + JsonShapes.word(outcome))
+                .map(outcome -> files.applyAsLong(outcome) + " "
+                        + (isDryRun && outcome == MirrorCopy.Outcome.RESTORED
+                                ? "to restore"
+                                : JsonShapes.word(outcome)))
                 .collect(Collectors.joining(", "));
-        return counts.isEmpty() ? "no files" : counts + " (" + Amounts.bytes(report.bytes()) + " intact)";
+        return counts.isEmpty()
+                ? "no files"
+                : counts + " (" + Amounts.bytes(report.bytes()) + (isDryRun ? ")" : " intact)");
     }
 
     private JsonObject asJson(MirrorCopy.Report report, JsonObject json) {

@@ -27,6 +27,18 @@ public final class Conversions {
         }
     }
 
+    /** Reads a bucket as {@link BucketName} does, and keeps the key of a path exact. */
+    public static final class BucketOrPath implements ITypeConverter<FilePath> {
+        @Override
+        public FilePath convert(String word) throws Exception {
+            return keepingMessage(text -> {
+                        BucketAndKey cleaned = BucketAndKey.parse(Words.clean(text));
+                        return cleaned.key().isEmpty() ? new FilePath(cleaned.bucket(), "") : FilePath.parse(text);
+                    })
+                    .convert(word);
+        }
+    }
+
     /** Converts the age at which something is deleted. */
     static final class Age implements ITypeConverter<Duration> {
         @Override

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileInfo;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
@@ -73,6 +74,45 @@ class MirrorCopyActionsTest {
             assertThat(terminal.run("mirror", "verify", "photos", "offsite", targets, "--url", url)
                             .err())
                     .contains("KEPLER_URL");
+        }
+    }
+
+    @Test
+    void aPathNamesAFileOrElseAFolder(@TempDir Path folder) throws IOException {
+        try (KeplerNode offsite = KeplerNode.start(options("offsite").build())) {
+            versionedPhotos(offsite);
+            Path file = targetsFile(folder, offsite.httpUri().orElseThrow().toString());
+            try (KeplerNode node =
+                    KeplerNode.start(options("a").targetsFile(file).build())) {
+                Bucket photos = versionedPhotos(node);
+                for (String key : List.of("a", "a/1", "b/2", "bc", "Invoice # 1 ")) {
+                    photos.put(key, new byte[1]);
+                }
+                Mirrors mirrors = ClusterAdmin.of(node.cluster()).mirrors();
+                mirrors.add("photos", "offsite", MirrorOptions.defaults());
+                await().atMost(Duration.ofMinutes(1))
+                        .until(() -> mirrors.list().get(0).lag().isPresent());
+                Terminal terminal = new Terminal().calling(node);
+                String from = "--target-bucket=photos";
+                String targets = "--targets=" + file;
+
+                var none = terminal.run("mirror", "restore", "offsite", "part/c", from, targets);
+                assertThat(none.err()).contains("the backup has no file 'c', so nothing was changed");
+                assertThat(none.exitCode()).isEqualTo(ExitCode.NOT_FOUND.code());
+                assertThat(terminal.run("mirror", "restore", "offsite", " part ", from, targets, "--dry-run", "--json")
+                                .out()
+                                .lines())
+                        .hasSize(6)
+                        .allMatch(line -> line.contains("\"dryRun\":true"));
+                for (String path : List.of("part/a", "part/b", "part/Invoice # 1 ")) {
+                    assertThat(terminal.run("mirror", "restore", "offsite", path, from, targets)
+                                    .out())
+                            .contains("1 restored");
+                }
+                assertThat(node.cluster().bucket("part").list(""))
+                        .extracting(FileInfo::key)
+                        .containsExactly("Invoice # 1 ", "a", "b/2");
+            }
         }
     }
 

@@ -62,6 +62,7 @@ class BackupPageIT {
     private final AtomicInteger seeds = new AtomicInteger();
     private OffsiteServer offsite;
     private Daemons daemons;
+    private Instant beforeTheDelete = Instant.EPOCH;
 
     /** @param acknowledgedAt {@link Instant#MAX} if it never was */
     private record Write(int seed, Instant acknowledgedAt) {}
@@ -94,15 +95,37 @@ class BackupPageIT {
                     assertThat(file.isEncrypted()).isTrue();
                     assertThat(file.versioned()).isTrue();
                 });
-                awaitSafe(cluster, Instant.now());
+                undoADelete(cluster);
             }
             assertThat(offsite.client()
                             .headObject(head -> head.bucket("copy").key("after-the-loss"))
                             .contentLength())
-                    .isEqualTo(sizeOf(seeds.get()));
+                    .isEqualTo(sizeOf(writes.get("after-the-loss").get(1).seed()));
             assertThat(commands).isEmpty();
             assertThat(daemons.logs()).doesNotContain(OffsiteServer.SECRET);
         }
+    }
+
+    private void undoADelete(KeplerCluster cluster) throws Exception {
+        Bucket photos = cluster.bucket("photos");
+        List<String> folder = List.of("2026//escaped", "2026/plain");
+        List<String> keys = List.of(folder.get(0), folder.get(1), "2026-other");
+        for (String key : keys) {
+            write(photos, key, false);
+        }
+        awaitSafe(cluster, Instant.now());
+        beforeTheDelete = Instant.now();
+        for (String key : keys) {
+            photos.delete(key);
+        }
+        awaitSafe(cluster, Instant.now());
+        assertThat(run("kepler mirror restore offsite photos/2026/"))
+                .contains("would restore 2026/plain", "2 to restore");
+        assertThat(photos.list("2026")).isEmpty();
+        assertThat(run("kepler mirror restore offsite photos/2026/"))
+                .contains("2 restored")
+                .doesNotContain("adopt");
+        assertThat(photos.list("2026")).extracting(FileInfo::key).isEqualTo(folder);
     }
 
     private void makeATestedBackup() throws Exception {
@@ -242,7 +265,7 @@ class BackupPageIT {
         }
     }
 
-    /** Runs the next command of the page, which must begin like this. Only addresses and the access key are those of the test. */
+    /** Runs the next command of the page, which must begin like this. Only addresses, the time and the access key are those of the test. */
     private String run(String start) throws IOException, InterruptedException {
         String line = commands.remove();
         assertThat(line).startsWith(start);
@@ -258,6 +281,7 @@ class BackupPageIT {
         return RecoveryPage.shell(
                 home,
                 line.replace("http://127.0.0.1:3001", daemons.a().url())
+                        .replace("2h ago", beforeTheDelete.toString())
                         .replace("https://s3.example.com", offsite.url())
                         .replace("\"KEY\"", '"' + OffsiteServer.KEY_ID + '"')
                         .replace("\"SECRET\"", '"' + OffsiteServer.SECRET + '"'));

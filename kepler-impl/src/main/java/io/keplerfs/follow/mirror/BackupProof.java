@@ -10,10 +10,12 @@ import io.keplerfs.follow.mirror.index.IndexFormat;
 import io.keplerfs.follow.mirror.index.IndexLine;
 import io.keplerfs.follow.mirror.index.IndexSearch;
 import io.keplerfs.follow.mirror.index.IndexTable;
+import io.keplerfs.follow.mirror.index.KeySelection;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +33,12 @@ final class BackupProof implements AutoCloseable {
 
     /** @param time of the state to prove, or empty for the current one */
     BackupProof(Site site, FileWalk walk, Optional<Instant> time) {
-        this.search = new IndexSearch(new SiteIndexObjects(site));
+        this(site, walk, time, KeySelection.ALL);
+    }
+
+    /** Knows only the selected keys. */
+    BackupProof(Site site, FileWalk walk, Optional<Instant> time, KeySelection selection) {
+        this.search = new IndexSearch(new SiteIndexObjects(site), selection);
         this.walk = walk;
         this.time = time;
     }
@@ -119,6 +126,13 @@ final class BackupProof implements AutoCloseable {
     boolean expects(String key) throws IOException {
         return index.isPresent()
                 && index.get().find(key).filter(line -> !line.isLeaving()).isPresent();
+    }
+
+    /** Whether the index has a file that {@link #see} was not called for. */
+    boolean expectsAny() throws IOException {
+        AtomicBoolean any = new AtomicBoolean();
+        eachUnseen(line -> any.set(true));
+        return any.get();
     }
 
     /** Takes a key out of {@link #eachUnseen}. */

@@ -9,9 +9,11 @@ import java.time.Instant;
 import java.util.Optional;
 
 /** Chooses the copies for a restore, and names the files for which the site has none. */
-record CopyChoice(Site site, FileWalk walk, BackupProof proof, FileRestore files) {
+record CopyChoice(Site site, FileWalk walk, SelectedCopies copies, BackupProof proof, FileRestore files) {
     void restoreCurrent() throws IOException {
-        walk.eachCopy(site, this::job);
+        for (Site.Listing listing : copies.listings(false)) {
+            Site.forEach(listing, copy -> walk.submit(copy, this::job));
+        }
         walk.awaitIdle();
         // A listing may pass over an object that is there.
         proof.eachUnseen(line -> walk.submit(line.key(), () -> {
@@ -27,12 +29,20 @@ record CopyChoice(Site site, FileWalk walk, BackupProof proof, FileRestore files
 
     /** Takes of each key the newest version that had arrived by then. */
     void restoreAt(Instant time) throws IOException {
+        for (Site.Listing versions : copies.listings(true)) {
+            restoreAt(time, versions);
+        }
+        walk.awaitIdle();
+        proof.eachUnseen(line -> missing(line, "beyond retention: the target has no version of that time left")
+                .ifPresent(walk::record));
+    }
+
+    private void restoreAt(Instant time, Site.Listing versions) throws IOException {
         Site.Listed last = null;
         boolean isChosen = false;
         Optional<String> next = Optional.empty();
         do {
-            Optional<String> from = next;
-            Site.Page page = walk.insist(() -> site.listVersions(from));
+            Site.Page page = versions.page(next);
             for (Site.Listed version : page.files()) {
                 if (last != null && !version.key().equals(last.key())) {
                     reportUnlessChosen(last, isChosen);
@@ -49,9 +59,6 @@ record CopyChoice(Site site, FileWalk walk, BackupProof proof, FileRestore files
         if (last != null) {
             reportUnlessChosen(last, isChosen);
         }
-        walk.awaitIdle();
-        proof.eachUnseen(line -> missing(line, "beyond retention: the target has no version of that time left")
-                .ifPresent(walk::record));
     }
 
     /** @param oldest of the versions of its key */

@@ -6,6 +6,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.GetOptions;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.MirrorCopy;
@@ -49,11 +50,18 @@ record FileRestore(
             return left.get();
         }
         Notes original = content.description().notes();
-        CopySeal.Verdict verdict = check(key, copy, content);
+        CopySeal.Verdict verdict = checkIfPossible(key, copy, content);
         if (verdict.obstacle().isPresent()) {
             return refused(key, verdict.obstacle().get(), file.isPresent());
         }
         Notes notes = plan.grantsOf(original, file.map(seen -> seen.info().notes()));
+        if (options.isDryRun()) {
+            String replaces = file.isPresent() ? "it would replace the file in the bucket" : "";
+            String remark =
+                    verdict.remark() + (verdict.remark().isEmpty() || replaces.isEmpty() ? "" : ". Also, ") + replaces;
+            MirrorCopy.Finding planned = inOrder(key, MirrorCopy.Outcome.RESTORED, content, notes, remark);
+            return doubt.map(found -> with(found, "which would be restored")).orElse(planned);
+        }
         try (InputStream bytes = CopyCheck.open(copy, content)) {
             StoredContent.write(
                     bucket,
@@ -66,6 +74,21 @@ record FileRestore(
         return doubt.map(found ->
                         with(found, copy.origin().isPresent() ? "which was restored" : "and was restored unchecked"))
                 .orElse(restored);
+    }
+
+    /** A dry run creates no bucket, and a node checks keys only for a bucket that exists. */
+    private CopySeal.Verdict checkIfPossible(String key, Site.Entry copy, Site.Content content) throws IOException {
+        try {
+            return check(key, copy, content);
+        } catch (NotFoundException noBucket) {
+            if (!options.isDryRun()) {
+                throw noBucket;
+            }
+            Optional<String> obstacle = Optional.of("a MAC is required, and it has none")
+                    .filter(lack -> options.requiresMac() && !CopySeal.hasMac(copy));
+            return new CopySeal.Verdict(
+                    obstacle, false, "its key and its MAC were not checked, because the bucket does not exist");
+        }
     }
 
     /** A forger can also replace an encrypted copy with a plain one. So a demand for MACs makes no exception. */
@@ -155,7 +178,7 @@ record FileRestore(
                 return refused(file.key(), obstacle.get(), true);
             }
         }
-        if (!notes.equals(file.notes())) {
+        if (!notes.equals(file.notes()) && !options.isDryRun()) {
             bucket.versions().replaceNotes(file, notes, false);
         }
         return inOrder(file.key(), MirrorCopy.Outcome.EQUAL, content, notes, CopySeal.remarkOn(copy, original));

@@ -156,6 +156,17 @@ public final class KeplerSite implements Site {
         return ofVersions ? versions(prefix, next) : current(prefix, next.orElse(""));
     }
 
+    @Override
+    public Optional<byte[]> fetch(String key, Optional<String> version, int maxBytes) throws IOException {
+        try (InputStream bytes = version.isEmpty()
+                ? bucket.open(key)
+                : bucket.versions().snapshot(key, VersionId.parse(version.get()), STORED).stream()) {
+            return Optional.of(bytes.readNBytes(maxBytes));
+        } catch (NotFoundException absent) {
+            return Optional.empty();
+        }
+    }
+
     private Page current(String prefix, String key) throws KeplerException {
         ListPage page = bucket.listPage(ListingComparison.after(prefix, key));
         return new Page(

@@ -8,6 +8,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.follow.mirror.index.KeySelection;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.restore.RestoreDestination;
@@ -15,6 +16,7 @@ import io.keplerfs.restore.RestorePlan;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /** Copies the files of a site into a bucket. It never deletes, and passes over the files that are there. */
 record MirrorRestore(
@@ -38,9 +40,14 @@ record MirrorRestore(
             }
             refusal = Optional.of(String.valueOf(failure.getMessage()));
         }
-        try (BackupProof proof = new BackupProof(site, walk, options.time())) {
+        try (BackupProof proof = new BackupProof(site, walk, options.time(), selection())) {
             return run(claim, refusal, proof);
         }
+    }
+
+    private KeySelection selection() {
+        return new KeySelection(
+                options.key().orElse(options.prefix()), options.key().isPresent());
     }
 
     /** @param refusal why the site has not given its claim */
@@ -60,6 +67,10 @@ record MirrorRestore(
             reportMissingClaim(refusal);
         }
         proof.load(claim.map(MirrorClaim::coverage));
+        SelectedCopies selected = new SelectedCopies(site, walk, selection());
+        if (!selection().isAll() && !proof.expectsAny()) {
+            selected.requireAny(options.time());
+        }
         options.maxAge()
                 .ifPresent(age -> proof.requireCompleteSince(
                         options.time().orElseGet(clock::wall).minus(age)));
@@ -72,24 +83,33 @@ record MirrorRestore(
                 claim.map(MirrorClaim::settings),
                 options.time().isPresent(),
                 hasOriginal);
-        RestorePlan plan = walk.insist(() -> destination.prepare(backup, options.appliesSettings()));
+        RestorePlan plan = walk.insist(() -> options.isDryRun()
+                ? destination.plan(backup, options.appliesSettings())
+                : destination.prepare(backup, options.appliesSettings()));
         RestoredGrants grants = new RestoredGrants(plan);
         boolean isBackup = claim.isPresent() || refusal.isPresent() || proof.hasIndex();
         FileRestore files = new FileRestore(cluster.bucket(name), site, proof, plan, grants, clock, isBackup, options);
-        CopyChoice copies = new CopyChoice(site, walk, proof, files);
+        CopyChoice copies = new CopyChoice(site, walk, selected, proof, files);
         if (options.time().isPresent()) {
             copies.restoreAt(options.time().get());
         } else {
             copies.restoreCurrent();
         }
         MirrorCopy.Report report = walk.report(proof.completeAt());
-        BucketSettings after = walk.insist(() -> destination.change(plan::afterFiles));
+        BucketSettings after = finish(destination, plan);
         Map<String, String> differing = plan.differences(after);
         grants.difference().ifPresent(how -> differing.put("ACL of files", how));
         return new InnerCopy.Restored(
                 new MirrorCopy.Report(
                         report.counts(), report.bytes(), report.completeAt(), differing, plan.applied(after)),
                 plan.canApply(after) || grants.difference().isPresent());
+    }
+
+    /** Returns the settings at the end. After a selection, a new bucket still counts as new, so that a full restore can complete it. */
+    private BucketSettings finish(RestoreDestination destination, RestorePlan plan) throws IOException {
+        UnaryOperator<BucketSettings> last =
+                selection().isAll() || options.appliesSettings() ? plan::afterFiles : UnaryOperator.identity();
+        return options.isDryRun() ? last.apply(plan.present()) : walk.insist(() -> destination.change(last));
     }
 
     private boolean mayExist(String bucket) throws IOException {

@@ -71,8 +71,24 @@ public interface Site extends AutoCloseable {
     /** As {@link #list}, but with all versions and delete markers. The newest of each key comes first. */
     Page listVersions(Optional<String> next) throws IOException;
 
-    /** As {@link #list} or {@link #listVersions}, but only the mirror's own objects whose keys begin with this. */
+    /** As {@link #list} or {@link #listVersions}, but only the objects whose names at the site begin with this. */
     Page listBelow(String prefix, boolean ofVersions, Optional<String> next) throws IOException;
+
+    /** The listings that together have each copy whose key begins with this. They may have other keys too. */
+    default List<Listing> listingsOf(String prefix, boolean ofVersions) {
+        return List.of(next -> listBelow(prefix, ofVersions, next));
+    }
+
+    /** Reads at most so many bytes of an object that {@link #overwrite} has written. Empty if it is missing. */
+    default Optional<byte[]> fetch(String key, Optional<String> version, int maxBytes) throws IOException {
+        Optional<Entry> entry = stat(key, version);
+        if (entry.isEmpty() || entry.get().sizeBytes() == 0) {
+            return entry.map(empty -> new byte[0]);
+        }
+        try (InputStream bytes = open(entry.get()).peek(0, entry.get().sizeBytes())) {
+            return Optional.of(bytes.readNBytes(maxBytes));
+        }
+    }
 
     /** As {@link #list}, and with each other name that the put of a new file has to mind. */
     default Page listNames(Optional<String> next) throws IOException {

@@ -40,6 +40,14 @@ record SiteIndexObjects(Site site) implements IndexObjects {
     }
 
     @Override
+    public byte[] getPart(String name, Optional<String> version) throws IOException {
+        return call(
+                true,
+                () -> site.fetch(IndexFormat.PREFIX + name, version, IndexFormat.MAX_BYTES)
+                        .orElseThrow(() -> IndexException.lost(name, "is missing")));
+    }
+
+    @Override
     public void delete(String name) throws IOException {
         call(false, () -> {
             Optional<Site.Entry> entry = site.stat(IndexFormat.PREFIX + name, Optional.empty());

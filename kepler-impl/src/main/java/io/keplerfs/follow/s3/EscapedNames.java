@@ -84,6 +84,22 @@ final class EscapedNames {
         return name(Arrays.copyOf(bytes, Math.min(bytes.length, MAX_KEY_BYTES)));
     }
 
+    /** The beginning of the escaped names of all keys with this prefix. */
+    static String prefixOf(String prefix) {
+        byte[] bytes = prefix.getBytes(UTF_8);
+        return name(Arrays.copyOf(bytes, Math.min(bytes.length, KEPT_BYTES))).replace(END, "");
+    }
+
+    /** A prefix that every server accepts, and that all safe keys with this prefix have. Empty if no such key is safe. */
+    static Optional<String> plainPrefixOf(String prefix) {
+        if (!isUnsafe(prefix)) {
+            return Optional.of(prefix);
+        }
+        return isUnsafe(prefix + "x")
+                ? Optional.empty()
+                : Optional.of(prefix.substring(0, prefix.lastIndexOf('/') + 1));
+    }
+
     private static String name(byte[] key) {
         String digits = HexFormat.of().formatHex(key);
         return PREFIX + String.join("/", Splitter.fixedLength(DIGITS_OF_SEGMENT).split(digits)) + END;

@@ -11,8 +11,10 @@ import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.text.Excerpt;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.http.HttpHeaders;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
@@ -130,6 +132,31 @@ public final class S3Site implements Site {
     @Override
     public Page listBelow(String prefix, boolean ofVersions, Optional<String> next) throws IOException {
         return ofBucket(() -> listing.below(prefix, ofVersions, next));
+    }
+
+    @Override
+    public List<Listing> listingsOf(String prefix, boolean ofVersions) {
+        Listing escaped = next ->
+                ofBucket(() -> listing.withKeys(listing.below(EscapedNames.prefixOf(prefix), ofVersions, next)));
+        return EscapedNames.plainPrefixOf(prefix)
+                .map(plain -> List.<Listing>of(next -> listBelow(plain, ofVersions, next), escaped))
+                .orElse(List.of(escaped));
+    }
+
+    @Override
+    public Optional<byte[]> fetch(String key, Optional<String> version, int maxBytes) throws IOException {
+        try {
+            return Optional.of(sender.send(SiteRequest.of("GET", key).withVersion(version), answer -> {
+                try (InputStream bytes = answer.body()) {
+                    return bytes.readNBytes(maxBytes);
+                }
+            }));
+        } catch (ErrorAnswer error) {
+            if (error.status() == 404 && !error.is("NoSuchBucket")) {
+                return Optional.empty();
+            }
+            throw error.explained(site);
+        }
     }
 
     @Override

@@ -226,7 +226,8 @@ final class SiteListing {
         }
     }
 
-    private Page withKeys(Page page) throws IOException {
+    /** Replaces each escaped name with its key. */
+    Page withKeys(Page page) throws IOException {
         List<Listed> files = new ArrayList<>();
         for (Listed object : page.files()) {
             if (!object.key().startsWith(Site.OWN_PREFIX)) {

@@ -74,6 +74,19 @@ final class ProviderMock implements AutoCloseable {
         return Instant.parse("2026-01-01T00:00:00Z").plusSeconds(60L * step);
     }
 
+    /** Adds empty objects without a request. */
+    synchronized void fill(List<String> names) {
+        for (String name : names) {
+            Stored object = new Stored();
+            object.name = name;
+            object.bytes = new byte[0];
+            object.headers = Map.of();
+            object.generation = ++step;
+            object.createdAt = now();
+            objects.add(object);
+        }
+    }
+
     private synchronized void serve(HttpExchange exchange) throws IOException {
         byte[] body = exchange.getRequestBody().readAllBytes();
         Map<String, String> query = new HashMap<>();

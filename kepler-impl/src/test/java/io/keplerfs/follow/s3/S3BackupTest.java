@@ -153,6 +153,36 @@ class S3BackupTest {
     }
 
     @Test
+    void aSelectionFindsItsEscapedKeys() throws IOException {
+        start(Cloud.GOOGLE);
+        String deep = "a/" + "long/".repeat(110);
+        List<String> keys =
+                List.of("a", "a/", "a/b", "a//b", "a/../c", "a/.d", "ab", deep + "e", deep + "/f", ".kepler/claim");
+        for (String key : keys) {
+            docs.put(key, new byte[1]);
+        }
+        mirror();
+        put("last");
+        for (RestoreOptions options :
+                List.of(RestoreOptions.defaults(), RestoreOptions.defaults().withTime(server.now()))) {
+            for (String key : keys) {
+                assertThat(restore(options.withKey(key)).isClean()).as(key).isTrue();
+                assertThat(findings).extracting(MirrorCopy.Finding::key).containsExactly(key);
+            }
+            for (String prefix : List.of("a/", "a//", "a/.", deep, ".", ".kepler/")) {
+                assertThat(restore(options.withPrefix(prefix)).isClean())
+                        .as(prefix)
+                        .isTrue();
+                assertThat(findings)
+                        .extracting(MirrorCopy.Finding::key)
+                        .containsExactlyInAnyOrderElementsOf(keys.stream()
+                                .filter(key -> key.startsWith(prefix))
+                                .toList());
+            }
+        }
+    }
+
+    @Test
     void aFileAndAFolderWithOneNameStillGetDifferentObjects() throws IOException {
         start(Cloud.R2);
         mirror();

@@ -14,6 +14,11 @@ public interface IndexObjects {
     /** @param version as listed, or empty for the current one */
     byte[] get(String name, Optional<String> version) throws IOException;
 
+    /** As {@link #get}, for an object that never changes. That may take fewer requests. */
+    default byte[] getPart(String name, Optional<String> version) throws IOException {
+        return get(name, version);
+    }
+
     void delete(String name) throws IOException;
 
     /** The names of the current objects. */

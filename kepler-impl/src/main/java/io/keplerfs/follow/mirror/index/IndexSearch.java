@@ -12,10 +12,14 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Finds the index that a restore goes by. Each call is empty if the target has no index that is whole. */
-public record IndexSearch(IndexObjects objects) {
+/** Finds the selected lines of the index that a restore goes by. Each call is empty if the target has no index that is whole. */
+public record IndexSearch(IndexObjects objects, KeySelection selection) {
     /** A mirror that runs may remove an object between the listing and the read. */
     private static final int ATTEMPTS = 3;
+
+    public IndexSearch(IndexObjects objects) {
+        this(objects, KeySelection.ALL);
+    }
 
     /** The highest first. */
     static List<String> headsIn(Collection<String> names) {
@@ -30,7 +34,7 @@ public record IndexSearch(IndexObjects objects) {
             List<IndexObjects.Version> heads = headsIn(objects.list()).stream()
                     .map(name -> new IndexObjects.Version(name, Optional.empty(), Instant.EPOCH))
                     .toList();
-            return firstWhole(heads, name -> objects.get(name, Optional.empty()));
+            return firstWhole(heads, name -> objects.getPart(name, Optional.empty()));
         });
     }
 
@@ -47,7 +51,8 @@ public record IndexSearch(IndexObjects objects) {
             }
         });
         return firstWhole(
-                heads.descendingMap().values(), name -> objects.get(name, parts.getOrDefault(name, Optional.empty())));
+                heads.descendingMap().values(),
+                name -> objects.getPart(name, parts.getOrDefault(name, Optional.empty())));
     }
 
     private Optional<IndexTable> firstWhole(Collection<IndexObjects.Version> heads, MergedLines.Parts parts)
@@ -55,7 +60,7 @@ public record IndexSearch(IndexObjects objects) {
         for (IndexObjects.Version version : heads) {
             IndexHead head = IndexFormat.decodeHead(version.name(), objects.get(version.name(), version.id()));
             if (head.coverage().isWhole()) {
-                return Optional.of(IndexTable.of(head, parts));
+                return Optional.of(IndexTable.of(head, selection, parts));
             }
         }
         return Optional.empty();

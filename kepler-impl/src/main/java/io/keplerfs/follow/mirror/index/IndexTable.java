@@ -43,12 +43,14 @@ public final class IndexTable implements Closeable {
         this.coverage = coverage;
     }
 
-    static IndexTable of(IndexHead head, MergedLines.Parts parts) throws IOException {
+    static IndexTable of(IndexHead head, KeySelection selection, MergedLines.Parts parts) throws IOException {
         IndexTable table = new IndexTable(head.coverage());
         try {
-            MergedLines lines = new MergedLines(head.runs(), head.lines());
+            MergedLines lines = MergedLines.from(selection, head, parts);
             List<IndexLine> block = new ArrayList<>();
-            for (Optional<IndexLine> line = lines.next(parts); line.isPresent(); line = lines.next(parts)) {
+            for (Optional<IndexLine> line = lines.next(parts);
+                    line.isPresent() && selection.includes(line.get().key());
+                    line = lines.next(parts)) {
                 line.filter(found -> !found.isDeleted()).ifPresent(block::add);
                 if (block.size() == BLOCK_LINES) {
                     table.append(block);

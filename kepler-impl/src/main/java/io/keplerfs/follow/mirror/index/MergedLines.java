@@ -29,6 +29,27 @@ final class MergedLines {
                 .forEach(run -> latestFirst.add(new Cursor(run.partNames().toList(), List.of())));
     }
 
+    /** Begins at the first selected key. The caller stops at the first line that is not selected. */
+    static MergedLines from(KeySelection selection, IndexHead head, Parts parts) throws IOException {
+        if (selection.isAll()) {
+            return new MergedLines(head.runs(), head.lines());
+        }
+        PartSearch search = new PartSearch(selection.prefix(), parts);
+        List<IndexLine> lines = search.fromKey(head.lines());
+        MergedLines merged = new MergedLines(List.of(), lines);
+        for (IndexHead.Run run : Lists.reverse(head.runs())) {
+            if (selection.isOneKey()
+                    && !lines.isEmpty()
+                    && selection.includes(lines.get(0).key())) {
+                break; // This line replaces those of all earlier runs.
+            }
+            PartSearch.Rest rest = search.in(run);
+            lines = rest.lines();
+            merged.latestFirst.add(new Cursor(selection.isOneKey() ? List.of() : rest.parts(), lines));
+        }
+        return merged;
+    }
+
     /** Empty at the end. After a failure, the call may be repeated. */
     Optional<IndexLine> next(Parts parts) throws IOException {
         IndexLine first = null;

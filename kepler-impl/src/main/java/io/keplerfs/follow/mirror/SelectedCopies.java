@@ -1,0 +1,111 @@
+package io.keplerfs.follow.mirror;
+
+import com.google.common.collect.Comparators;
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.follow.mirror.index.KeySelection;
+import io.keplerfs.text.Excerpt;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** Lists the copies that a restore asks for. The number of requests follows the selection, and not the size of the backup. */
+record SelectedCopies(Site site, FileWalk walk, KeySelection selection) {
+    /** Each listing has the versions of a key together, the newest first. It can be read once. */
+    List<Site.Listing> listings(boolean ofVersions) {
+        if (selection.isAll()) {
+            return List.of(next -> walk.insist(() -> ofVersions ? site.listVersions(next) : site.list(next)));
+        }
+        return site.listingsOf(SiteKeys.ofCopy(selection.prefix()), ofVersions).stream()
+                .map(this::narrowed)
+                .toList();
+    }
+
+    /** One key may be the prefix of very many others, so its listing ends when it has passed that key. */
+    private Site.Listing narrowed(Site.Listing listing) {
+        AtomicBoolean wasSeen = new AtomicBoolean();
+        return next -> {
+            Site.Page page = walk.insist(() -> listing.page(next));
+            List<Site.Listed> selected =
+                    page.files().stream().filter(this::isSelected).toList();
+            wasSeen.compareAndSet(false, !selected.isEmpty());
+            boolean isPassed = selection.isOneKey()
+                    && wasSeen.get()
+                    && !page.files().isEmpty()
+                    && !isSelected(page.files().get(page.files().size() - 1));
+            return new Site.Page(selected, isPassed ? Optional.empty() : page.next());
+        };
+    }
+
+    private boolean isSelected(Site.Listed copy) {
+        return SiteKeys.ofFile(copy.key()).filter(selection::includes).isPresent();
+    }
+
+    /**
+     * Fails unless the site had a selected copy. The message tells which time would find one.
+     *
+     * @param time empty for the current copies
+     */
+    void requireAny(Optional<Instant> time) throws IOException {
+        History history = historyAt(time);
+        if (history.hasCopy) {
+            return;
+        }
+        if (time.isEmpty()) {
+            try {
+                history = site.keepsVersions() ? historyAt(Optional.of(Instant.MAX)) : history;
+            } catch (ForbiddenException mayNotListVersions) {
+                // The message only lacks the time of the delete.
+            }
+        }
+        throw new NotFoundException("the backup has no file " + (selection.isOneKey() ? "'" : "that begins with '")
+                + Excerpt.of(selection.prefix()) + "'"
+                + time.map(then -> " as of " + then).orElse("") + ", so nothing was changed. " + history.advice());
+    }
+
+    private History historyAt(Optional<Instant> time) throws IOException {
+        History history = new History(time.orElse(Instant.MAX));
+        for (Site.Listing listing : listings(time.isPresent())) {
+            history.decidedKey = "";
+            Site.forEach(
+                    next -> history.hasCopy ? new Site.Page(List.of(), Optional.empty()) : listing.page(next), history);
+        }
+        return history;
+    }
+
+    /** Sums up what had become of the listed keys by a time. */
+    private static final class History implements Site.Visitor {
+        private final Instant time;
+        private String decidedKey = "";
+        private boolean hasCopy;
+        private Instant lastDelete = Instant.MIN;
+        private Instant nextCopy = Instant.MAX;
+
+        History(Instant time) {
+            this.time = time;
+        }
+
+        @Override
+        public void visit(Site.Listed version) {
+            if (version.arrivedAt().isAfter(time)) {
+                nextCopy = version.marker() ? nextCopy : Comparators.min(nextCopy, version.arrivedAt());
+            } else if (!version.key().equals(decidedKey)) {
+                decidedKey = version.key();
+                hasCopy |= !version.marker();
+                lastDelete = version.marker() ? Comparators.max(lastDelete, version.arrivedAt()) : lastDelete;
+            }
+        }
+
+        String advice() {
+            if (lastDelete.isAfter(Instant.MIN)) {
+                return "The last delete reached the target at " + lastDelete
+                        + ". Restore to a time before the delete, with --to";
+            }
+            return nextCopy.isBefore(Instant.MAX)
+                    ? "The oldest copy that the target keeps is of " + nextCopy
+                    : "Give the key from its beginning, without wildcards. A deleted file or folder needs --to with a time before the delete";
+        }
+    }
+}
