@@ -206,7 +206,8 @@ public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
         int writable = 0;
         for (int first = 0, end; first < current.ring().partitions(); first = end) {
             end = Math.min(current.ring().rangeEnd(first), after.rangeEnd(first));
-            if (ownerSets(first).stream().allMatch(owners -> isMajority(owners, answering::contains))) {
+            if (current.hasMajorities(first, answering)
+                    && (next.isEmpty() || next.get().hasMajorities(first, answering))) {
                 writable += end - first;
             }
         }

@@ -15,6 +15,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
 
@@ -138,6 +139,16 @@ public record View(
     List<List<NodeId>> ownerSets(int partition) {
         List<NodeId> owners = ring().owners(partition);
         return isBridge ? owners.stream().map(List::of).toList() : List.of(owners);
+    }
+
+    /** Whether these nodes are a majority in each of the {@link #ownerSets}. Each health check asks this for every range of the ring. */
+    boolean hasMajorities(int partition, Set<NodeId> nodes) {
+        List<NodeId> owners = ring().owners(partition);
+        int present = 0;
+        for (NodeId owner : owners) {
+            present += nodes.contains(owner) ? 1 : 0;
+        }
+        return present >= (isBridge ? owners.size() : Ring.majority(owners.size()));
     }
 
     public boolean isDraining(NodeId node) {
