@@ -61,8 +61,11 @@ public interface MirrorCopy extends AutoCloseable {
      * whose bytes are not those of its original is not written. A damaged file of the bucket is replaced. Nothing is deleted.
      * A copy that the cluster cannot decrypt fails, and is not written. A plain one is encrypted if the bucket says so.
      *
+     * <p>A drill, which is a restore under another name or {@linkplain RestoreOptions#withMaxAge with a greatest age}, reads every copy.
+     * Any other restore does not read the copies of the files that are there, and their findings {@linkplain Finding#isUnread say so}.
+     *
      * <p>The index at the target tells which files the backup should have. The listener hears of each that is missing, too old or
-     * foreign, and the report is then not clean. Such a copy never replaces a file. See {@link Report#completeAt()} for a backup
+     * foreign, and the report is then not clean. Such a copy never replaces a readable file. See {@link Report#completeAt()} for a backup
      * without an index.
      *
      * <p>A bucket that is missing, or has no files and no settings, gets those of the original, without its mirrors, webhooks and quota. Any other keeps
@@ -141,6 +144,11 @@ public interface MirrorCopy extends AutoCloseable {
          */
         public boolean lacksMac() {
             return !outcome.needsALook() && OldReleases.isDetailWithoutMac(detail);
+        }
+
+        /** Whether a restore has found the file in the bucket, and has not read its copy. That copy may be damaged. */
+        public boolean isUnread() {
+            return outcome == Outcome.EQUAL && OldReleases.isDetailOfUnread(detail);
         }
 
         /** Makes the finding of one file. */

@@ -9,6 +9,7 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.folder.FileResult.Action;
 import io.keplerfs.restore.RestorePlan;
+import io.keplerfs.restore.UserFiles;
 import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.time.Instant;
@@ -167,7 +168,9 @@ final class FolderRestore {
     }
 
     private void visit(@Nullable Past past, Visitor visitor) throws IOException {
-        if (past != null && options.filter().test(past.name())) {
+        if (past != null
+                && UserFiles.includes(past.last().file())
+                && options.filter().test(past.name())) {
             visitor.visit(past);
         }
     }
@@ -219,7 +222,7 @@ final class FolderRestore {
         for (String name : S3Notes.OF_STORED_BYTES) {
             notes = notes.without(name);
         }
-        return notes.withHold(Hold.NONE).withTag(isSealedAnew ? "" : notes.tag());
+        return UserFiles.withoutOwnNotes(notes.withHold(Hold.NONE).withTag(isSealedAnew ? "" : notes.tag()));
     }
 
     /** The owner may have revoked a grant with a later version, with a delete, or in the bucket that gets the file. */

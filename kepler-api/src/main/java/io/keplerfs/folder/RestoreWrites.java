@@ -18,6 +18,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
 import io.keplerfs.folder.FileResult.Action;
 import io.keplerfs.restore.RestorePlan;
+import io.keplerfs.restore.UserFiles;
 import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.time.Instant;
@@ -185,8 +186,9 @@ final class RestoreWrites {
         if (!write.hasFewerGrants && !given.notes().equals(Notes.NONE)) {
             return given.withNotes(plan.withRetention(given.notes(), Instant.now()));
         }
-        Notes own = plan.withRetention(write.notes.withHold(Hold.NONE), Instant.now());
-        return !write.hasFewerGrants && own.hold().equals(Hold.NONE)
+        Notes unclaimed = UserFiles.withoutOwnNotes(write.notes);
+        Notes own = plan.withRetention(unclaimed.withHold(Hold.NONE), Instant.now());
+        return !write.hasFewerGrants && own.hold().equals(Hold.NONE) && unclaimed.equals(write.notes)
                 ? given
                 : inheriting(given, write.file).withNotes(own.equals(Notes.NONE) ? own.with(S3Notes.ACL, "") : own);
     }

@@ -30,6 +30,7 @@ public final class OldReleases {
     public static final String WITHOUT_MAC = "no MAC was checked";
 
     private static final Pattern MAC_QUESTION = Pattern.compile("kepler\\.mac:([0-9a-f]{64}):([0-9a-f]{16})");
+    private static final String UNREAD = "its copy was not read";
     private static final String MAC_VALID = "kepler.mac:valid";
     private static final String MAC_INVALID = "kepler.mac:invalid";
 
@@ -160,6 +161,15 @@ public final class OldReleases {
 
     public static boolean isDetailWithoutMac(String detail) {
         return detail.startsWith(WITHOUT_MAC);
+    }
+
+    /** Writes the detail of a finding whose copy a restore has not read. The released record has no field for that. */
+    public static String detailOfUnread(String remark) {
+        return remark + (remark.isEmpty() ? "" : ". Also, ") + UNREAD;
+    }
+
+    public static boolean isDetailOfUnread(String detail) {
+        return detail.endsWith(UNREAD);
     }
 
     /** Reads the sentence in which an old node tells its work. The advice about files that are set aside differs between releases. */

@@ -6,6 +6,7 @@ import java.util.function.Consumer;
 
 /** Tells the command line more about a restore than the released report can hold. Each result of {@link MirrorCopy#open} implements it. */
 public interface InnerCopy extends MirrorCopy {
+
     /**
      * The end of a restore.
      *

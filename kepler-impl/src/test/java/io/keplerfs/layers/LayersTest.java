@@ -52,7 +52,7 @@ class LayersTest {
             entry("admin", List.of("values")),
             entry("lock", List.of("values")),
             entry("nio", List.of("values", "folder", "lock")),
-            entry("restore", List.of("admin")),
+            entry("restore", List.of("admin", "values")),
             entry("folder", List.of("values", "restore")),
             entry("profile", List.of()),
             entry("jdbc", List.of()));

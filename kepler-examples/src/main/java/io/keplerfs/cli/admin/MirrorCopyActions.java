@@ -57,6 +57,9 @@ final class MirrorCopyActions {
     /** Encrypted copies that were accepted without a MAC. */
     private long withoutMac;
 
+    /** Files that a restore has found equal without reading their copies. */
+    private long unread;
+
     /** The target of the call, once the node has answered. */
     private Optional<Target> called = Optional.empty();
 
@@ -248,6 +251,10 @@ final class MirrorCopyActions {
             output.note("The backup has no index, so a restore cannot tell whether the target has lost files."
                     + " A mirror writes one from format level 3 on");
         }
+        if (unread > 0) {
+            output.note("Copies that were not read, because the bucket has their files: " + unread
+                    + ". 'kepler mirror verify --bytes' reads them, and so does a restore with --max-age");
+        }
         if (withoutMac > 0) {
             output.note("Encrypted copies without a checked MAC: " + withoutMac
                     + ". Tampering with them would not show. 'kepler mirror resume BUCKET " + target.name()
@@ -281,11 +288,13 @@ final class MirrorCopyActions {
         if (finding.outcome() == MirrorCopy.Outcome.RESTORED && !isDryRun) {
             output.changes().add("restored " + finding.key());
         }
+        unread += finding.isUnread() ? 1 : 0;
         withoutMac += finding.lacksMac() ? 1 : 0;
         boolean isLater = finding.outcome() == MirrorCopy.Outcome.LATER;
         if (!finding.outcome().needsALook() && !isLater && !isPlanned) {
             boolean hasRemark = finding.outcome() != MirrorCopy.Outcome.CHANGING
-                    && !finding.detail().isEmpty();
+                    && !finding.detail().isEmpty()
+                    && (!finding.isUnread() || finding.lacksMac());
             if (hasRemark && ++remarks <= MOST_REMARKS) {
                 output.note(Visible.name(finding.key() + ": " + finding.detail()));
             }
@@ -335,6 +344,9 @@ final class MirrorCopyActions {
             json.addProperty(JsonShapes.word(outcome), report.count(outcome));
         }
         json.addProperty("bytes", report.bytes());
+        if (unread > 0) {
+            json.addProperty("unread", unread);
+        }
         if (withoutMac > 0) {
             json.addProperty("withoutMac", withoutMac);
         }

@@ -29,6 +29,13 @@ public record WrappedKey(WrappingKey.Kind kind, String name, String base64) {
         return Optional.ofNullable(notes.pairs().get(S3Notes.ENCRYPTION)).map(WrappedKey::parse);
     }
 
+    /** Whether everybody can unwrap the data key in these notes, because a node without a key file has written it. */
+    public static boolean isUnprotectedIn(Notes notes) {
+        return in(notes)
+                .filter(key -> key.kind == WrappingKey.Kind.S3 && key.name.isEmpty())
+                .isPresent();
+    }
+
     private static WrappedKey parse(String note) {
         Matcher fields = TEXT.matcher(note);
         return fields.matches()

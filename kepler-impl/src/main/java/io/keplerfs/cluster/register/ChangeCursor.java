@@ -3,7 +3,10 @@ package io.keplerfs.cluster.register;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.collect.Maps;
+import io.keplerfs.Bucket;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerException;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
@@ -11,10 +14,12 @@ import io.keplerfs.cluster.run.Run;
 import io.keplerfs.spi.StampedRegister;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.ToLongFunction;
@@ -50,6 +55,17 @@ public record ChangeCursor(UUID cluster, long stage, long complete, List<Long> p
     public ChangeCursor {
         positions = List.copyOf(positions);
         marks = Collections.unmodifiableMap(new TreeMap<>(marks));
+    }
+
+    /** Reads the time of the cluster from the cursor of a new subscriber. Returns 1970 if the bucket does not give such a cursor. */
+    public static Instant clusterTimeOf(Bucket bucket) throws KeplerException {
+        try {
+            return Instant.ofEpochMilli(
+                    parse(bucket.name(), bucket.changePage(Optional.empty()).cursor())
+                            .completeMillis());
+        } catch (InvalidRequestException | ForbiddenException | UnsupportedOperationException unknown) {
+            return Instant.EPOCH;
+        }
     }
 
     /** A new subscriber gets every file. It needs no delete that happened before now. */

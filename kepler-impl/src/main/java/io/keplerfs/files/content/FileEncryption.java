@@ -12,6 +12,7 @@ import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.encryption.CopyMac;
+import io.keplerfs.base.encryption.CopyNotes;
 import io.keplerfs.base.encryption.DataKey;
 import io.keplerfs.base.encryption.DecryptedSnapshot;
 import io.keplerfs.base.encryption.FileKey;
@@ -103,7 +104,8 @@ public final class FileEncryption {
             Optional<DataKey> kept,
             Function<Write, CompletableFuture<T>> write) {
         if (options.storedBytes()) {
-            return storing(name, options, () -> write.apply(new Write(options, Optional.empty())));
+            PutOptions stored = changeNotes(options, notes -> protecting(bucket, options, notes));
+            return storing(name, stored, () -> write.apply(new Write(stored, Optional.empty())));
         }
         if (options.inherits() && hasKey(options.notes())) {
             return withKey(options, kept, () -> inherited(name, bucket, options.notes()), write);
@@ -112,6 +114,18 @@ public final class FileEncryption {
         return rule.isEmpty()
                 ? write.apply(new Write(changeNotes(options, FileEncryption::withoutKey), Optional.empty()))
                 : withKey(options, kept, () -> choose(name, rule.get()), write);
+    }
+
+    /**
+     * Puts an unprotected data key under the key of its new bucket. The copy of an older mirror stays as it is, because a restore
+     * refuses a copy with other notes.
+     */
+    private Notes protecting(BucketRecord bucket, PutOptions options, Notes notes) {
+        return WrappedKey.isUnprotectedIn(notes)
+                        && BucketRules.of(bucket.settings()).encryption().isPresent()
+                        && !CopyNotes.isAsSent(options.contentType(), options.metadata(), notes)
+                ? wrappedFor(bucket, notes)
+                : notes;
     }
 
     /** The current key of the name that the replaced version has. A version under the default key follows its bucket, as a new file does. */
@@ -252,8 +266,13 @@ public final class FileEncryption {
     }
 
     private PutOptions sharing(Notes original, BucketRecord target, PutOptions options) {
+        Notes stored = wrappedFor(target, original);
+        return changeNotes(options, notes -> withKeyOf(stored, notes)).withStoredBytes();
+    }
+
+    private Notes wrappedFor(BucketRecord target, Notes original) {
         BucketRules rules = BucketRules.of(target.settings());
-        Notes stored = WrappedKey.in(original)
+        return WrappedKey.in(original)
                 .flatMap(keys::unwrap)
                 .map(key -> rules.encryption()
                         .flatMap(keys::current)
@@ -266,7 +285,6 @@ public final class FileEncryption {
                         .orElseGet(() -> keys.renewed(key))
                         .addTo(original))
                 .orElse(original);
-        return changeNotes(options, notes -> withKeyOf(stored, notes)).withStoredBytes();
     }
 
     /** Returns the options that complete an upload. Whatever notes they bring, the file keeps the key with which its parts were encrypted. */

@@ -11,6 +11,7 @@ import io.keplerfs.follow.mirror.index.IndexLine;
 import io.keplerfs.follow.mirror.index.IndexSearch;
 import io.keplerfs.follow.mirror.index.IndexTable;
 import io.keplerfs.follow.mirror.index.KeySelection;
+import io.keplerfs.restore.UserFiles;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -162,7 +163,7 @@ final class BackupProof implements AutoCloseable {
                 key,
                 MirrorCopy.Outcome.DIFFERENT,
                 line.get().isRefused()
-                        ? "the target has refused the last version, and has only an older one"
+                        ? "the mirror could not copy the last version, and the target has only an older one"
                         : "the target has lost the last version that it was sent, and has only an older one");
     }
 
@@ -170,7 +171,7 @@ final class BackupProof implements AutoCloseable {
     void eachUnseen(IndexTable.Listener listener) throws IOException {
         if (index.isPresent()) {
             index.get().eachUnticked(line -> {
-                if (!line.isLeaving()) {
+                if (!line.isLeaving() && UserFiles.includes(line.key(), 0)) {
                     listener.accept(line);
                 }
             });

@@ -4,6 +4,7 @@ import static io.keplerfs.follow.mirror.FileWalk.found;
 
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.follow.mirror.index.IndexLine;
+import io.keplerfs.restore.UserFiles;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Optional;
@@ -18,11 +19,15 @@ record CopyChoice(Site site, FileWalk walk, SelectedCopies copies, BackupProof p
         // A listing may pass over an object that is there.
         proof.eachUnseen(line -> walk.submit(line.key(), () -> {
             Optional<Site.Entry> copy = site.stat(SiteKeys.ofCopy(line.key()), Optional.empty());
-            if (copy.isPresent()) {
-                return Optional.of(files.run(line.key(), copy.get(), Instant.EPOCH));
+            if (copy.isEmpty()) {
+                if (proof.wasDeletedMeanwhile(line.key())) {
+                    return Optional.empty();
+                }
+                // A log that is rotated is gone only for a moment.
+                copy = site.stat(SiteKeys.ofCopy(line.key()), Optional.empty());
             }
-            return proof.wasDeletedMeanwhile(line.key())
-                    ? Optional.empty()
+            return copy.isPresent()
+                    ? Optional.of(files.run(line.key(), copy.get(), Instant.EPOCH))
                     : missing(line, "the mirror has sent it, and the target no longer has it");
         }));
     }
@@ -64,7 +69,10 @@ record CopyChoice(Site site, FileWalk walk, SelectedCopies copies, BackupProof p
     /** @param oldest of the versions of its key */
     private void reportUnlessChosen(Site.Listed oldest, boolean isChosen) throws IOException {
         Optional<String> key = SiteKeys.ofFile(oldest.key());
-        if (isChosen || key.isEmpty() || proof.expects(key.get())) {
+        if (isChosen
+                || key.isEmpty()
+                || !UserFiles.includes(key.get(), oldest.sizeBytes())
+                || proof.expects(key.get())) {
             return;
         }
         walk.record(
@@ -102,7 +110,10 @@ record CopyChoice(Site site, FileWalk walk, SelectedCopies copies, BackupProof p
             public Optional<MirrorCopy.Finding> run() throws IOException {
                 Optional<Site.Entry> copy = site.stat(listed.key(), listed.version());
                 if (copy.isEmpty()) {
+                    // The index judges a file that it names. Any other current copy has come and gone since the index
+                    // was read.
                     return proof.expects(key)
+                                    || (proof.hasIndex() && listed.version().isEmpty())
                             ? Optional.empty()
                             : found(
                                     key,
@@ -116,6 +127,6 @@ record CopyChoice(Site site, FileWalk walk, SelectedCopies copies, BackupProof p
     }
 
     private static Optional<MirrorCopy.Finding> missing(IndexLine line, String why) {
-        return found(line.key(), MirrorCopy.Outcome.MISSING, line.isRefused() ? "the target has refused it" : why);
+        return found(line.key(), MirrorCopy.Outcome.MISSING, line.isRefused() ? "the mirror could not copy it" : why);
     }
 }

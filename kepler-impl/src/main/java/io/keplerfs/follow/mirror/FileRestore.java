@@ -4,28 +4,35 @@ import io.keplerfs.Bucket;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
-import io.keplerfs.ForbiddenException;
-import io.keplerfs.GetOptions;
+import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.base.encryption.KeyProof;
+import io.keplerfs.base.encryption.WrappedKey;
 import io.keplerfs.follow.targets.FollowClock;
+import io.keplerfs.inner.OldReleases;
 import io.keplerfs.restore.RestorePlan;
+import io.keplerfs.restore.StateDate;
+import io.keplerfs.restore.UserFiles;
 import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.time.Instant;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
- * Restores one file. A copy that is not proven may fill a gap, and never replaces a file. One that the cluster cannot decrypt is not
+ * Restores one file. A copy that is not proven may fill a gap, and never replaces a readable file. One that the cluster cannot decrypt is not
  * written at all. Thread-safe.
  *
  * @param isBackup whether a mirror has written to the site, as far as that can be told
+ * @param isDrill whether it also reads the copies of the files that the bucket has
+ * @param rebuiltBefore see {@link FileAge#rebuiltBefore}
  */
 record FileRestore(
         Bucket bucket,
@@ -35,17 +42,42 @@ record FileRestore(
         RestoredGrants grants,
         FollowClock clock,
         boolean isBackup,
+        boolean isDrill,
+        Instant rebuiltBefore,
         MirrorCopy.RestoreOptions options) {
+    /** The etag that matches every file. */
+    private static final String ANY_FILE = "*";
+
     MirrorCopy.Finding run(String key, Site.Entry copy, Instant arrivedAt) throws IOException {
-        Optional<FileSnapshot> file = StoredContent.find(bucket, key);
+        try {
+            return CopyCheck.steadily(site, copy, steady -> restore(key, steady, arrivedAt, FileInfo::etag));
+        } catch (PreconditionFailedException changed) {
+            if (!options.overwrites()) {
+                throw changed;
+            }
+            // An application that keeps appending to the file would win every race.
+            return CopyCheck.steadily(site, copy, steady -> restore(key, steady, arrivedAt, file -> ANY_FILE));
+        }
+    }
+
+    /** @param condition gives the etag that the replaced file must have */
+    private MirrorCopy.Finding restore(
+            String key, Site.Entry copy, Instant arrivedAt, Function<FileInfo, String> condition) throws IOException {
+        Optional<Present> file = Present.in(bucket, key);
         Optional<MirrorCopy.Finding> doubt =
                 copy.origin().isPresent() ? proof.doubt(key, copy.origin().get()) : doubtOfForeign(key);
         if (file.isPresent() && doubt.isPresent()) {
-            return with(doubt.get(), "so the bucket keeps its file");
+            boolean isOnlyOlder = copy.origin().isPresent() && doubt.get().outcome() == MirrorCopy.Outcome.DIFFERENT;
+            if (!isOnlyOlder || file.get().isReadable()) {
+                return with(doubt.get(), "so the bucket keeps its file");
+            } else if (!options.overwrites()) {
+                return with(doubt.get(), "so the bucket keeps its file, which is unreadable. --overwrite replaces it");
+            }
         }
         Site.Content content = site.open(copy);
-        Optional<MirrorCopy.Finding> left =
-                file.isPresent() ? reasonToKeep(copy, content, file.get(), arrivedAt) : Optional.empty();
+        Optional<MirrorCopy.Finding> left = file.isPresent() && doubt.isEmpty()
+                ? reasonToKeep(copy, content, file.get(), arrivedAt)
+                : Optional.empty();
         if (left.isPresent()) {
             return left.get();
         }
@@ -54,7 +86,9 @@ record FileRestore(
         if (verdict.obstacle().isPresent()) {
             return refused(key, verdict.obstacle().get(), file.isPresent());
         }
-        Notes notes = plan.grantsOf(original, file.map(seen -> seen.info().notes()));
+        Notes notes = plan.grantsOf(
+                UserFiles.withoutOwnNotes(original),
+                file.map(seen -> seen.info().notes()));
         if (options.isDryRun()) {
             String replaces = file.isPresent() ? "it would replace the file in the bucket" : "";
             String remark =
@@ -68,7 +102,11 @@ record FileRestore(
                     key,
                     content.description().withNotes(plan.withRetention(notes, clock.wall())),
                     bytes,
-                    file.map(seen -> seen.info().etag()));
+                    file.map(Present::info).map(condition),
+                    put -> copy.origin()
+                            .map(origin -> put.withVersion(StateDate.idOfRestored(
+                                    bucket.name(), key, origin.writtenAt(), clock.clusterMillis())))
+                            .orElse(put));
         }
         MirrorCopy.Finding restored = inOrder(key, MirrorCopy.Outcome.RESTORED, content, notes, verdict.remark());
         return doubt.map(found ->
@@ -91,9 +129,48 @@ record FileRestore(
         }
     }
 
+    /**
+     * The file that the bucket has.
+     *
+     * @param snapshot empty if the file is too damaged to be opened
+     */
+    private record Present(FileInfo info, Optional<FileSnapshot> snapshot) {
+        static Optional<Present> in(Bucket bucket, String key) throws KeplerException {
+            try {
+                return StoredContent.find(bucket, key).map(file -> new Present(file.info(), Optional.of(file)));
+            } catch (CorruptFileException damaged) {
+                return bucket.versions()
+                        .find(key, Optional.empty())
+                        .filter(newest -> !newest.marker())
+                        .map(newest -> new Present(newest.file(), Optional.empty()));
+            }
+        }
+
+        FileSnapshot open() throws CorruptFileException {
+            return snapshot.orElseThrow(
+                    () -> new CorruptFileException("'" + info.key() + "' is damaged in the bucket"));
+        }
+
+        boolean isReadable() throws IOException {
+            try (InputStream bytes = open().stream()) {
+                bytes.transferTo(OutputStream.nullOutputStream());
+                return true;
+            } catch (CorruptFileException | UnavailableException unreadable) {
+                return false;
+            }
+        }
+    }
+
     /** A forger can also replace an encrypted copy with a plain one. So a demand for MACs makes no exception. */
     private CopySeal.Verdict check(String key, Site.Entry copy, Site.Content content) throws IOException {
         CopySeal.Verdict found = CopySeal.check(bucket, key, copy, content);
+        if (found.obstacle().isEmpty()
+                && !options.isDryRun()
+                && WrappedKey.isUnprotectedIn(content.description().notes())
+                && plan.present().encryptionKey().isPresent()) {
+            // A node that lacks the key of the bucket would store the data key as it is.
+            found = new CopySeal.Verdict(KeyProof.obstacleToEncrypt(bucket, key), false, found.remark());
+        }
         if (!options.requiresMac() || found.isAuthentic() || found.obstacle().isPresent()) {
             return found;
         }
@@ -136,17 +213,17 @@ record FileRestore(
     }
 
     private Optional<MirrorCopy.Finding> reasonToKeep(
-            Site.Entry copy, Site.Content content, FileSnapshot file, Instant arrivedAt) throws IOException {
+            Site.Entry copy, Site.Content content, Present file, Instant arrivedAt) throws IOException {
         FileInfo info = file.info();
         boolean hasChecksum = copy.origin().isPresent();
-        boolean mayReplace = options.overwrites()
-                || (hasChecksum && (KeyCopy.isOfVersion(copy, info) || CopyCheck.isOlder(info, copy, arrivedAt)));
+
         boolean isSame;
         try {
-            isSame = hasSameContent(copy, content, file);
+            isSame = CopyCheck.hasSameContent(bucket, copy, content, file.open());
         } catch (CorruptFileException | UnavailableException unreadable) {
             // A newer file may be back when its nodes are.
-            if (!mayReplace && (unreadable instanceof UnavailableException || !hasChecksum)) {
+            if ((unreadable instanceof UnavailableException || !hasChecksum)
+                    && whyItStays(copy, info, arrivedAt).isPresent()) {
                 throw unreadable;
             }
             return Optional.empty();
@@ -156,14 +233,23 @@ record FileRestore(
                     ? Optional.of(ofEqual(copy, content, info))
                     : Optional.empty();
         }
-        return mayReplace
-                ? Optional.empty()
-                : FileWalk.found(
-                        info.key(),
-                        MirrorCopy.Outcome.KEPT,
-                        hasChecksum
-                                ? "the bucket has a newer file with this key"
-                                : "the bucket has another file with this key, and the object has no checksum of a mirror");
+        Optional<String> why = whyItStays(copy, info, arrivedAt);
+        return why.flatMap(detail -> FileWalk.found(info.key(), MirrorCopy.Outcome.KEPT, detail));
+    }
+
+    /** Empty if the copy may replace the file. */
+    private Optional<String> whyItStays(Site.Entry copy, FileInfo file, Instant arrivedAt) throws IOException {
+        if (options.overwrites() || KeyCopy.isOfVersion(copy, file)) {
+            return Optional.empty();
+        } else if (copy.origin().isEmpty()) {
+            return Optional.of("the bucket has another file with this key, and the object has no checksum of a mirror");
+        }
+        return switch (FileAge.of(bucket, rebuiltBefore, file, copy, arrivedAt)) {
+            case OLDER -> Optional.empty();
+            case NEWER -> Optional.of("the bucket has a newer file with this key");
+            case UNKNOWN ->
+                Optional.of("the bucket has another file with this key, and the dates do not tell which is newer");
+        };
     }
 
     /** After a rotation the file is readable, and its copy may not be. */
@@ -172,7 +258,10 @@ record FileRestore(
         boolean hasSameKey = Objects.equals(
                 original.pairs().get(S3Notes.ENCRYPTION), file.notes().pairs().get(S3Notes.ENCRYPTION));
         Notes notes = grants.ofEqual(original, file.notes());
-        if (options.requiresMac() || !hasSameKey || !notes.equals(file.notes())) {
+        if (isDrill) {
+            CopyCheck.requireIntact(copy, content);
+        }
+        if (isDrill || options.requiresMac() || !hasSameKey || !notes.equals(file.notes())) {
             Optional<String> obstacle = check(file.key(), copy, content).obstacle();
             if (obstacle.isPresent()) {
                 return refused(file.key(), obstacle.get(), true);
@@ -181,33 +270,11 @@ record FileRestore(
         if (!notes.equals(file.notes()) && !options.isDryRun()) {
             bucket.versions().replaceNotes(file, notes, false);
         }
-        return inOrder(file.key(), MirrorCopy.Outcome.EQUAL, content, notes, CopySeal.remarkOn(copy, original));
-    }
-
-    /** Who may read the file, and how the bucket has encrypted it, do not count. Of an object that no mirror has written, only the bytes do. */
-    private boolean hasSameContent(Site.Entry copy, Site.Content content, FileSnapshot stored) throws IOException {
-        FileInfo info = stored.info();
-        Site.Description ofFile = new Site.Description(info.contentType(), info.metadata(), info.notes(), List.of());
-        if (copy.sizeBytes() != info.sizeBytes()
-                || (copy.origin().isPresent() && !essence(content.description()).equals(essence(ofFile)))) {
-            return false;
-        }
-        try {
-            FileSnapshot file = StoredContent.isEncrypted(content.description()) || !info.isEncrypted()
-                    ? stored
-                    : bucket.versions().snapshot(info.key(), info.version(), GetOptions.defaults());
-            return CheckedStream.sha256(StoredContent.of(file))
-                    .equals(copy.origin().isPresent() ? copy.origin().get().sha256() : CheckedStream.sha256(content));
-        } catch (ForbiddenException withoutKey) {
-            return false;
-        }
-    }
-
-    private static String essence(Site.Description file) {
-        Notes notes = file.notes().without(S3Notes.ACL).without(S3Notes.OWNER);
-        for (String name : S3Notes.OF_STORED_BYTES) {
-            notes = notes.without(name);
-        }
-        return Fingerprint.of(file.withNotes(notes));
+        MirrorCopy.Finding equal =
+                inOrder(file.key(), MirrorCopy.Outcome.EQUAL, content, notes, CopySeal.remarkOn(copy, original));
+        String unread = OldReleases.detailOfUnread(equal.detail());
+        return isDrill || copy.origin().isEmpty()
+                ? equal
+                : new MirrorCopy.Finding(equal.key(), equal.outcome(), equal.sizeBytes(), unread);
     }
 }

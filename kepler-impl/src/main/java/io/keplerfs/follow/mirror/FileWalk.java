@@ -10,6 +10,7 @@ import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.base.async.Times;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.restore.UserFiles;
 import io.keplerfs.work.Backoff;
 import io.keplerfs.work.BulkRun;
 import io.keplerfs.work.Retry;
@@ -82,10 +83,10 @@ public final class FileWalk extends BulkRun {
         Site.forEach(next -> insist(() -> site.list(next)), copy -> submit(copy, jobs));
     }
 
-    /** Passes over the claim and the site's own objects. */
+    /** Passes over the claim, the site's own objects, and those of a file system. */
     void submit(Site.Listed copy, BiFunction<String, Site.Listed, Job> jobs) throws IOException {
         Optional<String> key = SiteKeys.ofFile(copy.key());
-        if (key.isPresent()) {
+        if (key.isPresent() && UserFiles.includes(key.get(), copy.sizeBytes())) {
             submit(key.get(), jobs.apply(key.get(), copy));
         }
     }

@@ -109,10 +109,18 @@ public final class KeplerSite implements Site {
 
     @Override
     public Optional<Entry> stat(String key, Optional<String> version) throws KeplerException {
-        return describe(key, version).map(file -> {
-            String note = file.notes().pairs().getOrDefault(ORIGIN, "");
-            return new Entry(key, file.sizeBytes(), file.etag(), version, Origin.parse(note.split("\n", 2)[0]));
-        });
+        return describe(key, version).map(file -> entryOf(key, file, version));
+    }
+
+    @Override
+    public Optional<Entry> statPinned(String key) throws KeplerException {
+        return describe(key, Optional.empty())
+                .map(file -> entryOf(key, file, Optional.of(file.etag()).filter(id -> file.versioned())));
+    }
+
+    private static Entry entryOf(String key, FileInfo file, Optional<String> version) {
+        String note = file.notes().pairs().getOrDefault(ORIGIN, "");
+        return new Entry(key, file.sizeBytes(), file.etag(), version, Origin.parse(note.split("\n", 2)[0]));
     }
 
     /** The snapshot of a small file would bring its content. */
@@ -295,13 +303,16 @@ public final class KeplerSite implements Site {
     }
 
     private boolean encrypts() throws KeplerException {
-        if (encrypts.isEmpty()) {
-            encrypts =
-                    Optional.of(BucketRules.of(cluster.bucketInfo(bucket.name()).settings())
-                            .encryption()
-                            .isPresent());
-        }
-        return encrypts.orElseThrow();
+        return encrypts.isPresent() ? encrypts.orElseThrow() : encryptsPlainFiles();
+    }
+
+    @Override
+    public boolean encryptsPlainFiles() throws KeplerException {
+        boolean hasRule = BucketRules.of(cluster.bucketInfo(bucket.name()).settings())
+                .encryption()
+                .isPresent();
+        encrypts = Optional.of(hasRule);
+        return hasRule;
     }
 
     private FileInfo write(String key, Origin origin, Content content, Description copy, Optional<String> seen)

@@ -58,7 +58,7 @@ record KeyCopy(
         for (int round = 1; round <= MOST_ROUNDS; round++) {
             boolean isNew = round == 1 && names.lacks(SiteKeys.ofCopy(key));
             Optional<Site.Entry> copy = isNew ? Optional.empty() : site.stat(SiteKeys.ofCopy(key), Optional.empty());
-            Optional<FileSnapshot> file = StoredContent.find(source, key);
+            Optional<FileSnapshot> file = PlainView.findFor(site, source, key);
             if (isNew && file.isEmpty()) {
                 // No condition would notice a copy that a former holder of the lease has written after the listing.
                 continue;
@@ -118,7 +118,7 @@ record KeyCopy(
     static boolean hasChanged(Bucket source, String key, Optional<FileSnapshot> before) throws KeplerException {
         return !source.find(key)
                 .map(Fingerprint::of)
-                .equals(before.map(FileSnapshot::info).map(Fingerprint::of));
+                .equals(before.map(PlainView::storedInfo).map(Fingerprint::of));
     }
 
     /** @param mayRedescribe whether to try a server-side copy if the site has the cipher text, as after the rotation of a key, or for a copy without a MAC */

@@ -14,6 +14,7 @@ import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.RestorePlan;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -88,7 +89,13 @@ record MirrorRestore(
                 : destination.prepare(backup, options.appliesSettings()));
         RestoredGrants grants = new RestoredGrants(plan);
         boolean isBackup = claim.isPresent() || refusal.isPresent() || proof.hasIndex();
-        FileRestore files = new FileRestore(cluster.bucket(name), site, proof, plan, grants, clock, isBackup, options);
+        boolean isDrill = !options.isDryRun()
+                && (!original.equals(name) || options.maxAge().isPresent());
+        Instant rebuiltBefore = found.isEmpty()
+                ? Instant.EPOCH
+                : walk.insist(() -> FileAge.rebuiltBefore(cluster, found.get(), claim, clock));
+        FileRestore files = new FileRestore(
+                cluster.bucket(name), site, proof, plan, grants, clock, isBackup, isDrill, rebuiltBefore, options);
         CopyChoice copies = new CopyChoice(site, walk, selected, proof, files);
         if (options.time().isPresent()) {
             copies.restoreAt(options.time().get());

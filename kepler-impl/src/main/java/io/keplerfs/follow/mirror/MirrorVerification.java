@@ -14,9 +14,8 @@ import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.base.encryption.KeyProof;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.inner.OldReleases;
+import io.keplerfs.restore.UserFiles;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -82,7 +81,9 @@ final class MirrorVerification {
             ListOptions options = ListingComparison.after(next.get());
             ListPage page = walk.insist(() -> source.listPage(options));
             for (FileInfo file : page.files()) {
-                walk.submit(file.key(), () -> settle(file.key(), proof));
+                if (UserFiles.includes(file)) {
+                    walk.submit(file.key(), () -> settle(file.key(), proof));
+                }
             }
             next = page.next();
         }
@@ -111,7 +112,7 @@ final class MirrorVerification {
     private Optional<MirrorCopy.Finding> settle(String key, BackupProof proof) throws IOException {
         proof.see(key);
         for (int look = 1; ; look++) {
-            Optional<FileSnapshot> file = StoredContent.find(source, key);
+            Optional<FileSnapshot> file = PlainView.findFor(site, source, key);
             Optional<MirrorCopy.Finding> finding = compare(key, file);
             if (finding.isEmpty() || finding.get().outcome() == MirrorCopy.Outcome.EQUAL) {
                 return finding;
@@ -121,7 +122,7 @@ final class MirrorVerification {
                 walk.pause(Duration.ofSeconds(1));
             }
             if (KeyCopy.hasChanged(source, key, file)) {
-                return found(key, MirrorCopy.Outcome.CHANGING, "it was written during the call");
+                return changing(key, proof, "it was written during the call");
             } else if (!waits) {
                 waitsLeft.updateAndGet(left -> Math.max(0, left - 1));
                 return finding;
@@ -129,8 +130,36 @@ final class MirrorVerification {
         }
     }
 
+    /** The copy of a file that changes cannot be compared with it. A restore would still take that copy, so it gets the same checks. */
+    private Optional<MirrorCopy.Finding> changing(String key, BackupProof proof, String why) throws IOException {
+        Optional<MirrorCopy.Finding> flaw = readsBytes ? flawOfCopy(key, proof) : Optional.empty();
+        return flaw.or(() -> found(key, MirrorCopy.Outcome.CHANGING, why));
+    }
+
+    private Optional<MirrorCopy.Finding> flawOfCopy(String key, BackupProof proof) throws IOException {
+        Optional<Site.Entry> copy = site.stat(SiteKeys.ofCopy(key), Optional.empty());
+        if (copy.isEmpty()) {
+            return proof.expects(key) && !proof.wasDeletedMeanwhile(key)
+                    ? found(key, MirrorCopy.Outcome.MISSING, "the target lacks it")
+                    : Optional.empty();
+        } else if (copy.get().origin().isEmpty()) {
+            return found(key, MirrorCopy.Outcome.DIFFERENT, "no mirror has written the file at the target");
+        }
+        MirrorCopy.Finding read = CopyCheck.steadily(site, copy.get(), steady -> read(key, steady, Optional.empty()));
+        return read.outcome().needsALook()
+                ? Optional.of(read)
+                : proof.doubt(key, copy.get().origin().get());
+    }
+
     private Optional<MirrorCopy.Finding> compare(String key, Optional<FileSnapshot> file) throws IOException {
         Optional<Site.Entry> copy = site.stat(SiteKeys.ofCopy(key), Optional.empty());
+        return copy.isEmpty()
+                ? compare(key, file, copy)
+                : CopyCheck.steadily(site, copy.get(), steady -> compare(key, file, Optional.of(steady)));
+    }
+
+    private Optional<MirrorCopy.Finding> compare(String key, Optional<FileSnapshot> file, Optional<Site.Entry> copy)
+            throws IOException {
         if (file.isEmpty() && (copy.isEmpty() || deletes)) {
             return copy.isEmpty() ? Optional.empty() : found(key, MirrorCopy.Outcome.EXTRA, "only the target has it");
         } else if (copy.isEmpty()) {
@@ -143,7 +172,12 @@ final class MirrorVerification {
                             .filter(kept -> kept.outcome().needsALook())
                     : Optional.empty();
         } else if (!CopyCheck.isSame(site, copy.get(), file.get())) {
-            return found(key, MirrorCopy.Outcome.DIFFERENT, "the target has another version");
+            return found(
+                    key,
+                    MirrorCopy.Outcome.DIFFERENT,
+                    KeyCopy.isOfVersion(copy.get(), PlainView.storedInfo(file.get()))
+                            ? "the target encrypts, and this copy has an unprotected data key. 'kepler mirror resume --from all' replaces it"
+                            : "the target has another version");
         }
         return Optional.of(
                 readsBytes
@@ -155,9 +189,7 @@ final class MirrorVerification {
     /** Makes the checks of a restore. */
     private MirrorCopy.Finding read(String key, Site.Entry copy, Optional<FileSnapshot> file) throws IOException {
         Site.Content content = site.open(copy);
-        try (InputStream bytes = CopyCheck.open(copy, content)) {
-            bytes.transferTo(OutputStream.nullOutputStream());
-        }
+        CopyCheck.requireIntact(copy, content);
         CopySeal.Verdict verdict = checkKey(key, copy, content, file);
         if (verdict.obstacle().isEmpty() && !StoredContent.isEncrypted(content.description())) {
             verdict = checkEncryption(key);
@@ -202,6 +234,11 @@ final class MirrorVerification {
         try {
             return CopySeal.check(source, key, copy, content);
         } catch (ForbiddenException mayNotWrite) {
+            if (mayNotWrite.isQuotaExceeded() && CopySeal.hasMac(copy)) {
+                // Only an old node, or a bucket that an application has wrapped, needs room for the check.
+                return new CopySeal.Verdict(
+                        Optional.of("its MAC cannot be checked: " + mayNotWrite.getMessage()), false, "");
+            }
             return new CopySeal.Verdict(
                     file.isEmpty()
                             ? Optional.empty()

@@ -59,6 +59,19 @@ public interface Site extends AutoCloseable {
     Optional<Entry> stat(String key, Optional<String> version) throws IOException;
 
     /**
+     * Describes the current file with the id of its version, so that it stays readable when it is replaced. A site without versions
+     * gives no id. Reading by an id may need a further permission.
+     */
+    default Optional<Entry> statPinned(String key) throws IOException {
+        return stat(key, Optional.empty());
+    }
+
+    /** Whether the site encrypts plain files at this moment, and stores encrypted ones as they come. */
+    default boolean encryptsPlainFiles() throws IOException {
+        return false;
+    }
+
+    /**
      * Lists the current files, in byte order of their keys in UTF-8. A page may be empty and still have a next one.
      *
      * @param next the {@link Page#next} of the page before, or empty for the first page

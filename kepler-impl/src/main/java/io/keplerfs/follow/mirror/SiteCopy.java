@@ -1,7 +1,9 @@
 package io.keplerfs.follow.mirror;
 
+import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
+import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.InvalidRequestException;
@@ -18,6 +20,7 @@ import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.RestorePlan;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -42,7 +45,9 @@ public final class SiteCopy implements InnerCopy {
     /** Empty also if the claim cannot be read. */
     static Optional<MirrorClaim> claimAt(Site site) throws IOException {
         Optional<Site.Entry> entry = site.stat(SiteKeys.CLAIM, Optional.empty());
-        return entry.isEmpty() ? Optional.empty() : MirrorClaim.read(site.open(entry.get()));
+        return entry.isEmpty()
+                ? Optional.empty()
+                : CopyCheck.steadily(site, entry.get(), claim -> MirrorClaim.read(site.open(claim)));
     }
 
     @Override
@@ -79,7 +84,7 @@ public final class SiteCopy implements InnerCopy {
         MirrorClaim.requireNoneIn(cluster.bucket(bucket));
         requireNoOtherMirror();
         if (!force) {
-            requireNoLoss(listener);
+            requireNoLoss(FileAge.rebuiltBefore(cluster, source, claimAt(site), link.clock()), listener);
             requireNoLaxerSettings(source);
         }
         SystemBucket.create(cluster);
@@ -140,9 +145,9 @@ public final class SiteCopy implements InnerCopy {
                 .write(site, before, link.clock().wall());
     }
 
-    private void requireNoLoss(Consumer<Finding> listener) throws IOException {
+    private void requireNoLoss(Instant rebuiltBefore, Consumer<Finding> listener) throws IOException {
         Report report = walk(listener, walk -> {
-            walk.eachCopy(site, (key, copy) -> () -> lossOf(key, copy));
+            walk.eachCopy(site, (key, copy) -> () -> lossOf(key, copy, rebuiltBefore));
             return walk.report(Optional.empty());
         });
         if (!report.isClean()) {
@@ -169,7 +174,7 @@ public final class SiteCopy implements InnerCopy {
         }
     }
 
-    private Optional<Finding> lossOf(String key, Site.Listed listed) throws IOException {
+    private Optional<Finding> lossOf(String key, Site.Listed listed, Instant rebuiltBefore) throws IOException {
         Optional<Site.Entry> copy = site.stat(listed.key(), Optional.empty());
         Optional<FileSnapshot> file = StoredContent.find(cluster.bucket(bucket), key);
         if (copy.isEmpty()) {
@@ -177,10 +182,20 @@ public final class SiteCopy implements InnerCopy {
         } else if (file.isEmpty()) {
             return Optional.of(new Finding(key, Outcome.EXTRA, 0, "only the target has it"));
         }
-        return CopyCheck.isOlder(file.get().info(), copy.get(), listed.arrivedAt())
-                        && !CopyCheck.isSame(site, copy.get(), file.get())
-                ? Optional.of(new Finding(key, Outcome.DIFFERENT, 0, "the target has a newer version"))
-                : Optional.empty();
+        Bucket files = cluster.bucket(bucket);
+        FileInfo info = file.get().info();
+        FileAge age = KeyCopy.isOfVersion(copy.get(), info)
+                ? FileAge.NEWER
+                : FileAge.of(files, rebuiltBefore, info, copy.get(), listed.arrivedAt());
+        if (age == FileAge.NEWER || CopyCheck.hasSameContent(files, copy.get(), site.open(copy.get()), file.get())) {
+            return Optional.empty();
+        }
+        return FileWalk.found(
+                key,
+                Outcome.DIFFERENT,
+                age == FileAge.OLDER
+                        ? "the target has a newer version"
+                        : "the target has another version, which may be newer");
     }
 
     private Optional<FollowRule> ruleOf(BucketInfo source) {

@@ -21,6 +21,7 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /** One version of a file in a cluster, as a site takes and gives it. */
 record StoredContent(FileSnapshot file, Site.Description description) implements Site.Content {
@@ -55,9 +56,21 @@ record StoredContent(FileSnapshot file, Site.Description description) implements
     static FileInfo write(
             Bucket bucket, String key, Site.Description description, InputStream bytes, Optional<String> seen)
             throws IOException {
+        return write(bucket, key, description, bytes, seen, UnaryOperator.identity());
+    }
+
+    /** @param withId gives the options of the new version an id */
+    static FileInfo write(
+            Bucket bucket,
+            String key,
+            Site.Description description,
+            InputStream bytes,
+            Optional<String> seen,
+            UnaryOperator<PutOptions> withId)
+            throws IOException {
         PutOptions options = BucketRules.forBytesOf(description.notes(), optionsOf(description, seen));
         if (description.parts().isEmpty()) {
-            return bucket.put(key, bytes, options);
+            return bucket.put(key, bytes, withId.apply(options));
         }
         PartUpload upload = bucket.beginParts(key, options);
         try {
@@ -71,7 +84,7 @@ record StoredContent(FileSnapshot file, Site.Description description) implements
             if (bytes.read() >= 0) {
                 throw new CorruptFileException("'" + key + "' has more bytes than its table of parts");
             }
-            return upload.complete(parts, options);
+            return upload.complete(parts, withId.apply(options));
         } catch (IOException failure) {
             try {
                 upload.abort();

@@ -176,6 +176,23 @@ public final class S3Site implements Site {
         });
     }
 
+    @Override
+    public Optional<Entry> statPinned(String key) throws IOException {
+        Optional<Entry> found = stat(key, Optional.empty());
+        if (found.isEmpty()) {
+            return found;
+        }
+        String prefix = found.get().etag().startsWith(ESCAPED) ? ESCAPED : "";
+        ObjectHead head = ofFile(key, () -> ObjectHead.of(sender, name(key, prefix), Optional.empty()));
+        Optional<String> version = head.headers()
+                .firstValue("x-amz-version-id")
+                .filter(id -> !id.equals("null"))
+                .map(id -> prefix + id);
+        return head.exists()
+                ? Optional.of(new Entry(key, head.sizeBytes(), prefix + head.etag(), version, head.origin()))
+                : Optional.empty();
+    }
+
     private Optional<Entry> find(String key, boolean isEscaped, Optional<String> version) throws IOException {
         ObjectHead head = ObjectHead.of(sender, isEscaped ? EscapedNames.of(key) : key, version.map(S3Site::bare));
         String etag = (isEscaped ? ESCAPED : "") + head.etag();

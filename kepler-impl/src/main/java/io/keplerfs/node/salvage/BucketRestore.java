@@ -27,6 +27,7 @@ import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.files.lookup.SalvagedVersion;
 import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.RestorePlan;
+import io.keplerfs.restore.UserFiles;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.io.FilterInputStream;
@@ -71,7 +72,10 @@ record BucketRestore(
         Optional<BucketSettings> known = Optional.of(settings).filter(any -> hasSettings);
         RestorePlan plan = destination.prepare(
                 new RestorePlan.Backup(RestorePlan.Tool.REBUILD, name, known, false, false), appliesSettings);
-        restoreFiles(plan, files);
+        restoreFiles(
+                plan,
+                Iterables.filter(
+                        files, versions -> Iterables.any(versions, version -> UserFiles.includes(version.info()))));
         for (String note : plan.lostNotes(destination.change(plan::afterFiles))) {
             losses.accept("the note " + note + " of the bucket " + name
                     + ". The cluster lacks this setting or has another one, and --apply-settings sets it");
@@ -79,12 +83,17 @@ record BucketRestore(
     }
 
     private void restoreFiles(RestorePlan plan, Iterable<Iterable<SalvagedVersion>> files) throws IOException {
+        RebuildDates dates = new RebuildDates(bucket(), cluster.bucketInfo(name), clock);
         for (Iterable<SalvagedVersion> versions : files) {
             SalvagedVersion oldest = Iterables.getFirst(versions, null);
             if (oldest != null && comesFirst(oldest)) {
                 Notes notes = oldest.info().notes();
                 listener.accept(restore(
-                        plan, oldest, Optional.empty(), plan.present().holds() ? notes : notes.withHold(Hold.NONE)));
+                        plan,
+                        dates,
+                        oldest,
+                        Optional.empty(),
+                        plan.present().holds() ? notes : notes.withHold(Hold.NONE)));
             }
         }
         if (settings.versioning() == Versioning.OFF) {
@@ -93,7 +102,7 @@ record BucketRestore(
         cluster.changeBucket(
                 name, now -> new BucketSettings(Versioning.ON, now.holds() || settings.holds(), now.notes()));
         for (Iterable<SalvagedVersion> versions : files) {
-            restoreRest(plan, versions);
+            restoreRest(plan, dates, versions);
         }
         if (settings.versioning() == Versioning.SUSPENDED) {
             cluster.changeBucket(name, now -> now.holds() ? now : now.withVersioning(Versioning.SUSPENDED));
@@ -104,7 +113,8 @@ record BucketRestore(
         return !oldest.info().versioned() && !oldest.isMarker();
     }
 
-    private void restoreRest(RestorePlan plan, Iterable<SalvagedVersion> versions) throws IOException {
+    private void restoreRest(RestorePlan plan, RebuildDates dates, Iterable<SalvagedVersion> versions)
+            throws IOException {
         Optional<VersionId> before = Optional.empty();
         boolean isOldest = true;
         for (SalvagedVersion version : versions) {
@@ -113,7 +123,7 @@ record BucketRestore(
             if (isOldest && comesFirst(version)) {
                 isThere = restoreHold(file);
             } else {
-                Result result = restore(plan, version, before, file.notes());
+                Result result = restore(plan, dates, version, before, file.notes());
                 listener.accept(result);
                 isThere = result.outcome() == Outcome.RESTORED || result.outcome() == Outcome.ALREADY_PRESENT;
             }
@@ -137,7 +147,8 @@ record BucketRestore(
     }
 
     /** @param before the version that must be the newest in the cluster, empty if the key must have none */
-    private Result restore(RestorePlan plan, SalvagedVersion version, Optional<VersionId> before, Notes notes)
+    private Result restore(
+            RestorePlan plan, RebuildDates dates, SalvagedVersion version, Optional<VersionId> before, Notes notes)
             throws IOException {
         FileInfo file = version.info();
         try {
@@ -156,9 +167,12 @@ record BucketRestore(
                 }
                 isLost = true;
             }
-            if (follows || isLost || mayReplace(newest, false, version)) {
-                Notes kept = plan.grantsOf(notes, Optional.empty());
-                Notes written = plan.withRetention(kept, clock.instant());
+            if (follows
+                    || isLost
+                    || mayReplace(newest, false, version)
+                    || (!readsSetAside() && dates.isRestoredFromEarlier(newest, file))) {
+                Notes kept = plan.grantsOf(UserFiles.withoutOwnNotes(notes), Optional.empty());
+                Notes written = plan.withRetention(readsSetAside() ? kept : dates.addTo(kept, file), clock.instant());
                 boolean hasNewId = isLost;
                 boolean versioned;
                 try {
@@ -182,7 +196,7 @@ record BucketRestore(
                 if (versioned && !file.versioned()) {
                     remarks.add("version " + file.version() + " was not versioned, and now it is");
                 }
-                if (!kept.equals(plan.countingGrants(notes))) {
+                if (!kept.equals(plan.countingGrants(UserFiles.withoutOwnNotes(notes)))) {
                     remarks.add("it has lost its public grants, because the bucket was there before");
                 }
                 // The sources may be all that is left of a file, and its key may come later. So it is written first.
@@ -213,10 +227,10 @@ record BucketRestore(
         if (!readsSetAside()) {
             return "";
         }
-        Notes aside = file.notes();
+        Notes aside = UserFiles.withoutOwnNotes(file.notes());
         Notes present = bucket().versions()
                 .find(file.key(), Optional.of(file.version()))
-                .map(found -> found.file().notes())
+                .map(found -> UserFiles.withoutOwnNotes(found.file().notes()))
                 .orElse(aside);
         Set<String> names =
                 new TreeSet<>(Sets.union(aside.pairs().keySet(), present.pairs().keySet()));

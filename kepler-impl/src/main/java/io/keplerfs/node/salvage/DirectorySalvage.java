@@ -18,6 +18,7 @@ import io.keplerfs.cluster.register.value.Summary;
 import io.keplerfs.files.lookup.SalvagedVersion;
 import io.keplerfs.files.lookup.SalvagedVersionReader;
 import io.keplerfs.restore.RestorePlan;
+import io.keplerfs.restore.UserFiles;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.values.ChunkId;
@@ -236,8 +237,8 @@ final class DirectorySalvage implements Salvage {
     private boolean sortFile(RegisterKey key, RegisterCopies copies) {
         Optional<SalvagedVersionReader> version = copies.version();
         if (version.isPresent() && version.get().isDeleted()) {
-            deleted++;
-        } else if (version.isPresent()) {
+            deleted += UserFiles.includes(key.key(), 0) ? 1 : 0;
+        } else if (version.isPresent() && UserFiles.includes(version.get().info())) {
             files.put(key, copies);
             if (version.get().keepsVersions()) {
                 withVersions.add(key.bucket());

@@ -339,7 +339,7 @@ class BackupIndexTest {
 
         restore();
 
-        assertThat(two.findings).contains(new MirrorCopy.Finding("b", MISSING, 0, "the target has refused it"));
+        assertThat(two.findings).contains(new MirrorCopy.Finding("b", MISSING, 0, "the mirror could not copy it"));
     }
 
     @Test

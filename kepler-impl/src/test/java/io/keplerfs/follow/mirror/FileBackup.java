@@ -43,7 +43,17 @@ public final class FileBackup {
         MirrorCopy.RestoreOptions options = MirrorCopy.RestoreOptions.defaults().withOverwrite(overwrites);
         FollowClock clock = answering(FollowClock.class, "wall", now);
         try (BackupProof proof = new BackupProof(site, null, Optional.empty())) {
-            return new FileRestore(bucket, site, proof, plan, new RestoredGrants(plan), clock, true, options)
+            return new FileRestore(
+                            bucket,
+                            site,
+                            proof,
+                            plan,
+                            new RestoredGrants(plan),
+                            clock,
+                            true,
+                            false,
+                            Instant.EPOCH,
+                            options)
                     .run(entry.key(), entry, Instant.EPOCH);
         }
     }
