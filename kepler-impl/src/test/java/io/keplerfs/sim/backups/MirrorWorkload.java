@@ -32,6 +32,7 @@ import io.keplerfs.sim.SimProcess;
 import io.keplerfs.sim.plans.Fault;
 import io.keplerfs.sim.plans.FaultInjector;
 import io.keplerfs.sim.plans.Feature;
+import io.keplerfs.sim.plans.Plan;
 import io.keplerfs.sim.plans.Simulation;
 import io.keplerfs.sim.pool.Pool;
 import io.keplerfs.sim.whole.DiskContent;
@@ -140,7 +141,11 @@ public final class MirrorWorkload implements Workload, FaultySite.Faults {
     }
 
     private boolean choice(String what) {
-        return run.plan.dice("mirror: " + what).nextBoolean();
+        return choice(run.plan, what);
+    }
+
+    static boolean choice(Plan plan, String what) {
+        return plan.dice("mirror: " + what).nextBoolean();
     }
 
     @Override

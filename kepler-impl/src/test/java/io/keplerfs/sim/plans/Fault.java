@@ -10,7 +10,7 @@ public enum Fault {
     /** Crashes the node that acknowledges the next write, at that moment. */
     DEATH_AT_ACK,
     PAUSE,
-    /** A pause of one second, which must fail no call. */
+    /** A pause of one second, which must fail no call. Several in a row can amount to a longer pause. */
     HICCUP,
     PARTITION,
     /** Cuts the link between two nodes, often in one direction only. */

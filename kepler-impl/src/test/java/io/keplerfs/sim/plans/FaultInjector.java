@@ -1,5 +1,7 @@
 package io.keplerfs.sim.plans;
 
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ListMultimap;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.identity.StoredLedger;
 import io.keplerfs.cluster.rpc.MessageKind;
@@ -14,6 +16,8 @@ import io.keplerfs.sim.whole.World;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.MemberState;
+import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -47,6 +51,7 @@ public final class FaultInjector {
     private @Nullable Consumer<WholeNode> atNextAck;
     private final Queue<Consumer<WholeNode>> atNextMove = new ArrayDeque<>();
     private final Queue<Consumer<WholeNode>> atNextDrain = new ArrayDeque<>();
+    private final ListMultimap<NodeId, Long> hiccupNanos = ArrayListMultimap.create();
     private long calmFromNanos;
     private long stoppedNanos;
     private int twins;
@@ -114,7 +119,7 @@ public final class FaultInjector {
             case POWER_CUT -> atNextAck(fault, time, by -> world.nodes(WholeNode::isUp));
             case DEATH_AT_ACK -> atNextAck(fault, time, List::of);
             case PAUSE -> mayStop() && pause(node, time);
-            case HICCUP -> pause(node, Duration.ofSeconds(1));
+            case HICCUP -> hiccupNanos.put(node.id(), run.now()) && pause(node, Duration.ofSeconds(1));
             case PARTITION -> {
                 List<WholeNode> few = List.of(node, world.oneIn(2) ? node : world.someNode());
                 yield cut(few, world.nodes(other -> !few.contains(other)), time);
@@ -160,6 +165,18 @@ public final class FaultInjector {
         return calmFromNanos < nanos;
     }
 
+    /** Whether a member has had several hiccups in a row, and so has missed every probe of this node until it counted as dead. */
+    public boolean hasTakenHiccupsForDeath(WholeNode node) {
+        long since = run.now() - Operator.DEAD_AFTER.toNanos();
+        return world.membership().members(node.id()).stream()
+                .filter(member -> member.state() == MemberState.DEAD)
+                .flatMap(member -> world.nodes(other -> other.id().equals(member.id()) && other.isUp()).stream())
+                .anyMatch(other -> hiccupNanos.get(other.id()).stream()
+                                .filter(began -> began > since)
+                                .count()
+                        > 1);
+    }
+
     /** Runs the end of a fault after this time, or when all faults stop. */
     boolean lasting(Duration time, Runnable end) {
         calmFromNanos = Math.max(calmFromNanos, run.now() + time.toNanos());
@@ -177,13 +194,16 @@ public final class FaultInjector {
         return lasting(time, () -> setter.accept(normal));
     }
 
-    /** Most of the time a majority must run, or nothing would happen. */
+    /** Most of the time a majority must run, or nothing would happen. An aim has no second chance. */
     private boolean mayStop() {
-        return world.nodes(other -> !other.isServing() || other.isPaused()).isEmpty() || world.oneIn(3);
+        return world.nodes(other -> !other.isServing() || other.isPaused()).isEmpty()
+                || run.plan.aim != null
+                || world.oneIn(3);
     }
 
     /** A member without data has only one life, so another one follows it. */
     boolean crash(WholeNode node, Duration time) {
+        hiccupNanos.removeAll(node.id());
         if (node.ownsData) {
             node.crash();
             return lasting(time, node::start);

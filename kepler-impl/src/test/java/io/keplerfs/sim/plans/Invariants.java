@@ -211,12 +211,11 @@ public final class Invariants {
         return !node.destroyed && FaultInjector.memberSince(node) == 0;
     }
 
-    /** Whether the newest view of the node has the other one. */
-    static boolean isListedBy(WholeNode node, WholeNode other) {
-        return !node.destroyed
-                && node.lastOwnership()
-                        .filter(known -> known.newest().has(other.id()))
-                        .isPresent();
+    /** Whether the newest view of its cluster has this node. */
+    boolean isListed(WholeNode node) {
+        return run.newestAround(node)
+                .filter(known -> known.newest().has(node.id()))
+                .isPresent();
     }
 
     private boolean isAtRest() {

@@ -519,7 +519,7 @@ public final class Operator {
                 return;
             }
             report.believe(chosen, evicted.contains(chosen));
-            run.overlaps.begin(order, () -> Invariants.isListedBy(node, chosen));
+            run.overlaps.begin(order, () -> run.invariants.isListed(chosen));
             wipe(chosen);
         });
     }
@@ -535,12 +535,13 @@ public final class Operator {
                     if (watches && !isForcing && survivors.contains(node)) {
                         isForcing = true;
                         List<NodeId> ids = survivors.stream().map(WholeNode::id).toList();
+                        // A forced view ends the orders that it meets, and may be settled before its answer.
+                        List<Enum<?>> met = run.overlaps.inEffect();
                         CompletableFuture<?> forced = command(
-                                node,
-                                Order.FORCE,
-                                World.names(survivors),
-                                views -> views.forceAsync(ids),
-                                () -> survivors.forEach(leaving::remove));
+                                node, Order.FORCE, World.names(survivors), views -> views.forceAsync(ids), () -> {
+                                    survivors.forEach(leaving::remove);
+                                    run.overlaps.met(Order.FORCE, met);
+                                });
                         world.when(forced, (done, failure) -> isForcing = false);
                     }
                 }));

@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
@@ -14,14 +15,36 @@ public final class Overlaps {
 
     private final List<Running> running = new ArrayList<>();
     private final Map<Enum<?>, Set<Enum<?>>> partners = new HashMap<>();
+    private final Map<Enum<?>, Runnable> waiting = new HashMap<>();
 
     /** Notes that the subject takes effect now, and stays in effect until the condition is false for the first time. */
     void begin(Enum<?> subject, BooleanSupplier lasts) {
-        running.removeIf(other -> !other.lasts().getAsBoolean());
+        List<Enum<?>> others = inEffect();
         running.add(new Running(subject, lasts));
-        for (Running other : running) {
-            partners.computeIfAbsent(subject, first -> new HashSet<>()).add(other.subject());
-            partners.computeIfAbsent(other.subject(), first -> new HashSet<>()).add(subject);
+        met(subject, others);
+        met(subject, List.of(subject));
+        Optional.ofNullable(waiting.remove(subject)).ifPresent(Runnable::run);
+    }
+
+    List<Enum<?>> inEffect() {
+        running.removeIf(other -> !other.lasts().getAsBoolean());
+        return running.stream().<Enum<?>>map(Running::subject).toList();
+    }
+
+    /** Notes that the subject was in effect together with each of the others. */
+    void met(Enum<?> subject, List<Enum<?>> others) {
+        for (Enum<?> other : others) {
+            partners.computeIfAbsent(subject, first -> new HashSet<>()).add(other);
+            partners.computeIfAbsent(other, first -> new HashSet<>()).add(subject);
+        }
+    }
+
+    /** Runs the action once, as soon as the subject has taken effect. */
+    void whenBegun(Enum<?> subject, Runnable action) {
+        if (have(subject, subject)) {
+            action.run();
+        } else {
+            waiting.put(subject, action);
         }
     }
 

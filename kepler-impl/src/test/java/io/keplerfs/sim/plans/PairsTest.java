@@ -35,6 +35,11 @@ class PairsTest {
     /** A search chooses among the scripts of so many seeds. */
     private static final long CANDIDATES = 20_000;
 
+    /** An aimed plan reaches one pair. Drawn plans are cheaper only while more pairs than these are missing. */
+    private static final int MOST_AIMS = 60;
+
+    private static final int TRIES_OF_AN_AIM = 10;
+
     private final List<Enum<?>> subjects = Plan.subjects();
     private final List<String> lines = new ArrayList<>();
     private final Map<Long, Promise> promises = new TreeMap<>();
@@ -54,9 +59,9 @@ class PairsTest {
     void theRecordedSeedsReachEveryPairThatCanOccur() throws IOException {
         RecordedSeeds seeds = RecordedSeeds.of(getClass(), "pairs");
         lines.addAll(Files.readAllLines(TABLE));
-        Set<String> wanted = names(pair -> !isExcused(pair) && !lines.contains("unreached " + pair));
+        Set<String> wanted = names(pair -> !isExcused(pair));
 
-        Map<Long, Set<String>> reached = seeds.cover(wanted, MOST_SEEDS, this::mostPromising, seed -> {
+        Map<Long, Set<String>> reached = seeds.cover(wanted, MOST_SEEDS, this::next, seed -> {
             Overlaps overlaps = SeedRuns.check(seed).overlaps;
             return names(pair -> overlaps.have(pair.one(), pair.other()));
         });
@@ -89,6 +94,25 @@ class PairsTest {
                 .anyMatch(never -> never.matches()
                         && Set.of(never.group(1), never.group(2))
                                 .equals(Set.of(pair.one().name(), pair.other().name())));
+    }
+
+    private long next(Set<String> missing, Set<Long> tried) {
+        List<String> aims =
+                tried.stream().filter(seed -> seed < 0).map(this::aimOf).toList();
+        return missing.stream()
+                .filter(pair -> missing.size() <= MOST_AIMS && Collections.frequency(aims, pair) < TRIES_OF_AN_AIM)
+                .min(Comparator.comparing(pair -> Collections.frequency(aims, pair)))
+                .map(pair -> LongStream.iterate(-1 - RecordedSeeds.firstToSearch(), seed -> seed - 1)
+                        .filter(seed -> !tried.contains(seed) && aimOf(seed).equals(pair))
+                        .findFirst()
+                        .orElseThrow())
+                .orElseGet(() -> mostPromising(missing, tried));
+    }
+
+    private String aimOf(long seed) {
+        Aim aim = Aim.of(seed);
+        boolean isInOrder = subjects.indexOf(aim.leader()) > subjects.indexOf(aim.follower());
+        return (isInOrder ? new Pair(aim.leader(), aim.follower()) : new Pair(aim.follower(), aim.leader())).toString();
     }
 
     /** Returns the seed whose script promises the most missing pairs. */
@@ -157,7 +181,7 @@ class PairsTest {
             for (Enum<?> other : subjects.subList(0, subjects.indexOf(one))) {
                 Pair pair = new Pair(one, other);
                 long seeds = count(pair, runs);
-                row.append(seeds > 0 ? Long.toString(Math.min(9, seeds)) : isExcused(pair) ? "-" : "?");
+                row.append(seeds > 0 ? Long.toString(Math.min(9, seeds)) : "-");
             }
             text.add(row + END_OF_ROW);
         }

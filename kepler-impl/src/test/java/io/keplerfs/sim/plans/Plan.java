@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Says what one run of a {@link Simulation} has. {@link #of} draws all of it from the seed. A fixed plan begins with {@link #quiet}, and
@@ -60,10 +61,14 @@ public final class Plan {
 
     PlantedNodeBug bug = PlantedNodeBug.NONE;
 
+    /** Takes the place of the script. */
+    @Nullable
+    Aim aim;
+
     private Duration shortest = Duration.ZERO;
 
     /** A fault or an order, with its beginning and the time that it may last. */
-    record Step(Enum<?> subject, Duration at, Duration time) {}
+    public record Step(Enum<?> subject, Duration at, Duration time) {}
 
     private Plan(long seed) {
         this.seed = seed;
@@ -80,7 +85,11 @@ public final class Plan {
         return new Plan(seed);
     }
 
+    /** A negative seed gives a plan with an {@link Aim}. */
     public static Plan of(long seed) {
+        if (seed < 0) {
+            return Aim.of(seed).plan(seed);
+        }
         Plan plan = new Plan(seed);
         int count = plan.draw("clusters", 1, 1, 1, 1, 2, 2, 3);
         plan.clusters =
@@ -123,7 +132,7 @@ public final class Plan {
     }
 
     /** The plan alone decides on the times of faults and orders, so that a change of the product moves few overlaps. */
-    List<Step> script() {
+    public List<Step> script() {
         List<Step> steps = new ArrayList<>();
         script(List.copyOf(faults), dice("script of faults"), faultMillis, steps);
         script(List.copyOf(orders), dice("script of orders"), orderMillis, steps);
@@ -216,7 +225,8 @@ public final class Plan {
                         orderMillis,
                         pageTime.toSeconds(),
                         limits,
-                        (cleansUp ? ", clean-up" : "")
+                        (aim == null ? "" : ", " + aim)
+                                + (cleansUp ? ", clean-up" : "")
                                 + (strikesMoves ? ", strikes moves" : "")
                                 + (strikesDrains ? ", strikes drains" : ""));
     }

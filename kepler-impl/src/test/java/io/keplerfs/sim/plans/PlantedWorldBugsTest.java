@@ -11,6 +11,7 @@ import io.keplerfs.sim.recorded.RecordedSeeds;
 import io.keplerfs.sim.whole.PlantedNodeBug;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -29,7 +30,7 @@ class PlantedWorldBugsTest {
 
     /**
      * Each of these lay between two of the former simulations, and no plan is aimed at them. The words name what a drawn plan needs to
-     * find the bug, so that a search skips the other plans. A count skips none.
+     * find the bug, so that a search skips the other plans. A count skips only those that lack the event of the bug.
      */
     static Stream<Arguments> drawnBugs() {
         return RecordedSeeds.countedBugs().isEmpty()
@@ -51,13 +52,29 @@ class PlantedWorldBugsTest {
     void aDrawnPlanFindsTheBug(String bug, String needs) {
         RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
         PatchedCode planted = Patch.named(bug).plant().inPlace();
-        seeds.hunt(MOST_SEEDS, seed -> needs.isEmpty() || isPromising(Plan.of(seed), needs), seed -> {
-            List<String> found = planted.call(() -> new Simulation(Plan.of(seed)).run());
-            if (!found.isEmpty()) {
-                SeedRuns.check(seed);
-            }
-            return found;
-        });
+        seeds.hunt(
+                MOST_SEEDS,
+                seed -> needs.isEmpty() ? hasEventOf(bug, Plan.of(seed)) : isPromising(Plan.of(seed), needs),
+                seed -> {
+                    List<String> found = planted.call(() -> new Simulation(Plan.of(seed)).run());
+                    if (!found.isEmpty()) {
+                        SeedRuns.check(seed);
+                    }
+                    return found;
+                });
+    }
+
+    /** A skipped plan counts as a miss, so this can only raise a count. */
+    private static boolean hasEventOf(String bug, Plan plan) {
+        Predicate<Enum<?>> occurs = subject -> plan.script().stream().anyMatch(step -> step.subject() == subject);
+        boolean drains = Stream.of(Order.DRAIN, Order.SHRINK, Order.MIGRATE, Order.CANCEL)
+                .anyMatch(occurs);
+        return switch (bug) {
+            case "DRAIN_FORGETS_FORMER_CLUSTER" -> drains && occurs.test(Order.MERGE);
+            case "EVICTION_COUNTS_AS_HANDOVER" -> (drains || plan.has(Order.DRAIN)) && occurs.test(Order.EVICT);
+            case "FORCED_VIEW_DROPS_GAINED_REGISTERS" -> occurs.test(Fault.DISK_LOSS);
+            default -> true;
+        };
     }
 
     /** Further faults and orders hide a bug or excuse its loss, and they and the slow features prolong the search. */
@@ -106,7 +123,7 @@ class PlantedWorldBugsTest {
             READS_NOT_VERIFIED,               3, ROT,                                wrong bytes
             PENDING_WRITE_REMOVED_EARLY,      3, FAST_WRITES,                        not linearizable: fast
             UPLOADS_DROPPED_WITHOUT_ASKING,   5, POWER_CUT,                          no disk has chunk
-            REFERENCES_NOT_RELEASED,          3, clean-up,                           garbage is left
+            REFERENCES_NOT_RELEASED,          1, clean-up,                           garbage is left
             STUCK_OWNER_NEVER_WITHDRAWS,      1, JOIN SMALL_DISK moves,              neither ends nor is cancelled
             ORDERS_IGNORE_DISKS,              5, SHRINK SMALL_DISK,                  an order that cannot fit
             FORMER_OWNERS_RECEIPT_COUNTS,     3, MIGRATE PAUSE NON_OWNERS late,      is lost|acknowledged with
@@ -166,6 +183,10 @@ class PlantedWorldBugsTest {
         plan.faultMillis = 2_000;
         plan.callMillis = names.contains("hasty") ? 50 : plan.callMillis;
         plan.bug = nodeBug(bug);
+        if (plan.cleansUp) {
+            // The collector asks about each leaked reference again and again, for an hour.
+            plan.withFewFiles();
+        }
         if (names.contains("late")) {
             // A paused coordinator wakes up when all owners were replaced, and its former ones still run.
             plan.withLongFaults().seconds(40).wipesLate = true;

@@ -101,7 +101,11 @@ public final class Simulation {
 
         repeat(plan.callMillis, files::step);
         others.forEach((feature, workload) -> repeat(WORKLOAD_PAUSE_MILLIS, () -> during(feature, workload.step())));
-        plan.script().forEach(step -> world.loop.after(step.at(), () -> take(step)));
+        if (plan.aim == null) {
+            plan.script().forEach(step -> world.loop.after(step.at(), () -> take(step.subject(), step.time())));
+        } else {
+            plan.aim.pursue(this);
+        }
         world.loop.pageTime = plan.pageTime;
         world.loop.after(plan.length.plusSeconds(15), () -> world.loop.pageTime = Duration.ZERO);
         operator.watch();
@@ -151,7 +155,7 @@ public final class Simulation {
         int number = world.nodes.size();
         node.limits = plan.limits;
         node.hasKeys = true;
-        node.zone = plan.has(Feature.ZONES) ? "zone " + number % (2 + plan.seed % 2) : "";
+        node.zone = plan.has(Feature.ZONES) ? "zone " + number % (2 + Math.floorMod(plan.seed, 2)) : "";
         node.compresses = plan.has(Feature.COMPRESSION) && number % 3 != 0;
         node.compressesChunks = plan.has(Feature.CHUNK_COMPRESSION);
         node.rebalanceBytesPerSecond = Bandwidth.LEAST;
@@ -258,11 +262,11 @@ public final class Simulation {
         });
     }
 
-    private void take(Plan.Step step) {
-        if (step.subject() instanceof Fault fault) {
-            faults.inject(fault, step.time());
+    void take(Enum<?> subject, Duration time) {
+        if (subject instanceof Fault fault) {
+            faults.inject(fault, time);
         } else {
-            operator.give((Order) step.subject(), step.time());
+            operator.give((Order) subject, time);
         }
     }
 

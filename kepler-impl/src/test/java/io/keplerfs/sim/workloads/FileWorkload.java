@@ -380,6 +380,7 @@ public final class FileWorkload implements Workload {
     private boolean isUndisturbed(WholeNode through) {
         return run.overlaps.wereOnly(Fault.HICCUP, Order.STOP)
                 && run.plan.limits.evictAfter().compareTo(run.plan.length) > 0
+                && !run.faults.hasTakenHiccupsForDeath(through)
                 && through.isServing()
                 && through.lives() == 1
                 && through.ownsData
