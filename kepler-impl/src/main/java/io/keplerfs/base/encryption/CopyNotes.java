@@ -1,5 +1,6 @@
 package io.keplerfs.base.encryption;
 
+import io.keplerfs.text.S3Notes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hasher;
@@ -33,8 +34,22 @@ public final class CopyNotes {
                 && origin.regionMatches(HASH_IN_ORIGIN, hash(contentType, metadata, ofOriginal(notes)), 0, HALF);
     }
 
-    /** Takes the origin out of the notes of a copy. */
-    public static Notes ofOriginal(Notes ofCopy) {
+    /** Moves the ACL of a copy into a note in which it has no effect. {@link #ofOriginal} still finds it. */
+    public static Notes withInactiveAcl(Notes ofCopy) {
+        String acl = ofCopy.pairs().get(S3Notes.ACL);
+        return acl == null ? ofCopy : ofCopy.without(S3Notes.ACL).with(nameOfInactiveAcl(ofCopy), acl);
+    }
+
+    /** The name depends on the origin, because the original may be a former copy that has such a note itself. */
+    private static String nameOfInactiveAcl(Notes ofCopy) {
+        return "kepler.acl." + Hashing.crc32().hashString(ofCopy.pairs().getOrDefault(ORIGIN, ""), UTF_8);
+    }
+
+    /** Takes the origin out of the notes of a copy, and puts an inactive ACL back. */
+    public static Notes ofOriginal(Notes stored) {
+        String inactive = nameOfInactiveAcl(stored);
+        String acl = stored.pairs().get(inactive);
+        Notes ofCopy = acl == null ? stored : stored.without(inactive).with(S3Notes.ACL, acl);
         String[] lines = ofCopy.pairs().getOrDefault(ORIGIN, "").split("\n", 2);
         return lines.length == 1 ? ofCopy.without(ORIGIN) : ofCopy.with(ORIGIN, lines[1]);
     }

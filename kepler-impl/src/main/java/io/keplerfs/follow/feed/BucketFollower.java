@@ -1,5 +1,7 @@
 package io.keplerfs.follow.feed;
 
+import java.util.stream.Collectors;
+import java.util.ArrayList;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.Change;
@@ -244,6 +246,11 @@ public final class BucketFollower implements AutoCloseable {
         /** The batch that has begun. */
         private @Nullable Batch batch;
 
+        private DelayedChanges delayed;
+
+        /** The {@link FollowRule#resumes} for which the delayed changes were last sent. */
+        private int servedResumes;
+
         private @Nullable Object kept;
         private boolean isCaughtUp;
         private boolean isGreeted;
@@ -261,6 +268,8 @@ public final class BucketFollower implements AutoCloseable {
             this.state = state;
             this.failed = failed;
             this.rule = rule;
+            this.delayed = new DelayedChanges(clock, state);
+            this.servedResumes = rule.resumes();
         }
 
         Duration step(BucketInfo source, FollowRule now) throws KeplerException, InterruptedException {
@@ -388,23 +397,48 @@ public final class BucketFollower implements AutoCloseable {
         private Batch fromFeed(Delivery open) throws IOException {
             ChangePage page;
             try {
-                page = InnerBucket.changePageOf(feed, new FeedQuery(state.cursor, open.prefixes(), false));
+                page = InnerBucket.changePageOf(feed, new FeedQuery(delayed.cursor(), open.prefixes(), false));
             } catch (PreconditionFailedException | InvalidRequestException expired) {
                 return afterExpiry(open, expired);
             }
             Delivery.Selection selected = open.select(page, state.memo);
-            return new Batch(selected.changes(), () -> {
+            int resumes = rule.resumes();
+            List<Change> due = dueOf(open, selected.changes(), resumes != servedResumes || state.complete.isEmpty());
+            return new Batch(due, () -> {
+                delayed.remove(due);
+                servedResumes = page.more() ? servedResumes : resumes;
                 state.memo = selected.memo();
-                state.cursor = Optional.of(page.cursor());
                 isCaughtUp = !page.more();
                 if (state.complete.isEmpty() && !page.more()) {
                     saveSoon();
                 }
-                if (state.complete.isPresent() || !page.more()) {
-                    state.complete = BucketFollower.completeMillis(feed.name(), page.cursor());
-                }
+                DelayedChanges.Place delivered = delayed.advance(new DelayedChanges.Place(
+                        Optional.of(page.cursor()),
+                        state.complete.isPresent() || !page.more()
+                                ? BucketFollower.completeMillis(feed.name(), page.cursor())
+                                : Optional.empty()));
+                state.cursor = delivered.cursor();
+                state.complete = delivered.complete();
                 pause = pauseAfter(page);
             });
+        }
+
+        /** Delays the changes of a page that should wait. Returns the others, and those whose wait is over. */
+        private List<Change> dueOf(Delivery open, List<Change> ofPage, boolean isUrgent) throws IOException {
+            List<Change> due = new ArrayList<>();
+            for (Change change : ofPage) {
+                Duration delay = isUrgent ? Duration.ZERO : open.delayOf(change);
+                if (delay.isZero()) {
+                    due.add(change);
+                } else {
+                    delayed.add(change, delay);
+                }
+            }
+            Set<String> keys = due.stream().map(Change::key).collect(Collectors.toSet());
+            delayed.due(isUrgent).stream()
+                    .filter(change -> !keys.contains(change.key()))
+                    .forEach(due::add);
+            return due;
         }
 
         private Duration pauseAfter(ChangePage page) {
@@ -452,6 +486,7 @@ public final class BucketFollower implements AutoCloseable {
                     .map(key -> new Change(key, VersionId.NONE, false, ""))
                     .toList();
             return new Batch(changes, () -> {
+                delayed.remove(changes);
                 state.comparing = position;
                 if (position.isEmpty()) {
                     state.compared = clock.clusterMillis();
@@ -525,6 +560,7 @@ public final class BucketFollower implements AutoCloseable {
             state.memo = "";
             state.cursor = cursor;
             state.complete = cursor.flatMap(text -> BucketFollower.completeMillis(feed.name(), text));
+            delayed = new DelayedChanges(clock, state);
         }
 
         /** Changes the problem, and logs the change from one kind of trouble to another. */

@@ -88,6 +88,14 @@ public interface Delivery extends AutoCloseable {
         return new Selection(page.changes(), memo);
     }
 
+    /**
+     * How long a change of the feed should wait, so that later changes of its key are delivered with it. The answer replaces the earlier
+     * one for that key. No change waits during a pass over all files, or when an operator resumes the follower.
+     */
+    default Duration delayOf(Change change) throws IOException {
+        return Duration.ZERO;
+    }
+
     /** Runs before all other calls. */
     default void begin(Position position) throws IOException {}
 

@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * least the first one of each run. A cluster that was put back to a snapshot has forgotten the later marks. It finds one in the claim
  * before it writes anything, or in a copy before it replaces that copy.
  *
- * <p>Only {@link #mark}, {@link #requireRunning} and {@link #requireNotNewer} run on several threads.
+ * <p>Only {@link #mark}, {@link #hasLastStep}, {@link #hasWritten}, {@link #requireRunning} and {@link #requireNotNewer} run on several threads.
  */
 final class ClaimGuard {
     /** Each claim is one more version at the target, and servers limit the versions of one key. */
@@ -48,6 +48,8 @@ final class ClaimGuard {
 
     private final AtomicBoolean hasSeenOtherWriter = new AtomicBoolean();
 
+    private volatile long stepAtBegin;
+
     private record Found(Site.Entry entry, MirrorClaim claim) {}
 
     ClaimGuard(KeplerCluster cluster, BucketInfo source, Site site, TargetLink link, SourceNode node) {
@@ -66,6 +68,7 @@ final class ClaimGuard {
         readClaim();
         MirrorRuns known = stored.read();
         requireOwn(known);
+        stepAtBegin = known.runs().isEmpty() ? 0 : known.last().step();
         if (found.isEmpty()) {
             MirrorClaim.requireNoneIn(files);
             Site.forEach(
@@ -178,6 +181,17 @@ final class ClaimGuard {
     /** Whether a step of another delivery was found since the last call. */
     boolean pollOtherWriter() {
         return hasSeenOtherWriter.getAndSet(false);
+    }
+
+    /** Whether no other node has begun a page since this one has begun its own. */
+    boolean hasLastStep() throws IOException {
+        MirrorRuns known = stored.read();
+        return !known.runs().isEmpty() && known.last().equals(mark());
+    }
+
+    /** Whether this delivery has written the copy. A write that fails halfway ends its delivery. */
+    boolean hasWritten(Origin copy) {
+        return copy.mark().run().equals(mark().run()) && copy.mark().step() > stepAtBegin;
     }
 
     /** Empty if this delivery has taken none. */

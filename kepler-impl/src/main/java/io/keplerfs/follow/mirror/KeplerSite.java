@@ -1,5 +1,7 @@
 package io.keplerfs.follow.mirror;
 
+import io.keplerfs.work.Retry;
+import java.util.OptionalLong;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.CorruptFileException;
@@ -49,6 +51,9 @@ public final class KeplerSite implements Site {
     private static final List<String> OF_PLAIN_BYTES = List.of(S3Notes.CHECKSUM, S3Notes.MULTIPART);
 
     private static final String SPARE = ORIGIN + ".";
+
+    /** Fewer bytes cost less than the further requests of an extension. */
+    private static final long LEAST_SHARED_BYTES = 16 << 10;
 
     private static final int VERSION_DIGITS = 32;
 
@@ -276,6 +281,14 @@ public final class KeplerSite implements Site {
             }
             return;
         }
+        putCopy(key, origin, content, copy, seen);
+        if (seen.isPresent()) {
+            new ReplacedGrants(bucket, key).deactivateRecent();
+        }
+    }
+
+    private void putCopy(String key, Origin origin, Content content, Description copy, Optional<String> seen)
+            throws IOException {
         Description spared = withSpares(copy);
         if (spared.equals(copy) || encrypts()) {
             write(key, origin, content, spared, seen);
@@ -285,6 +298,7 @@ public final class KeplerSite implements Site {
         if (written.isEncrypted()) {
             encrypts = Optional.of(true);
             write(key, origin, content, spared, Optional.of(written.etag()));
+            new ReplacedGrants(bucket, key).deactivateRecent();
         }
     }
 
@@ -342,7 +356,6 @@ public final class KeplerSite implements Site {
         PutOptions options = StoredContent.optionsOf(withOrigin(file, origin), Optional.of(entry.etag()));
         try {
             bucket.join(entry.key(), List.of(Piece.of(present.file().info())), options.withStoredBytes());
-            return true;
         } catch (InvalidRequestException
                 | ForbiddenException
                 | NotFoundException
@@ -351,6 +364,39 @@ public final class KeplerSite implements Site {
             // A put needs no old chunk. It fails too if the cause is not in the copying.
             return false;
         }
+        new ReplacedGrants(bucket, entry.key()).deactivateRecent();
+        return true;
+    }
+
+    @Override
+    public long leastSharedBytes() {
+        return LEAST_SHARED_BYTES;
+    }
+
+    @Override
+    public OptionalLong extend(Entry entry, long sharedBytes, Origin origin, Content content) throws IOException {
+        Description copy = withOrigin(content.description(), origin);
+        if (!withSpares(copy).equals(copy)) {
+            // Only a put finds out whether the copy needs its spare notes.
+            return OptionalLong.empty();
+        }
+        long sentBytes;
+        try {
+            sentBytes = new CopyExtension(bucket, entry, copy, content).write(sharedBytes);
+        } catch (InvalidRequestException
+                | ForbiddenException
+                | NotFoundException
+                | CorruptFileException
+                | UnavailableException cannotCopy) {
+            return OptionalLong.empty();
+        }
+        new ReplacedGrants(bucket, entry.key()).deactivateRecent();
+        return OptionalLong.of(sentBytes);
+    }
+
+    @Override
+    public void repair(Entry entry, Retry.Call<Description> original) throws KeplerException {
+        new ReplacedGrants(bucket, entry.key()).deactivateAll();
     }
 
     @Override
@@ -375,6 +421,9 @@ public final class KeplerSite implements Site {
 
     @Override
     public void delete(String key, String seen) throws KeplerException {
+        if (SiteKeys.ofFile(key).isPresent()) {
+            new ReplacedGrants(bucket, key).deactivateForDelete(seen);
+        }
         bucket.delete(key, DeleteOptions.ifMatch(seen));
     }
 

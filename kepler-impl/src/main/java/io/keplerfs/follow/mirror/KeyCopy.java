@@ -1,5 +1,6 @@
 package io.keplerfs.follow.mirror;
 
+import java.util.OptionalLong;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
@@ -23,13 +24,14 @@ import java.util.Optional;
  *   <li>It reads the copy's entry, and then the source. So the source is at least as new as the copy.
  *   <li>It puts or deletes, on condition that the copy is still as it was.
  *   <li>It reads the source again, and repeats if that has changed. A node that was paused past its lease may have written over the
- *       work of its successor, where a condition could not tell.
+ *       work of its successor, where a condition could not tell. If there is no successor, a busy file is left to the feed and its {@link Pacing}.
  * </ol>
  */
 record KeyCopy(
         Bucket source,
         Site site,
         KnownNames names,
+        Pacing pacing,
         ClaimGuard guard,
         TargetLink link,
         WrappingKeys keys,
@@ -63,6 +65,9 @@ record KeyCopy(
                 // No condition would notice a copy that a former holder of the lease has written after the listing.
                 continue;
             } else if (isInOrder(copy, file)) {
+                if (file.isPresent()) {
+                    repair(copy.orElseThrow(), file.get());
+                }
                 return new Result(copy.flatMap(Site.Entry::origin), result.sentBytes);
             }
             try {
@@ -82,11 +87,28 @@ record KeyCopy(
                 }
                 continue;
             }
-            if (!hasChanged(source, key, file)) {
+            boolean hasChanged = hasChanged(source, key, file);
+            if (file.isEmpty()) {
+                pacing.forget(key);
+            } else if (hasChanged || copy.isPresent()) {
+                pacing.sent(file.get().info());
+            }
+            if (!hasChanged || isLeftToFeed(file)) {
                 break;
             }
         }
         return result;
+    }
+
+    private boolean isLeftToFeed(Optional<FileSnapshot> sent) throws IOException {
+        return sent.isPresent() && Pacing.appliesTo(sent.get().info()) && guard.hasLastStep();
+    }
+
+    private void repair(Site.Entry copy, FileSnapshot file) throws IOException {
+        if (!guard.hasWritten(copy.origin().orElseThrow())) {
+            guard.requireRunning();
+            site.repair(copy, () -> StoredContent.of(file).description());
+        }
     }
 
     private boolean isInOrder(Optional<Site.Entry> copy, Optional<FileSnapshot> file) {
@@ -121,8 +143,8 @@ record KeyCopy(
                 .equals(before.map(PlainView::storedInfo).map(Fingerprint::of));
     }
 
-    /** @param mayRedescribe whether to try a server-side copy if the site has the cipher text, as after the rotation of a key, or for a copy without a MAC */
-    private Result write(String key, Optional<Site.Entry> copy, Optional<FileSnapshot> file, boolean mayRedescribe)
+    /** @param mayReuse whether to try a server-side copy of the bytes that the site has, as after an append or the rotation of a key */
+    private Result write(String key, Optional<Site.Entry> copy, Optional<FileSnapshot> file, boolean mayReuse)
             throws IOException {
         if (file.isEmpty()) {
             guard.requireNotNewer(copy.orElseThrow());
@@ -144,6 +166,7 @@ record KeyCopy(
             if (looksLike(copy.get(), info)
                     && copy.get().origin().orElseThrow().sha256().equals(sha256)
                     && CopySeal.isCurrent(copy.get(), content, keys)) {
+                repair(copy.get(), file.get());
                 return new Result(copy.get().origin(), 0);
             }
             guard.requireNotNewer(copy.get());
@@ -153,18 +176,31 @@ record KeyCopy(
                 new Origin(Fingerprint.of(info), sha256, info.modifiedAt(), guard.mark()), name, content, keys);
         guard.requireRunning();
         names.add(name);
-        if (mayRedescribe
+        if (mayReuse
                 && info.isEncrypted()
                 && copy.isPresent()
                 && hasBytes(copy.get(), info.sizeBytes(), sha256)
                 && site.redescribe(copy.get(), origin, content.description())) {
             return new Result(Optional.of(origin), 0);
         } else if (copy.isPresent()) {
+            OptionalLong sentBytes = mayReuse ? extend(copy.get(), origin, content) : OptionalLong.empty();
+            if (sentBytes.isPresent()) {
+                return new Result(Optional.of(origin), sentBytes.getAsLong());
+            }
+            guard.requireRunning();
             site.put(name, origin, new Paced(content, link), copy.map(Site.Entry::etag));
         } else {
             site.putNew(name, origin, new Paced(content, link), () -> names.isApart(name));
         }
         return new Result(Optional.of(origin), info.sizeBytes());
+    }
+
+    private OptionalLong extend(Site.Entry copy, Origin origin, Site.Content content) throws IOException {
+        long sharedBytes = copy.sizeBytes() < site.leastSharedBytes() ? 0 : SharedPrefix.bytesOf(site, copy, content);
+        guard.requireRunning();
+        return sharedBytes < site.leastSharedBytes()
+                ? OptionalLong.empty()
+                : site.extend(copy, sharedBytes, origin, new Paced(content, link));
     }
 
     private static boolean hasBytes(Site.Entry copy, long sizeBytes, String sha256) {

@@ -1,5 +1,6 @@
 package io.keplerfs.follow.mirror;
 
+import io.keplerfs.KeplerException;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.Change;
@@ -48,7 +49,7 @@ public final class MirrorDelivery implements Delivery {
     private long checkAtNanos;
 
     /** What the next delivery takes over after a failure. */
-    private record Memory(KnownNames names, IndexUpkeep index, AtomicBoolean hasCheckedKey, MirrorRuns.Outage outage) {}
+    private record Memory(KnownNames names, IndexUpkeep index, AtomicBoolean hasCheckedKey, MirrorRuns.Outage outage, Pacing pacing) {}
 
     /** The delivery closes the site. */
     public MirrorDelivery(
@@ -76,7 +77,7 @@ public final class MirrorDelivery implements Delivery {
                         new KnownNames(),
                         new IndexUpkeep(position, link),
                         new AtomicBoolean(),
-                        new MirrorRuns.Outage(link.clock())));
+                        new MirrorRuns.Outage(link.clock()), new Pacing(link.clock())));
         requireHistory();
         guard.begin(position, memory.outage);
         if (!memory.hasCheckedKey.getAndSet(true)) {
@@ -105,6 +106,10 @@ public final class MirrorDelivery implements Delivery {
         return Objects.requireNonNull(memory).names;
     }
 
+    private Pacing pacing() {
+        return Objects.requireNonNull(memory).pacing;
+    }
+
     private IndexUpkeep index() {
         return Objects.requireNonNull(memory).index;
     }
@@ -119,6 +124,19 @@ public final class MirrorDelivery implements Delivery {
             requireHistory();
             guard.check(now);
             checkAtNanos = link.clock().after(CHECK_EVERY);
+        }
+    }
+
+    @Override
+    public Duration delayOf(Change change) {
+        if (change.deleted() || !pacing().mayDelay(change.key())) {
+            return Duration.ZERO;
+        }
+        try {
+            return source.find(change.key()).map(pacing()::delayOf).orElse(Duration.ZERO);
+        } catch (KeplerException unreadable) {
+            // The delivery fails in the same way, and decides what follows.
+            return Duration.ZERO;
         }
     }
 
@@ -159,7 +177,7 @@ public final class MirrorDelivery implements Delivery {
         String key = change.key();
         try {
             KeyCopy.Result result = new KeyCopy(
-                            source, site, names(), guard, link, keys, options.deletes(), this::announceDeletes)
+                            source, site, names(), pacing(), guard, link, keys, options.deletes(), this::announceDeletes)
                     .run(key);
             if (result.origin().isPresent()) {
                 Origin copy = result.origin().get();
@@ -169,9 +187,11 @@ public final class MirrorDelivery implements Delivery {
             }
             return result.sentBytes();
         } catch (InvalidRequestException | CorruptFileException onlyThisFile) {
+            pacing().forget(key);
             record(IndexLine.refused(key, guard.mark().step()));
             throw new KeyRefusedException(String.valueOf(onlyThisFile.getMessage()), onlyThisFile);
         } catch (KeyRefusedException | RuntimeException refused) {
+            pacing().forget(key);
             record(IndexLine.refused(key, guard.mark().step()));
             throw refused;
         }

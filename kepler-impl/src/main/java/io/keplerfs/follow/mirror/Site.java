@@ -1,5 +1,7 @@
 package io.keplerfs.follow.mirror;
 
+import io.keplerfs.work.Retry;
+import java.util.OptionalLong;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.InvalidRequestException;
@@ -137,6 +139,29 @@ public interface Site extends AutoCloseable {
     default boolean redescribe(Entry entry, Origin origin, Description description) throws IOException {
         return false;
     }
+
+    /** The fewest bytes of an old copy on which {@link #extend} builds. */
+    default long leastSharedBytes() {
+        return Long.MAX_VALUE;
+    }
+
+    /**
+     * As {@link #put} over a current file, but the site takes the first bytes from that file. It needs no further permission.
+     *
+     * @param sharedBytes so many bytes at the start of the file and of the content are equal. The content has more
+     * @return the number of bytes that were sent. Empty if the site cannot do it, as for {@link #redescribe}
+     */
+    default OptionalLong extend(Entry entry, long sharedBytes, Origin origin, Content content) throws IOException {
+        return OptionalLong.empty();
+    }
+
+    /**
+     * Mends what the site keeps beside a current copy that is in order, after damage or after a write that was broken off.
+     *
+     * @param entry as {@link #stat} has just returned it
+     * @param original reads the description of the original
+     */
+    default void repair(Entry entry, Retry.Call<Description> original) throws IOException {}
 
     /** Writes one of the mirror's own objects with one request, whatever is in its place. */
     void overwrite(String key, byte[] content) throws IOException;

@@ -1,5 +1,7 @@
 package io.keplerfs.follow.mirror;
 
+import io.keplerfs.PartInfo;
+import io.keplerfs.Piece;
 import com.google.common.io.ByteStreams;
 import io.keplerfs.Bucket;
 import io.keplerfs.CorruptFileException;
@@ -72,14 +74,30 @@ record StoredContent(FileSnapshot file, Site.Description description) implements
         if (description.parts().isEmpty()) {
             return bucket.put(key, bytes, withId.apply(options));
         }
+        return writeParts(bucket, key, description, Optional.empty(), bytes, seen);
+    }
+
+    /**
+     * As {@link #write}, for a file with parts.
+     *
+     * @param kept stored bytes that make up the first parts. The stream has the other parts
+     */
+    static FileInfo writeParts(
+            Bucket bucket, String key, Site.Description description, Optional<Piece> kept, InputStream bytes, Optional<String> seen)
+            throws IOException {
+        PutOptions options = BucketRules.forBytesOf(description.notes(), optionsOf(description, seen));
         PartUpload upload = bucket.beginParts(key, options);
         try {
+            long offset = 0;
             List<PartChoice> parts = new ArrayList<>();
             for (Site.Part part : description.parts()) {
                 PutOptions tagged = BucketRules.forBytesOf(description.notes(), PutOptions.defaults())
                         .withNotes(Notes.NONE.withTag(part.tag()));
-                parts.add(upload.put(part.number(), ByteStreams.limit(bytes, part.sizeBytes()), tagged)
-                        .choice());
+                PartInfo stored = kept.isPresent() && offset < kept.get().length()
+                        ? upload.join(part.number(), kept.get().withRange(offset, part.sizeBytes()), tagged)
+                        : upload.put(part.number(), ByteStreams.limit(bytes, part.sizeBytes()), tagged);
+                parts.add(stored.choice());
+                offset += part.sizeBytes();
             }
             if (bytes.read() >= 0) {
                 throw new CorruptFileException("'" + key + "' has more bytes than its table of parts");

@@ -1,5 +1,6 @@
 package io.keplerfs.follow.s3;
 
+import io.keplerfs.base.wire.PercentEncoding;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Ascii;
@@ -30,6 +31,8 @@ import java.util.Optional;
  *
  * JSON: {"type": text, "metadata": {name: text}, "notes": as in the HTTP API, "parts": [[number, size, tag]]}
  * </pre>
+ *
+ * <p>An object with parts in its JSON is a <i>table</i>. Its last field, "of", is the SHA-256 of the name of the described object.
  */
 record DescriptionHeader(S3Sender sender) {
     static final String NAME = "x-amz-meta-kepler-file";
@@ -61,26 +64,115 @@ record DescriptionHeader(S3Sender sender) {
             json.field("notes", Description::notes, Codec.ofTree(NotesJson::of, NotesJson::notes)),
             json.field("parts", Description::parts, PART.list())));
 
-    /** Returns the value of the header, after it has written the object that a long description needs. */
-    String store(Description description) throws IOException {
+    /** A table of parts names its object. So no other object shares it, and it can be deleted when that object is replaced. */
+    private static byte[] tableOf(String name, Description description) {
+        String json = JSON.text(description);
+        return (description.parts().isEmpty() ? json : json.substring(0, json.length() - 1) + endOfTable(name))
+                .getBytes(UTF_8);
+    }
+
+    private static String endOfTable(String name) {
+        return ",\"of\":\"" + hashOf(PercentEncoding.utf8(name)) + "\"}";
+    }
+
+    private static String hashOf(byte[] bytes) {
+        return Hashing.sha256().hashBytes(bytes).toString();
+    }
+
+    /** The hash of a description that has an object of its own. */
+    static Optional<String> hashIn(HttpHeaders headers) {
+        return ObjectHead.metadata(headers, NAME)
+                .filter(value -> value.startsWith(BY_HASH))
+                .map(value -> value.substring(BY_HASH.length()))
+                .filter(hash -> hash.matches("[0-9a-f]{64}"));
+    }
+
+    /** Returns the value of the header for the object with this name, after it has written the object that a long description needs. */
+    String store(String name, Description description) throws IOException {
         byte[] json = JSON.text(description).getBytes(UTF_8);
         String inline = FORMAT + Base64.getUrlEncoder().withoutPadding().encodeToString(json);
         if (inline.length() <= MAX_LENGTH) {
             return inline;
         }
-        return BY_HASH + keep(json);
+        return BY_HASH + keep(tableOf(name, description));
     }
 
-    /** Stores bytes that fit neither a header nor a name, and returns their hash for {@link #fetch}. */
+    /** Stores the description with this hash again if it is missing or damaged. Older tables do not name their object. */
+    void repair(String name, String hash, Description description) throws IOException {
+        for (byte[] json : List.of(tableOf(name, description), JSON.text(description).getBytes(UTF_8))) {
+            if (hashOf(json).equals(hash)) {
+                keep(json);
+                return;
+            }
+        }
+    }
+
+    /**
+     * Deletes the table of an object that was replaced or deleted, unless other objects may share it. A bucket with versions keeps it as
+     * a noncurrent version, which expires no earlier than the version that needs it.
+     *
+     * @param next of the object that has taken its place
+     */
+    void release(String name, String hash, Optional<Description> next) throws IOException {
+        if (next.filter(same -> hashOf(tableOf(name, same)).equals(hash)).isEmpty()
+                && intact(hash, Optional.empty())
+                        .filter(json -> new String(json, UTF_8).endsWith(endOfTable(name)))
+                        .isPresent()) {
+            sender.headers(SiteRequest.of("DELETE", Site.OWN_PREFIX + hash));
+        }
+    }
+
+    /** Stores bytes that fit neither a header nor a name, unless the site has them intact. Returns their hash for {@link #fetch}. */
     @CanIgnoreReturnValue
     String keep(byte[] bytes) throws IOException {
-        String hash = Hashing.sha256().hashBytes(bytes).toString();
-        if (!ObjectHead.of(sender, Site.OWN_PREFIX + hash, Optional.empty()).exists()) {
+        String hash = hashOf(bytes);
+        if (intact(hash, Optional.empty()).isEmpty()) {
             sender.headers(SiteRequest.of("PUT", Site.OWN_PREFIX + hash)
                     .withHeaders(sender.storageHeaders(false))
                     .withBody(bytes));
         }
         return hash;
+    }
+
+    /** Empty if the object is missing, damaged, archived or denied. */
+    private Optional<byte[]> intact(String hash, Optional<String> version) throws IOException {
+        try {
+            return Optional.of(sender.send(SiteRequest.of("GET", Site.OWN_PREFIX + hash).withVersion(version), S3Sender::bytes))
+                    .filter(bytes -> hashOf(bytes).equals(hash));
+        } catch (ErrorAnswer error) {
+            if (!error.isRefusedCall()) {
+                throw error;
+            }
+            return Optional.empty();
+        }
+    }
+
+    /** As {@link #fetch}, but it also finds a table that was released. */
+    private byte[] fetchAnyVersion(String hash) throws IOException {
+        try {
+            return fetch(hash);
+        } catch (CorruptFileException lost) {
+            if (lost.getCause() instanceof ErrorAnswer) {
+                for (Site.Listed version : versionsOf(hash)) {
+                    Optional<byte[]> json = version.marker() ? Optional.empty() : intact(hash, version.version());
+                    if (json.isPresent()) {
+                        return json.get();
+                    }
+                }
+            }
+            throw lost;
+        }
+    }
+
+    private List<Site.Listed> versionsOf(String hash) throws IOException {
+        try {
+            return new SiteListing(sender, S3Site.PAGE_KEYS, false).below(Site.OWN_PREFIX + hash, true, Optional.empty()).files();
+        } catch (ErrorAnswer error) {
+            if (!error.isRefusedCall()) {
+                throw error;
+            }
+            return List.of();
+        }
     }
 
     Description read(HttpHeaders headers) throws IOException {
@@ -90,9 +182,8 @@ record DescriptionHeader(S3Sender sender) {
         } else if (!value.get().startsWith(FORMAT)) {
             throw new CorruptFileException("the header " + NAME + " is damaged, or a newer release has written it");
         }
-        byte[] json = value.get().matches(BY_HASH + "[0-9a-f]{64}")
-                ? fetch(value.get().substring(BY_HASH.length()))
-                : new byte[0];
+        Optional<String> hash = hashIn(headers);
+        byte[] json = hash.isPresent() ? fetchAnyVersion(hash.get()) : new byte[0];
         try {
             byte[] text = json.length > 0
                     ? json
@@ -108,7 +199,7 @@ record DescriptionHeader(S3Sender sender) {
         String problem = "the object " + name + ", which has the notes or the key of a file, is ";
         try {
             byte[] json = sender.send(SiteRequest.of("GET", name), S3Sender::bytes);
-            if (!Hashing.sha256().hashBytes(json).toString().equals(hash)) {
+            if (!hashOf(json).equals(hash)) {
                 throw new CorruptFileException(problem + "damaged");
             }
             return json;

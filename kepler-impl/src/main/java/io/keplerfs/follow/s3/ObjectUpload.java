@@ -73,53 +73,73 @@ final class ObjectUpload {
             SiteRequest put = SiteRequest.of("PUT", name).withHeaders(headers);
             onCondition(withRange(put, content, 0, content.sizeBytes()), seen, sender::headers);
         } else {
-            inParts(
-                    name,
-                    headers,
-                    content.sizeBytes(),
-                    seen,
-                    (part, offset, length) -> sender.headers(withRange(part, content, offset, length))
-                            .firstValue("ETag")
-                            .orElse(""));
+            inParts(name, headers, content.sizeBytes(), partBytes, seen, sending(content));
         }
+    }
+
+    /**
+     * Replaces the object that has this ETag, and lets the server copy the parts that lie within its first bytes. These bytes are divided
+     * evenly, because no part but the last may be small, and R2 demands one size for all of them.
+     *
+     * @return the number of bytes that were sent
+     */
+    long extend(String name, String seen, long sharedBytes, Origin origin, Site.Content content) throws IOException {
+        long sizeBytes = content.sizeBytes();
+        long copiedParts = LongMath.divide(sharedBytes, partBytes(sizeBytes, leastPartBytes), RoundingMode.CEILING);
+        long partBytes = partBytes(sizeBytes, sharedBytes / copiedParts);
+        long copiedBytes = sharedBytes - sharedBytes % partBytes;
+        Map<String, String> headers = headersOf(name, origin, content.description());
+        inParts(name, headers, sizeBytes, partBytes, Optional.of(seen), (part, offset, length) -> {
+            // Some servers ignore the condition of a copy, and that of the upload too.
+            if (offset == copiedBytes && !ObjectHead.of(sender, name, Optional.empty()).etag().equals(seen)) {
+                throw new PreconditionFailedException("the object has changed while the server copied it");
+            }
+            return (offset < copiedBytes ? copying(name, seen) : sending(content)).send(part, offset, length);
+        });
+        return sizeBytes - copiedBytes;
+    }
+
+    private PartWrite sending(Site.Content content) {
+        return (part, offset, length) -> sender.headers(withRange(part, content, offset, length))
+                .firstValue("ETag")
+                .orElse("");
+    }
+
+    private PartWrite copying(String name, String seen) {
+        return (part, offset, length) -> {
+            SiteRequest copy = part.withHeaders(asSource(name, seen))
+                    .withHeader("x-amz-copy-source-range", "bytes=" + offset + "-" + (offset + length - 1));
+            return sender.document(copy, "CopyPartResult").text("ETag").orElse("");
+        };
+    }
+
+    private Map<String, String> asSource(String name, String seen) {
+        return Map.of(
+                SiteRequest.COPY_SOURCE,
+                "/" + bucket + "/" + PercentEncoding.PATH.encode(name),
+                "x-amz-copy-source-if-match",
+                seen);
     }
 
     /** Replaces the headers of an object that has this ETag. */
     void copyOntoItself(String name, String seen, long sizeBytes, Origin origin, Site.Description description)
             throws IOException {
         Map<String, String> headers = headersOf(name, origin, description);
-        Map<String, String> source = Map.of(
-                SiteRequest.COPY_SOURCE,
-                "/" + bucket + "/" + PercentEncoding.PATH.encode(name),
-                "x-amz-copy-source-if-match",
-                seen);
         if (sizeBytes <= PARTS_OF_ONE_COPY * leastPartBytes) {
             SiteRequest copy = SiteRequest.of("PUT", name)
                     .withHeaders(headers)
-                    .withHeaders(source)
+                    .withHeaders(asSource(name, seen))
                     .withHeader("x-amz-metadata-directive", "REPLACE");
             onCondition(copy, Optional.of(seen), request -> sender.document(request, "CopyObjectResult"));
         } else {
-            inParts(
-                    name,
-                    headers,
-                    sizeBytes,
-                    Optional.of(seen),
-                    (part, offset, length) -> sender.document(
-                                    part.withHeaders(source)
-                                            .withHeader(
-                                                    "x-amz-copy-source-range",
-                                                    "bytes=" + offset + "-" + (offset + length - 1)),
-                                    "CopyPartResult")
-                            .text("ETag")
-                            .orElse(""));
+            inParts(name, headers, sizeBytes, partBytes(sizeBytes, leastPartBytes), Optional.of(seen), copying(name, seen));
         }
     }
 
     private Map<String, String> headersOf(String name, Origin origin, Site.Description description) throws IOException {
         Map<String, String> headers = new HashMap<>(sender.storageHeaders(isCopy(name)));
         headers.put(ObjectHead.ORIGIN, origin.toText());
-        headers.put(DescriptionHeader.NAME, new DescriptionHeader(sender).store(description));
+        headers.put(DescriptionHeader.NAME, new DescriptionHeader(sender).store(name, description));
         // This header only serves other readers of the copy. SeaweedFS would make a folder of some types.
         String type = description.contentType();
         boolean isPlainType = type.matches("[!-~][ -~]{0,200}") && !type.contains("directory");
@@ -137,9 +157,8 @@ final class ObjectUpload {
     }
 
     private void inParts(
-            String name, Map<String, String> headers, long sizeBytes, Optional<String> seen, PartWrite write)
+            String name, Map<String, String> headers, long sizeBytes, long partBytes, Optional<String> seen, PartWrite write)
             throws IOException {
-        long partBytes = partBytes(sizeBytes, leastPartBytes);
         SiteRequest upload = begin(name, headers);
         try {
             List<Xml> parts = new ArrayList<>();

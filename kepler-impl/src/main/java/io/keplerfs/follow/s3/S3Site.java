@@ -1,5 +1,11 @@
 package io.keplerfs.follow.s3;
 
+import io.keplerfs.CorruptFileException;
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
+import com.google.common.cache.CacheBuilder;
+import java.util.Map;
+import java.util.OptionalLong;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
@@ -40,6 +46,14 @@ public final class S3Site implements Site {
     private static final String DENY_IT = "Deny s3:DeleteObjectVersion to the key. At MinIO, the bucket also needs"
             + " Object Lock and a retention. See docs/operating/backup-targets.md";
 
+    /** S3 refuses a smaller part, unless it is the last one. */
+    private static final long SMALLEST_PART_BYTES = 5L << 20;
+
+    /** Far more than the keys that a mirror works on at once. */
+    private static final int REMEMBERED_TABLES = 256;
+
+    private static final Logger log = LoggerFactory.getLogger(S3Site.class);
+
     private interface Change {
         void run() throws IOException;
     }
@@ -51,6 +65,15 @@ public final class S3Site implements Site {
     private final ObjectUpload uploads;
     private final FolderClashes clashes;
     private final ProviderNames names;
+
+    /** The hashes of the long descriptions that {@link #stat} has last seen, by key. So a write needs no second look. */
+    private final Map<String, String> tables = CacheBuilder.newBuilder()
+            .maximumSize(REMEMBERED_TABLES)
+            .<String, String>build()
+            .asMap();
+
+    /** False once the server has shown that it cannot copy a range. */
+    private volatile boolean copiesParts = true;
 
     /** Sends no request yet. The caller closes the link. */
     public S3Site(TargetLink link, String bucket) {
@@ -195,6 +218,9 @@ public final class S3Site implements Site {
 
     private Optional<Entry> find(String key, boolean isEscaped, Optional<String> version) throws IOException {
         ObjectHead head = ObjectHead.of(sender, isEscaped ? EscapedNames.of(key) : key, version.map(S3Site::bare));
+        if (version.isEmpty()) {
+            DescriptionHeader.hashIn(head.headers()).ifPresentOrElse(hash -> tables.put(key, hash), () -> tables.remove(key));
+        }
         String etag = (isEscaped ? ESCAPED : "") + head.etag();
         return head.exists() && (isEscaped || version.isPresent() || !names.isOfOtherKey(key))
                 ? Optional.of(new Entry(key, head.sizeBytes(), etag, version, head.origin()))
@@ -213,7 +239,7 @@ public final class S3Site implements Site {
                 throw new PreconditionFailedException(
                         "the object '" + Excerpt.of(name) + "' in " + site + " has changed meanwhile");
             }
-            Description description = new DescriptionHeader(sender).read(head.headers());
+            Description description = descriptionOf(name, version, head);
             return new ObjectContent(
                     sender,
                     SiteRequest.of("GET", name).withVersion(version),
@@ -224,10 +250,25 @@ public final class S3Site implements Site {
         });
     }
 
+    private Description descriptionOf(String name, Optional<String> version, ObjectHead head) throws IOException {
+        try {
+            return new DescriptionHeader(sender).read(head.headers());
+        } catch (CorruptFileException lost) {
+            // Without versions, a table is gone as soon as the mirror has replaced its object.
+            if (lost.getCause() instanceof ErrorAnswer
+                    && !ObjectHead.of(sender, name, version).origin().equals(head.origin())) {
+                throw new PreconditionFailedException(
+                        "the object '" + Excerpt.of(name) + "' in " + site + " has changed meanwhile", lost);
+            }
+            throw lost;
+        }
+    }
+
     @Override
     public void put(String key, Origin origin, Content content, Optional<String> seen) throws IOException {
         if (seen.isPresent()) {
             change(key, () -> uploads.put(name(key, seen.get()), origin, content, seen.map(S3Site::bare)));
+            releaseTable(key, seen.get(), Optional.of(content.description()));
         } else {
             putNew(key, origin, content, () -> false);
         }
@@ -256,11 +297,67 @@ public final class S3Site implements Site {
         try {
             uploads.copyOntoItself(name, bare(entry.etag()), entry.sizeBytes(), origin, description);
             // A server may ignore the new headers of a copy.
-            ObjectHead head = ObjectHead.of(sender, name, Optional.empty());
-            return head.sizeBytes() == entry.sizeBytes()
-                    && head.origin().map(Origin::toText).equals(Optional.of(origin.toText()));
+            if (!has(name, entry.sizeBytes(), origin)) {
+                return false;
+            }
         } catch (ErrorAnswer | UnavailableException cannotCopy) {
             return false;
+        }
+        releaseTable(entry.key(), entry.etag(), Optional.of(description));
+        return true;
+    }
+
+    private boolean has(String name, long sizeBytes, Origin origin) throws IOException {
+        ObjectHead head = ObjectHead.of(sender, name, Optional.empty());
+        return head.sizeBytes() == sizeBytes
+                && head.origin().map(Origin::toText).equals(Optional.of(origin.toText()));
+    }
+
+    @Override
+    public long leastSharedBytes() {
+        return copiesParts ? SMALLEST_PART_BYTES : Long.MAX_VALUE;
+    }
+
+    /** As in {@link #redescribe}, any failure leaves the file to a put. */
+    @Override
+    public OptionalLong extend(Entry entry, long sharedBytes, Origin origin, Content content) throws IOException {
+        String name = name(entry.key(), entry.etag());
+        try {
+            long sentBytes = uploads.extend(name, bare(entry.etag()), sharedBytes, origin, content);
+            releaseTable(entry.key(), entry.etag(), Optional.of(content.description()));
+            // A server may ignore the range of a copy, or miss its last byte.
+            if (has(name, content.sizeBytes(), origin)) {
+                return OptionalLong.of(sentBytes);
+            }
+            copiesParts = false;
+        } catch (ErrorAnswer | UnavailableException cannotCopy) {
+            if (cannotCopy instanceof ErrorAnswer error && error.isNotImplemented()) {
+                copiesParts = false;
+            }
+        }
+        return OptionalLong.empty();
+    }
+
+    @Override
+    public void repair(Entry entry, Retry.Call<Description> original) throws IOException {
+        String hash = tables.get(entry.key());
+        change(entry.key(), () -> {
+            String name = entry.etag().startsWith(ESCAPED) ? announced(entry.key()) : entry.key();
+            if (hash != null) {
+                new DescriptionHeader(sender).repair(name, hash, original.run());
+            }
+        });
+    }
+
+    /** A key that may not delete only leaves garbage. */
+    private void releaseTable(String key, String etag, Optional<Description> next) throws IOException {
+        String hash = tables.remove(key);
+        try {
+            if (hash != null) {
+                new DescriptionHeader(sender).release(name(key, etag), hash, next);
+            }
+        } catch (ErrorAnswer | UnavailableException refused) {
+            log.debug("{} keeps the table {}, which no current copy needs", site, hash, refused);
         }
     }
 
@@ -277,6 +374,7 @@ public final class S3Site implements Site {
     @Override
     public void delete(String key, String seen) throws IOException {
         change(key, () -> uploads.delete(name(key, seen), bare(seen)));
+        releaseTable(key, seen, Optional.empty());
     }
 
     @Override

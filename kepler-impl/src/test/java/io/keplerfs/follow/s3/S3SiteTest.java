@@ -1,5 +1,6 @@
 package io.keplerfs.follow.s3;
 
+import java.util.OptionalLong;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -553,5 +554,43 @@ class S3SiteTest implements FollowClock {
         assertThat(headers("x-amz-copy-source-range")).containsSubsequence("bytes=0-9", "bytes=10-19", "bytes=800-802");
         assertThat(headers(ObjectHead.ORIGIN).get(0)).isEqualTo(ORIGIN.toText());
         assertThat(requests.get(82).body()).contains("<PartNumber>81</PartNumber><ETag>p80</ETag>");
+    }
+
+    private OptionalLong extendByThreeBytes() throws IOException {
+        Site.Entry old = new Site.Entry("k", 11, SEEN, Optional.empty(), Optional.empty());
+        return site.extend(old, 11, ORIGIN, new Text("0123456789abcd", DESCRIPTION));
+    }
+
+    private static Answer copiedPart() {
+        return answer(200, "<CopyPartResult><ETag>p</ETag></CopyPartResult>");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"14, true", "12, false"})
+    void anExtensionCopiesEqualPartsAndChecksTheSize(String sizeAfterwards, boolean isRight) throws IOException {
+        expect(answer(200, BEGUN), copiedPart(), copiedPart(), ok(), ok(), answer(200, "<CompleteMultipartUploadResult/>"));
+        expect(answer(200, "", "Content-Length", sizeAfterwards, ObjectHead.ORIGIN, ORIGIN.toText()));
+
+        assertThat(extendByThreeBytes()).isEqualTo(isRight ? OptionalLong.of(4) : OptionalLong.empty());
+
+        assertThat(headers("x-amz-copy-source-range").subList(1, 3)).containsExactly("bytes=0-4", "bytes=5-9");
+        assertThat(requests.get(4).body()).isEqualTo("abcd");
+        assertThat(site.leastSharedBytes() < Long.MAX_VALUE).isEqualTo(isRight);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"501, NotImplemented", "403, AccessDenied", "403, InvalidObjectState", "416, InvalidRange"})
+    void aRefusedExtensionIsAbortedAndLeftToAPut(int status, String code) throws IOException {
+        expect(answer(200, BEGUN), error(status, code), ok());
+
+        assertThat(extendByThreeBytes()).isEmpty();
+        assertThat(lines().get(2)).startsWith("DELETE /copy/k?uploadId");
+    }
+
+    @Test
+    void anExtensionNoticesAnotherObjectAtAServerThatIgnoresConditions() {
+        expect(answer(200, BEGUN), copiedPart(), copiedPart(), answer(200, "", "ETag", "\"e2\""), ok());
+
+        assertThatThrownBy(this::extendByThreeBytes).isInstanceOf(PreconditionFailedException.class);
     }
 }

@@ -1,5 +1,7 @@
 package io.keplerfs.sim.backups;
 
+import io.keplerfs.work.Retry;
+import java.util.OptionalLong;
 import io.keplerfs.follow.mirror.Origin;
 import io.keplerfs.follow.mirror.Site;
 import java.io.IOException;
@@ -89,6 +91,25 @@ record FaultySite(Site site, boolean hasConditions, Faults faults) implements Si
     public boolean redescribe(Entry entry, Origin origin, Description description) throws IOException {
         faults.beforeWrite(entry.key());
         return call(() -> site.redescribe(entry, origin, description));
+    }
+
+    @Override
+    public long leastSharedBytes() {
+        return site.leastSharedBytes();
+    }
+
+    @Override
+    public OptionalLong extend(Entry entry, long sharedBytes, Origin origin, Content content) throws IOException {
+        faults.beforeWrite(entry.key());
+        return call(() -> site.extend(entry, sharedBytes, origin, content));
+    }
+
+    @Override
+    public void repair(Entry entry, Retry.Call<Description> original) throws IOException {
+        call(() -> {
+            site.repair(entry, original);
+            return true;
+        });
     }
 
     @Override

@@ -80,6 +80,10 @@ import java.util.stream.Stream;
 public final class MirrorWorkload implements Workload, FaultySite.Faults {
     public static final String BUCKET = "photos";
     private static final List<String> KEYS = List.of("a", "b", "c", "d/e", "d-e", ".kepler/claim", "\uD83D\uDE00");
+
+    /** Each version begins with the one before. It is large enough to be paced, and for the target to build on its old copy. */
+    private static final String GROWING = "growing";
+
     private static final Target OFFSITE = Target.kepler("offsite", "http://offsite.invalid", "", "");
     private static final Target RECEIVER = Target.webhook("receiver", "http://receiver.invalid", "secret");
     private static final BucketSettings VERSIONED =
@@ -219,6 +223,9 @@ public final class MirrorWorkload implements Workload, FaultySite.Faults {
             world.loop.after(
                     world.upTo(2_000), () -> writeSoon(world.oneIn(2) ? world.anyOf(KEYS) : "once-" + ++writes));
         }
+        if (choice("growing file") && world.oneIn(2)) {
+            writeSoon(GROWING);
+        }
         return client.attempt(this::createSource);
     }
 
@@ -261,6 +268,9 @@ public final class MirrorWorkload implements Workload, FaultySite.Faults {
     /** A comparison knows only sizes, so each version has its own. Notes change only where a condition refuses their late write. */
     private Object write(Bucket bucket, String key) throws IOException {
         writes++;
+        if (key.equals(GROWING)) {
+            return bucket.put(key, Arrays.copyOf(GROWING.getBytes(UTF_8), (16 << 10) + writes));
+        }
         int size = (world.oneIn(4) ? WholeNode.CHUNK : 8) + writes;
         byte[] content = Arrays.copyOf(("#" + writes).getBytes(UTF_8), size);
         int kind = world.random.nextInt(10);

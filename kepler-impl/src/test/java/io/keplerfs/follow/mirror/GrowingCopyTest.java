@@ -1,0 +1,197 @@
+package io.keplerfs.follow.mirror;
+
+import io.keplerfs.PutOptions;
+import io.keplerfs.PartUpload;
+import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.Bucket;
+import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.follow.s3.LoopbackS3Server;
+import io.keplerfs.InMemoryNetwork;
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.KeplerNode;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static io.keplerfs.follow.mirror.TwoSites.deliver;
+import io.keplerfs.follow.s3.S3Site;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import javax.crypto.spec.SecretKeySpec;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The cost of a log follows its new bytes, at both kinds of targets. {@code -Dserver=minio} chooses another S3 server. */
+@Tag("long")
+class GrowingCopyTest {
+    private static KeplerNode node;
+    private static LoopbackS3Server server;
+    private static TargetLink link;
+
+    private final TwoSites two = new TwoSites(node.cluster());
+    private final Random random = new Random(1);
+    private Site site = two.site;
+
+    GrowingCopyTest() throws IOException {}
+
+    @BeforeAll
+    static void start(@TempDir Path home) throws IOException {
+        node = KeplerNode.start(KeplerOptions.inMemory("a", InMemoryNetwork.create())
+                .encryptionKeys(() -> Map.of("default", List.of(new SecretKeySpec(new byte[32], "AES"))))
+                .build());
+        server = LoopbackS3Server.start(System.getProperty("server", "kepler"), home);
+        link = TwoSites.linkTo(server.target());
+    }
+
+    @AfterAll
+    static void stop() {
+        link.close();
+        server.close();
+        node.close();
+    }
+
+    private void useS3() throws IOException {
+        server.createBucket(two.copies.name());
+        site = new S3Site(link, two.copies.name());
+    }
+
+    private void encrypt(Bucket bucket) throws IOException {
+        two.cluster.changeBucket(bucket.name(), settings -> settings.withEncryption("default"));
+    }
+
+    private byte[] bytes(int count) {
+        byte[] bytes = new byte[count];
+        random.nextBytes(bytes);
+        return bytes;
+    }
+
+    /** Each call is a new delivery, as after {@code mirror resume}. */
+    private long send(String... keys) throws IOException {
+        MirrorDelivery mirror = two.begin(two.source, MirrorOptions.defaults(), site, 1);
+        long sentBytes = deliver(mirror, keys);
+        mirror.afterChanges(true, false);
+        return sentBytes;
+    }
+
+    private void assertRestores(String key) throws IOException {
+        Bucket restored = two.cluster.bucket(TwoSites.newName());
+        two.copyOf(restored.name(), site).restore(MirrorCopy.RestoreOptions.defaults(), two.findings::add);
+        assertThat(two.findings).allMatch(finding -> finding.outcome() == MirrorCopy.Outcome.RESTORED);
+        assertThat(restored.get(key)).isEqualTo(two.source.get(key));
+        assertThat(restored.versions().list(key)).hasSize(1);
+    }
+
+    private List<String> ownObjects() throws IOException {
+        return site.listBelow(Site.OWN_PREFIX, false, Optional.empty()).files().stream().map(Site.Listed::key).toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"kepler, none", "kepler, source", "kepler, target", "s3, none", "s3, source"})
+    void onlyTheNewBytesAreSent(String kind, String encrypted) throws IOException {
+        if (kind.equals("s3")) {
+            useS3();
+        }
+        if (!encrypted.equals("none")) {
+            encrypt(encrypted.equals("source") ? two.source : two.copies);
+        }
+        two.source.append("a log+", bytes(kind.equals("s3") ? 5_300_000 : 300_000));
+        send("a log+");
+        long appendedBytes = 0;
+        // The last round makes the source merge the end of the log, and encrypt it anew.
+        for (int lines : new int[] {1, 5, 210}) {
+            for (int line = 0; line < lines; line++) {
+                two.source.append("a log+", bytes(100));
+            }
+            appendedBytes += lines * 100L;
+            assertThat(send("a log+")).isBetween(lines * 100L, appendedBytes);
+        }
+
+        assertRestores("a log+");
+        assertThat(ownObjects()).hasSizeLessThanOrEqualTo(kind.equals("s3") ? 1 : 0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aLargerFileWithOtherBytesIsSentWhole(boolean isEncrypted) throws IOException {
+        if (isEncrypted) {
+            encrypt(two.source);
+        }
+        two.source.append("log", bytes(300_000));
+        send("log");
+        two.source.delete("log");
+        two.source.append("log", bytes(300_000));
+        two.source.append("log", bytes(100));
+
+        assertThat(send("log")).isEqualTo(300_100);
+        assertRestores("log");
+    }
+
+    @Test
+    void aLogThatGrowsDuringEachWriteIsWrittenOnce() throws IOException {
+        two.source.append("log", bytes(10_000));
+        site = two.siteWith((method, arguments) -> two.source.append("log", bytes(1)));
+
+        send("log");
+
+        assertThat(two.copies.versions().list("log")).hasSize(1);
+    }
+
+    private void putWithTable(String key) throws IOException {
+        PartUpload upload = two.source.beginParts(key, PutOptions.defaults());
+        for (int number = 1; number <= 20; number++) {
+            upload.put(number, bytes(10));
+        }
+        upload.complete(PutOptions.defaults());
+    }
+
+    @Test
+    void aTableBecomesNoncurrentWithItsCopyAndStillServesIt() throws IOException {
+        useS3();
+        putWithTable("file");
+        two.source.copy("file", "twin", PutOptions.defaults());
+        send("file", "twin");
+        putWithTable("file");
+        send("file");
+        assertThat(ownObjects()).hasSize(2);
+        two.source.delete("file");
+        send("file");
+
+        assertThat(ownObjects()).hasSize(1);
+        assertRestores("twin");
+        assertThat(site.listVersions(Optional.empty()).files())
+                .filteredOn(version -> version.key().equals("file") && !version.marker())
+                .hasSize(2)
+                .allSatisfy(version -> assertThat(
+                        site.open(site.stat("file", version.version()).orElseThrow()).description().parts()).hasSize(20));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aDamagedTableAndADamagedLongKeyAreSentAgain(boolean deletesCopy) throws IOException {
+        useS3();
+        String key = "x".repeat(600) + "//y";
+        putWithTable(key);
+        send(key);
+        assertThat(ownObjects()).hasSize(2);
+        for (String name : ownObjects()) {
+            site.overwrite(name, bytes(10));
+        }
+        if (deletesCopy) {
+            site.delete(key, site.stat(key, Optional.empty()).orElseThrow().etag());
+        }
+
+        send(key);
+
+        assertRestores(key);
+    }
+}
