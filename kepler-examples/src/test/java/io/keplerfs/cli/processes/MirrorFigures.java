@@ -1,5 +1,9 @@
 package io.keplerfs.cli.processes;
 
+import org.awaitility.core.ConditionFactory;
+import com.google.common.math.Quantiles;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -184,6 +188,52 @@ class MirrorFigures {
         } catch (NoSuchKeyException notYet) {
             return false;
         }
+    }
+
+    /** Mirrors files that are written once, in turns with the jar in {@code -Dbaseline}. The first round only warms up. */
+    @Test
+    @EnabledIfSystemProperty(named = "baseline", matches = ".+")
+    void besideBaseline() throws Exception {
+        try (OffsiteServer offsite = offsite(servers().get(0));
+                Daemons baseline = cluster("baseline", 1);
+                Daemons current = cluster("current", 1)) {
+            baseline.a().withJar(Path.of(System.getProperty("baseline")));
+            baseline.startAll();
+            current.startAll();
+            try (KeplerCluster ofBaseline = baseline.a().connect();
+                    KeplerCluster ofCurrent = current.a().connect()) {
+                List<KeplerCluster> sides = List.of(ofBaseline, ofCurrent);
+                List<Double> ratios = new ArrayList<>();
+                for (int round = 0; round <= Integer.getInteger("rounds", 5); round++) {
+                    double[] rates = new double[2];
+                    for (int side : new int[] {round % 2, 1 - round % 2}) {
+                        rates[side] = filesPerSecond(sides.get(side), offsite, "side-" + side, round);
+                    }
+                    System.out.printf("round %d: baseline %.0f files a second, this jar %.0f%n", round, rates[0], rates[1]);
+                    ratios.add(rates[1] / rates[0]);
+                }
+                System.out.printf("median ratio %.2f%n", Quantiles.median().compute(ratios.subList(1, ratios.size())));
+            }
+        }
+    }
+
+    /** The time runs from the arrival of the first file, because a mirror notices a resume only within a second. */
+    private static double filesPerSecond(KeplerCluster cluster, OffsiteServer offsite, String name, int round) throws Exception {
+        Mirrors mirrors = ClusterAdmin.of(cluster).mirrors();
+        ConditionFactory soon = await().atMost(Duration.ofMinutes(10)).pollInterval(Duration.ofMillis(50));
+        if (round == 0) {
+            offsite.createBucket(name, true);
+            cluster.createBucket(name);
+            mirrors.add(name, "offsite", MirrorOptions.defaults());
+            soon.until(() -> mirrors.list().get(0).lag().isPresent());
+        }
+        long bytesBefore = mirrors.pause(name, "offsite").bytes();
+        eachFile(FILES, file -> cluster.bucket(name).put(round + "/" + file, new SeededStream(round * FILES + file, 4096), PutOptions.defaults()));
+        mirrors.resume(name, "offsite");
+        soon.until(() -> offsite.client().listObjectsV2(list -> list.bucket(name).prefix(round + "/").maxKeys(1)).hasContents());
+        long begun = System.nanoTime();
+        soon.until(() -> mirrors.list().get(0).bytes() >= bytesBefore + FILES * 4096L);
+        return FILES / secondsSince(begun);
     }
 
     /** It needs twice the size of the large file on disk, and again as much for each further node. */

@@ -42,7 +42,7 @@ public final class CopyNotes {
 
     /** The name depends on the origin, because the original may be a former copy that has such a note itself. */
     private static String nameOfInactiveAcl(Notes ofCopy) {
-        return "kepler.acl." + Hashing.crc32().hashString(ofCopy.pairs().getOrDefault(ORIGIN, ""), UTF_8);
+        return "s3.inactiveAcl." + Hashing.crc32().hashString(ofCopy.pairs().getOrDefault(ORIGIN, ""), UTF_8);
     }
 
     /** Takes the origin out of the notes of a copy, and puts an inactive ACL back. */

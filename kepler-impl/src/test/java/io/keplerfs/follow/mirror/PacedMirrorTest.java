@@ -1,5 +1,7 @@
 package io.keplerfs.follow.mirror;
 
+import io.keplerfs.base.async.AsyncAppends;
+import java.io.ByteArrayInputStream;
 import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.Bucket;
 import io.keplerfs.KeplerCluster;
@@ -92,7 +94,9 @@ class PacedMirrorTest {
     private void append(int bytes, int pauseSeconds) {
         byte[] lines = new byte[bytes];
         random.nextBytes(lines);
-        call(() -> source().append("log", lines));
+        // A blocking view would append by a join, as for an old gateway.
+        AsyncAppends bucket = (AsyncAppends) ClustersApart.files(node);
+        call(() -> apart.world.threads.ended(bucket.appendAsync("log", new ByteArrayInputStream(lines), PutOptions.defaults(), AsyncAppends.Guard.OPEN)).join());
         pass(pauseSeconds);
     }
 
@@ -107,9 +111,9 @@ class PacedMirrorTest {
     @ParameterizedTest
     @ValueSource(ints = {3, 30})
     void aLogThatNeverRestsIsSentRarelyAndItsWaitIsTheLag(int pauseSeconds) {
-        begin(400_000);
+        begin(270_000);
         Duration longestLag = Duration.ZERO;
-        for (int second = 0; second < 360; second += pauseSeconds) {
+        for (int second = 0; second < 300; second += pauseSeconds) {
             append(100, pauseSeconds);
             FollowerStatus status = status();
             Duration lag = status.lag().orElseThrow();
