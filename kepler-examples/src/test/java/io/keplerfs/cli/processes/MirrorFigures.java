@@ -1,15 +1,12 @@
 package io.keplerfs.cli.processes;
 
-import org.awaitility.core.ConditionFactory;
-import com.google.common.math.Quantiles;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.io.ByteSource;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
+import com.google.common.math.Quantiles;
 import io.keplerfs.Bucket;
 import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerCluster;
@@ -41,7 +38,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -209,7 +209,8 @@ class MirrorFigures {
                     for (int side : new int[] {round % 2, 1 - round % 2}) {
                         rates[side] = filesPerSecond(sides.get(side), offsite, "side-" + side, round);
                     }
-                    System.out.printf("round %d: baseline %.0f files a second, this jar %.0f%n", round, rates[0], rates[1]);
+                    System.out.printf(
+                            "round %d: baseline %.0f files a second, this jar %.0f%n", round, rates[0], rates[1]);
                     ratios.add(rates[1] / rates[0]);
                 }
                 System.out.printf("median ratio %.2f%n", Quantiles.median().compute(ratios.subList(1, ratios.size())));
@@ -218,7 +219,8 @@ class MirrorFigures {
     }
 
     /** The time runs from the arrival of the first file, because a mirror notices a resume only within a second. */
-    private static double filesPerSecond(KeplerCluster cluster, OffsiteServer offsite, String name, int round) throws Exception {
+    private static double filesPerSecond(KeplerCluster cluster, OffsiteServer offsite, String name, int round)
+            throws Exception {
         Mirrors mirrors = ClusterAdmin.of(cluster).mirrors();
         ConditionFactory soon = await().atMost(Duration.ofMinutes(10)).pollInterval(Duration.ofMillis(50));
         if (round == 0) {
@@ -228,9 +230,14 @@ class MirrorFigures {
             soon.until(() -> mirrors.list().get(0).lag().isPresent());
         }
         long bytesBefore = mirrors.pause(name, "offsite").bytes();
-        eachFile(FILES, file -> cluster.bucket(name).put(round + "/" + file, new SeededStream(round * FILES + file, 4096), PutOptions.defaults()));
+        eachFile(
+                FILES,
+                file -> cluster.bucket(name)
+                        .put(round + "/" + file, new SeededStream(round * FILES + file, 4096), PutOptions.defaults()));
         mirrors.resume(name, "offsite");
-        soon.until(() -> offsite.client().listObjectsV2(list -> list.bucket(name).prefix(round + "/").maxKeys(1)).hasContents());
+        soon.until(() -> offsite.client()
+                .listObjectsV2(list -> list.bucket(name).prefix(round + "/").maxKeys(1))
+                .hasContents());
         long begun = System.nanoTime();
         soon.until(() -> mirrors.list().get(0).bytes() >= bytesBefore + FILES * 4096L);
         return FILES / secondsSince(begun);

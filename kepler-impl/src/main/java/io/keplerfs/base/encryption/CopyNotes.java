@@ -1,12 +1,12 @@
 package io.keplerfs.base.encryption;
 
-import io.keplerfs.text.S3Notes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
+import io.keplerfs.text.S3Notes;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -13,6 +13,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,7 +33,14 @@ record CopyExtension(Bucket bucket, Site.Entry old, Site.Description description
             if (description.parts().isEmpty()) {
                 join(kept, rest);
             } else {
-                StoredContent.writeParts(bucket, old.key(), description, Optional.of(kept), rest, Optional.of(old.etag()));
+                StoredContent.writeParts(
+                        bucket,
+                        old.key(),
+                        description,
+                        Optional.of(kept),
+                        rest,
+                        Optional.of(old.etag()),
+                        UnaryOperator.identity());
             }
         }
         return content.sizeBytes() - keptBytes;
@@ -54,7 +62,10 @@ record CopyExtension(Bucket bucket, Site.Entry old, Site.Description description
         String name = Site.OWN_PREFIX + "tail-" + Hashing.sha256().hashString(old.key(), StandardCharsets.UTF_8);
         FileInfo tail = bucket.put(name, rest, PutOptions.defaults());
         try {
-            bucket.join(old.key(), List.of(kept, Piece.of(tail)), StoredContent.optionsOf(description, Optional.of(old.etag())));
+            bucket.join(
+                    old.key(),
+                    List.of(kept, Piece.of(tail)),
+                    StoredContent.optionsOf(description, Optional.of(old.etag())));
         } finally {
             try {
                 bucket.versions().delete(name, tail.version(), DeleteOptions.defaults());

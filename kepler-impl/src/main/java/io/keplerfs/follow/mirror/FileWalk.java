@@ -175,4 +175,8 @@ public final class FileWalk extends BulkRun {
         awaitIdle();
         return new MirrorCopy.Report(counts, bytes, completeAt);
     }
+
+    FollowClock clock() {
+        return clock;
+    }
 }

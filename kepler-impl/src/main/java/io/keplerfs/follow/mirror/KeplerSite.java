@@ -1,7 +1,5 @@
 package io.keplerfs.follow.mirror;
 
-import io.keplerfs.work.Retry;
-import java.util.OptionalLong;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.CorruptFileException;
@@ -32,11 +30,13 @@ import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.Target;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * A bucket of another KeplerFS cluster. A copy is an ordinary file with the type, metadata, notes and parts of the original. One more

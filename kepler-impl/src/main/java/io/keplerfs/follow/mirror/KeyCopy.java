@@ -1,6 +1,5 @@
 package io.keplerfs.follow.mirror;
 
-import java.util.OptionalLong;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
@@ -16,6 +15,7 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Makes the site's copy of one key equal to the source. Thread-safe.

@@ -1,12 +1,12 @@
 package io.keplerfs.follow.mirror;
 
-import io.keplerfs.KeplerException;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.Change;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerException;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.follow.feed.Delivery;
@@ -49,7 +49,12 @@ public final class MirrorDelivery implements Delivery {
     private long checkAtNanos;
 
     /** What the next delivery takes over after a failure. */
-    private record Memory(KnownNames names, IndexUpkeep index, AtomicBoolean hasCheckedKey, MirrorRuns.Outage outage, Pacing pacing) {}
+    private record Memory(
+            KnownNames names,
+            IndexUpkeep index,
+            AtomicBoolean hasCheckedKey,
+            MirrorRuns.Outage outage,
+            Pacing pacing) {}
 
     /** The delivery closes the site. */
     public MirrorDelivery(
@@ -77,7 +82,8 @@ public final class MirrorDelivery implements Delivery {
                         new KnownNames(),
                         new IndexUpkeep(position, link),
                         new AtomicBoolean(),
-                        new MirrorRuns.Outage(link.clock()), new Pacing(link.clock())));
+                        new MirrorRuns.Outage(link.clock()),
+                        new Pacing(link.clock())));
         requireHistory();
         guard.begin(position, memory.outage);
         if (!memory.hasCheckedKey.getAndSet(true)) {
@@ -177,7 +183,15 @@ public final class MirrorDelivery implements Delivery {
         String key = change.key();
         try {
             KeyCopy.Result result = new KeyCopy(
-                            source, site, names(), pacing(), guard, link, keys, options.deletes(), this::announceDeletes)
+                            source,
+                            site,
+                            names(),
+                            pacing(),
+                            guard,
+                            link,
+                            keys,
+                            options.deletes(),
+                            this::announceDeletes)
                     .run(key);
             if (result.origin().isPresent()) {
                 Origin copy = result.origin().get();

@@ -20,7 +20,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Compares each file of a bucket with its copy, and looks for copies without a file. It changes nothing. */
+/** Compares each file of a bucket with its copy, and looks for copies without a file. It changes no file. */
 final class MirrorVerification {
     /** A mirror that runs needs a moment for a change. So a difference counts only if it stays for so many seconds. */
     private static final int LOOKS = 5;
@@ -35,6 +35,7 @@ final class MirrorVerification {
     private final boolean readsBytes;
     private final boolean deletes;
     private final AtomicInteger waitsLeft;
+    private final WaitingFiles waiting;
 
     /** Whether a node has shown that it has the key with which the bucket encrypts. */
     private volatile boolean canEncrypt;
@@ -51,6 +52,7 @@ final class MirrorVerification {
         this.source = cluster.bucket(bucket.name());
         this.site = site;
         this.walk = walk;
+        this.waiting = new WaitingFiles(cluster, bucket.name(), rule, walk.clock());
         this.readsBytes = readsBytes;
         this.deletes = rule.map(found -> found.mirrorOptions().deletes()).orElse(true);
         this.waitsLeft = new AtomicInteger(rule.filter(found -> !found.paused()).isPresent() ? MOST_WAITS_IN_VAIN : 0);
@@ -125,9 +127,26 @@ final class MirrorVerification {
                 return changing(key, proof, "it was written during the call");
             } else if (!waits) {
                 waitsLeft.updateAndGet(left -> Math.max(0, left - 1));
-                return finding;
+                return mayBePaced(file, proof)
+                        ? changing(key, proof, "the mirror has yet to send its last change")
+                        : finding;
+            } else if (look == 1 && mayBePaced(file, proof)) {
+                waiting.requestSending();
             }
         }
+    }
+
+    /** Whether the file has just changed, and the target has the earlier copy that the mirror has last sent. */
+    private boolean mayBePaced(Optional<FileSnapshot> file, BackupProof proof) throws IOException {
+        if (file.isEmpty() || !waiting.mayInclude(file.get().info())) {
+            return false;
+        }
+        FileInfo info = file.get().info();
+        Optional<Origin> copy =
+                site.stat(SiteKeys.ofCopy(info.key()), Optional.empty()).flatMap(Site.Entry::origin);
+        return copy.isPresent()
+                && copy.get().writtenAt().isBefore(info.modifiedAt())
+                && proof.doubt(info.key(), copy.get()).isEmpty();
     }
 
     /** The copy of a file that changes cannot be compared with it. A restore would still take that copy, so it gets the same checks. */

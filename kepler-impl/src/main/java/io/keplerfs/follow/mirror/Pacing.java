@@ -32,6 +32,8 @@ final class Pacing {
     private static final class BusyFile {
         long sentAtNanos;
         long sentBytes;
+        String sentFingerprint = "";
+        String sentEtag = "";
         Set<String> sentGrants = Set.of();
         String etag = "";
         long changedAtNanos;
@@ -78,6 +80,8 @@ final class Pacing {
         busy.earlierPause = busy.pause;
         busy.pause = Duration.ZERO;
         busy.sentAtNanos = clock.nanoTime();
+        busy.sentEtag = file.etag();
+        busy.sentFingerprint = Fingerprint.of(file);
         busy.sentBytes = file.sizeBytes();
         busy.sentGrants = S3Notes.grantsIn(file.notes().pairs());
         files.put(file.key(), busy);
@@ -96,14 +100,17 @@ final class Pacing {
         return busy != null && !timeLeft(busy, busy.sentBytes).isZero();
     }
 
-    /** How long the current version of a file should wait from now. A change of its grants never waits. */
+    /** How long the current version of a file should wait from now. A change of its grants, or of notes alone, never waits. */
     synchronized Duration delayOf(FileInfo file) {
         BusyFile busy = files.get(file.key());
-        if (busy == null || !busy.sentGrants.equals(S3Notes.grantsIn(file.notes().pairs()))) {
+        if (busy == null
+                || (busy.sentEtag.equals(file.etag()) && !busy.sentFingerprint.equals(Fingerprint.of(file)))
+                || !busy.sentGrants.equals(S3Notes.grantsIn(file.notes().pairs()))) {
             return Duration.ZERO;
         }
         busy.see(file, clock.nanoTime());
-        Duration rest = Times.max(SHORTEST_REST, Times.max(busy.pause, busy.earlierPause).multipliedBy(2));
+        Duration rest = Times.max(
+                SHORTEST_REST, Times.max(busy.pause, busy.earlierPause).multipliedBy(2));
         return Times.min(rest, timeLeft(busy, file.sizeBytes()));
     }
 

@@ -19,7 +19,9 @@ final class SharedPrefix {
         if (copy.origin().isEmpty() || copy.sizeBytes() >= file.sizeBytes()) {
             return 0;
         } else if (StoredContent.isEncrypted(file.description())) {
-            return file.description().parts().isEmpty() ? 0 : ofEqualParts(partsOf(site, copy), file.description().parts());
+            return file.description().parts().isEmpty()
+                    ? 0
+                    : ofEqualParts(partsOf(site, copy), file.description().parts());
         }
         Hasher hasher = Hashing.sha256().newHasher();
         try (InputStream bytes = file.peek(0, copy.sizeBytes())) {
@@ -48,7 +50,8 @@ final class SharedPrefix {
         long bytes = 0;
         for (int i = 0; i < Math.min(ofCopy.size(), ofFile.size()); i++) {
             Site.Part part = ofFile.get(i);
-            if (!part.equals(ofCopy.get(i)) || SaltedTag.parse(part.tag()).salt().isEmpty()) {
+            if (!part.equals(ofCopy.get(i))
+                    || SaltedTag.parse(part.tag()).salt().isEmpty()) {
                 break;
             }
             bytes += part.sizeBytes();

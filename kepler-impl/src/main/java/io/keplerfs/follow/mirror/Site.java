@@ -1,7 +1,5 @@
 package io.keplerfs.follow.mirror;
 
-import io.keplerfs.work.Retry;
-import java.util.OptionalLong;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.InvalidRequestException;
@@ -9,12 +7,14 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 
 /**

@@ -1,7 +1,5 @@
 package io.keplerfs.follow.mirror;
 
-import io.keplerfs.PartInfo;
-import io.keplerfs.Piece;
 import com.google.common.io.ByteStreams;
 import io.keplerfs.Bucket;
 import io.keplerfs.CorruptFileException;
@@ -13,7 +11,9 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PartChoice;
+import io.keplerfs.PartInfo;
 import io.keplerfs.PartUpload;
+import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.encryption.CopyNotes;
 import io.keplerfs.base.rules.BucketRules;
@@ -74,7 +74,7 @@ record StoredContent(FileSnapshot file, Site.Description description) implements
         if (description.parts().isEmpty()) {
             return bucket.put(key, bytes, withId.apply(options));
         }
-        return writeParts(bucket, key, description, Optional.empty(), bytes, seen);
+        return writeParts(bucket, key, description, Optional.empty(), bytes, seen, withId);
     }
 
     /**
@@ -83,7 +83,13 @@ record StoredContent(FileSnapshot file, Site.Description description) implements
      * @param kept stored bytes that make up the first parts. The stream has the other parts
      */
     static FileInfo writeParts(
-            Bucket bucket, String key, Site.Description description, Optional<Piece> kept, InputStream bytes, Optional<String> seen)
+            Bucket bucket,
+            String key,
+            Site.Description description,
+            Optional<Piece> kept,
+            InputStream bytes,
+            Optional<String> seen,
+            UnaryOperator<PutOptions> withId)
             throws IOException {
         PutOptions options = BucketRules.forBytesOf(description.notes(), optionsOf(description, seen));
         PartUpload upload = bucket.beginParts(key, options);

@@ -1,6 +1,5 @@
 package io.keplerfs.follow.s3;
 
-import io.keplerfs.base.wire.PercentEncoding;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Ascii;
@@ -10,6 +9,7 @@ import com.google.gson.JsonArray;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.Notes;
 import io.keplerfs.base.wire.Codec;
+import io.keplerfs.base.wire.PercentEncoding;
 import io.keplerfs.base.wire.StrictJson;
 import io.keplerfs.follow.mirror.Site;
 import io.keplerfs.follow.mirror.Site.Description;
@@ -99,7 +99,8 @@ record DescriptionHeader(S3Sender sender) {
 
     /** Stores the description with this hash again if it is missing or damaged. Older tables do not name their object. */
     void repair(String name, String hash, Description description) throws IOException {
-        for (byte[] json : List.of(tableOf(name, description), JSON.text(description).getBytes(UTF_8))) {
+        for (byte[] json :
+                List.of(tableOf(name, description), JSON.text(description).getBytes(UTF_8))) {
             if (hashOf(json).equals(hash)) {
                 keep(json);
                 return;
@@ -137,7 +138,8 @@ record DescriptionHeader(S3Sender sender) {
     /** Empty if the object is missing, damaged, archived or denied. */
     private Optional<byte[]> intact(String hash, Optional<String> version) throws IOException {
         try {
-            return Optional.of(sender.send(SiteRequest.of("GET", Site.OWN_PREFIX + hash).withVersion(version), S3Sender::bytes))
+            return Optional.of(sender.send(
+                            SiteRequest.of("GET", Site.OWN_PREFIX + hash).withVersion(version), S3Sender::bytes))
                     .filter(bytes -> hashOf(bytes).equals(hash));
         } catch (ErrorAnswer error) {
             if (!error.isRefusedCall()) {
@@ -166,7 +168,9 @@ record DescriptionHeader(S3Sender sender) {
 
     private List<Site.Listed> versionsOf(String hash) throws IOException {
         try {
-            return new SiteListing(sender, S3Site.PAGE_KEYS, false).below(Site.OWN_PREFIX + hash, true, Optional.empty()).files();
+            return new SiteListing(sender, S3Site.PAGE_KEYS, false)
+                    .below(Site.OWN_PREFIX + hash, true, Optional.empty())
+                    .files();
         } catch (ErrorAnswer error) {
             if (!error.isRefusedCall()) {
                 throw error;

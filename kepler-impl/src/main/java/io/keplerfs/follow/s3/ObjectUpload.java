@@ -91,7 +91,8 @@ final class ObjectUpload {
         Map<String, String> headers = headersOf(name, origin, content.description());
         inParts(name, headers, sizeBytes, partBytes, Optional.of(seen), (part, offset, length) -> {
             // Some servers ignore the condition of a copy, and that of the upload too.
-            if (offset == copiedBytes && !ObjectHead.of(sender, name, Optional.empty()).etag().equals(seen)) {
+            if (offset == copiedBytes
+                    && !ObjectHead.of(sender, name, Optional.empty()).etag().equals(seen)) {
                 throw new PreconditionFailedException("the object has changed while the server copied it");
             }
             return (offset < copiedBytes ? copying(name, seen) : sending(content)).send(part, offset, length);
@@ -132,7 +133,13 @@ final class ObjectUpload {
                     .withHeader("x-amz-metadata-directive", "REPLACE");
             onCondition(copy, Optional.of(seen), request -> sender.document(request, "CopyObjectResult"));
         } else {
-            inParts(name, headers, sizeBytes, partBytes(sizeBytes, leastPartBytes), Optional.of(seen), copying(name, seen));
+            inParts(
+                    name,
+                    headers,
+                    sizeBytes,
+                    partBytes(sizeBytes, leastPartBytes),
+                    Optional.of(seen),
+                    copying(name, seen));
         }
     }
 
@@ -157,7 +164,12 @@ final class ObjectUpload {
     }
 
     private void inParts(
-            String name, Map<String, String> headers, long sizeBytes, long partBytes, Optional<String> seen, PartWrite write)
+            String name,
+            Map<String, String> headers,
+            long sizeBytes,
+            long partBytes,
+            Optional<String> seen,
+            PartWrite write)
             throws IOException {
         SiteRequest upload = begin(name, headers);
         try {

@@ -1,11 +1,7 @@
 package io.keplerfs.follow.s3;
 
-import io.keplerfs.CorruptFileException;
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
 import com.google.common.cache.CacheBuilder;
-import java.util.Map;
-import java.util.OptionalLong;
+import io.keplerfs.CorruptFileException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
@@ -21,8 +17,12 @@ import java.io.InputStream;
 import java.net.http.HttpHeaders;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A bucket at any server with the API of S3. A file is a plain object under its own key, unless servers mishandle that key. Then it has
@@ -219,7 +219,8 @@ public final class S3Site implements Site {
     private Optional<Entry> find(String key, boolean isEscaped, Optional<String> version) throws IOException {
         ObjectHead head = ObjectHead.of(sender, isEscaped ? EscapedNames.of(key) : key, version.map(S3Site::bare));
         if (version.isEmpty()) {
-            DescriptionHeader.hashIn(head.headers()).ifPresentOrElse(hash -> tables.put(key, hash), () -> tables.remove(key));
+            DescriptionHeader.hashIn(head.headers())
+                    .ifPresentOrElse(hash -> tables.put(key, hash), () -> tables.remove(key));
         }
         String etag = (isEscaped ? ESCAPED : "") + head.etag();
         return head.exists() && (isEscaped || version.isPresent() || !names.isOfOtherKey(key))

@@ -1,22 +1,21 @@
 package io.keplerfs.follow.mirror;
 
-import io.keplerfs.PutOptions;
+import static io.keplerfs.follow.mirror.TwoSites.deliver;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.InMemoryNetwork;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
 import io.keplerfs.PartUpload;
+import io.keplerfs.PutOptions;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorOptions;
-import io.keplerfs.Bucket;
-import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.follow.s3.LoopbackS3Server;
-import io.keplerfs.InMemoryNetwork;
-import io.keplerfs.KeplerOptions;
-import io.keplerfs.KeplerNode;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.keplerfs.follow.mirror.TwoSites.deliver;
 import io.keplerfs.follow.s3.S3Site;
+import io.keplerfs.follow.targets.TargetLink;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -92,7 +91,9 @@ class GrowingCopyTest {
     }
 
     private List<String> ownObjects() throws IOException {
-        return site.listBelow(Site.OWN_PREFIX, false, Optional.empty()).files().stream().map(Site.Listed::key).toList();
+        return site.listBelow(Site.OWN_PREFIX, false, Optional.empty()).files().stream()
+                .map(Site.Listed::key)
+                .toList();
     }
 
     @ParameterizedTest
@@ -172,7 +173,10 @@ class GrowingCopyTest {
                 .filteredOn(version -> version.key().equals("file") && !version.marker())
                 .hasSize(2)
                 .allSatisfy(version -> assertThat(
-                        site.open(site.stat("file", version.version()).orElseThrow()).description().parts()).hasSize(20));
+                                site.open(site.stat("file", version.version()).orElseThrow())
+                                        .description()
+                                        .parts())
+                        .hasSize(20));
     }
 
     @ParameterizedTest

@@ -24,6 +24,7 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.targets.KeyRefusedException;
@@ -409,6 +410,24 @@ class MirrorDeliveryTest {
             two.nanos.addAndGet(Duration.ofMinutes(1).toNanos());
             assertThatThrownBy(() -> failing.begin(position)).isInstanceOf(OperatorNeededException.class);
             deliver(two.begin(two.source, MirrorOptions.defaults(), two.site, 1, position), "a");
+        }
+    }
+
+    @Test
+    void aVerificationAsksARunningMirrorForAFileThatWaitsAndRaisesNoAlarm() throws IOException {
+        String name = two.source.name();
+        two.mirror("log");
+        two.source.append("log", new byte[2000]);
+        FollowRule rule = FollowRule.mirror("offsite", 1, MirrorOptions.defaults());
+
+        for (FollowRule given : List.of(rule, rule.pause())) {
+            two.cluster.changeBucket(name, given::addTo);
+            two.copyOf(name).verify(true, two.findings::add);
+
+            assertThat(two.keys(given.paused() ? MirrorCopy.Outcome.DIFFERENT : MirrorCopy.Outcome.CHANGING))
+                    .containsExactly("log");
+            assertThat(FollowRule.in(two.cluster.bucketInfo(name).settings(), "offsite"))
+                    .contains(given.paused() ? given : given.resume());
         }
     }
 }

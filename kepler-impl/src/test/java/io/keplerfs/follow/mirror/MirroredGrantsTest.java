@@ -1,18 +1,18 @@
 package io.keplerfs.follow.mirror;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.keplerfs.FileInfo;
-import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.FileInfo;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import java.io.IOException;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class MirroredGrantsTest {
     private static final String BLOCK = "s3.publicAccessBlock";

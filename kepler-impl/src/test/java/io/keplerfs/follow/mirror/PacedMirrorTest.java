@@ -1,23 +1,22 @@
 package io.keplerfs.follow.mirror;
 
-import io.keplerfs.base.async.AsyncAppends;
-import java.io.ByteArrayInputStream;
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.keplerfs.Bucket;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.MirrorOptions;
-import io.keplerfs.admin.Mirrors;
-import io.keplerfs.values.Target;
+import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.sim.whole.ClustersApart;
 import io.keplerfs.sim.whole.SimFollowers;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.text.S3Notes;
-import java.io.IOException;
+import io.keplerfs.values.Target;
+import java.io.ByteArrayInputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -67,14 +66,18 @@ class PacedMirrorTest {
 
     private void follow() {
         SourceNode start = new SourceNode(random.nextLong(), () -> 0, () -> true);
-        followers.start(node, OFFSITE, (cluster, bucket, rule, link) ->
-                new MirrorDelivery(cluster, bucket, rule.mirrorOptions(), new KeplerSite(cluster, "copy"), link, start));
+        followers.start(
+                node,
+                OFFSITE,
+                (cluster, bucket, rule, link) -> new MirrorDelivery(
+                        cluster, bucket, rule.mirrorOptions(), new KeplerSite(cluster, "copy"), link, start));
     }
 
     /** Returns when the log has two copies, and a change waits. */
     private void begin(int logBytes) {
         call(() -> cluster().createBucket("copy", TwoSites.VERSIONED));
-        call(() -> cluster().changeBucket(World.BUCKET, FollowRule.mirror("offsite", 1, MirrorOptions.defaults())::addTo));
+        call(() ->
+                cluster().changeBucket(World.BUCKET, FollowRule.mirror("offsite", 1, MirrorOptions.defaults())::addTo));
         append(logBytes, 0);
         follow();
         pass(20);
@@ -96,7 +99,11 @@ class PacedMirrorTest {
         random.nextBytes(lines);
         // A blocking view would append by a join, as for an old gateway.
         AsyncAppends bucket = (AsyncAppends) ClustersApart.files(node);
-        call(() -> apart.world.threads.ended(bucket.appendAsync("log", new ByteArrayInputStream(lines), PutOptions.defaults(), AsyncAppends.Guard.OPEN)).join());
+        call(() -> apart.world
+                .threads
+                .ended(bucket.appendAsync(
+                        "log", new ByteArrayInputStream(lines), PutOptions.defaults(), AsyncAppends.Guard.OPEN))
+                .join());
         pass(pauseSeconds);
     }
 
@@ -105,7 +112,8 @@ class PacedMirrorTest {
     }
 
     private long unsentBytes() {
-        return call(() -> source().find("log").orElseThrow().sizeBytes() - copies().find("log").orElseThrow().sizeBytes());
+        return call(() -> source().find("log").orElseThrow().sizeBytes()
+                - copies().find("log").orElseThrow().sizeBytes());
     }
 
     @ParameterizedTest
@@ -127,7 +135,8 @@ class PacedMirrorTest {
         byte[] log = call(() -> source().get("log"));
         assertThat(call(() -> copies().get("log"))).isEqualTo(log);
         assertThat(status().bytes()).isEqualTo(log.length);
-        assertThat(call(() -> copies().versions().listPage(ListOptions.prefix("log"), Optional.empty())).versions())
+        assertThat(call(() -> copies().versions().listPage(ListOptions.prefix("log"), Optional.empty()))
+                        .versions())
                 .hasSizeLessThanOrEqualTo(5);
     }
 
@@ -143,7 +152,8 @@ class PacedMirrorTest {
         for (Runnable reason : List.<Runnable>of(
                 () -> call(() -> cluster().admin().mirrors().resume(World.BUCKET, "offsite")),
                 () -> append(2 * LOG_BYTES, 0),
-                () -> call(() -> source().annotate("log", Optional.empty(), notes -> notes.with(S3Notes.ACL, "READ:ann"))))) {
+                () -> call(() ->
+                        source().annotate("log", Optional.empty(), notes -> notes.with(S3Notes.ACL, "READ:ann"))))) {
             assertThat(unsentBytes()).isPositive();
             reason.run();
             pass(8);
@@ -169,6 +179,7 @@ class PacedMirrorTest {
         pass(40);
 
         assertThat(unsentBytes()).isZero();
-        assertThat(call(() -> IndexCheck.faultsAt(new KeplerSite(cluster(), "copy")))).isEmpty();
+        assertThat(call(() -> IndexCheck.faultsAt(new KeplerSite(cluster(), "copy"))))
+                .isEmpty();
     }
 }

@@ -1,6 +1,5 @@
 package io.keplerfs.follow.s3;
 
-import java.util.OptionalLong;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -32,6 +31,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -568,7 +568,13 @@ class S3SiteTest implements FollowClock {
     @ParameterizedTest
     @CsvSource({"14, true", "12, false"})
     void anExtensionCopiesEqualPartsAndChecksTheSize(String sizeAfterwards, boolean isRight) throws IOException {
-        expect(answer(200, BEGUN), copiedPart(), copiedPart(), ok(), ok(), answer(200, "<CompleteMultipartUploadResult/>"));
+        expect(
+                answer(200, BEGUN),
+                copiedPart(),
+                copiedPart(),
+                ok(),
+                ok(),
+                answer(200, "<CompleteMultipartUploadResult/>"));
         expect(answer(200, "", "Content-Length", sizeAfterwards, ObjectHead.ORIGIN, ORIGIN.toText()));
 
         assertThat(extendByThreeBytes()).isEqualTo(isRight ? OptionalLong.of(4) : OptionalLong.empty());

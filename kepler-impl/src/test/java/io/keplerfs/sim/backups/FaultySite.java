@@ -1,11 +1,11 @@
 package io.keplerfs.sim.backups;
 
-import io.keplerfs.work.Retry;
-import java.util.OptionalLong;
 import io.keplerfs.follow.mirror.Origin;
 import io.keplerfs.follow.mirror.Site;
+import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** Stands between a mirror and its site. Its calls take time, fail before or after they have happened, and may lack conditions. */
 record FaultySite(Site site, boolean hasConditions, Faults faults) implements Site {
