@@ -380,6 +380,12 @@ public final class MakeReleasedCluster {
                         .bucket(name)
                         .append("log", new ByteArrayInputStream(log, offset, 20_000), PutOptions.defaults());
             }
+            // From level 6 on, these leave an inline tail, and prefix versions in the register and in pages.
+            for (int offset = 0; offset < 99_000; offset += 3_000) {
+                cluster()
+                        .bucket(name)
+                        .append("short-lines", new ByteArrayInputStream(log, offset, 3_000), PutOptions.defaults());
+            }
         }
     }
 

@@ -172,7 +172,7 @@ public interface Bucket {
      *
      * @return the new version. If a {@linkplain PutOptions#retryOf repetition} finds that version replaced, only the id is its own
      * @throws IndeterminateException if the bytes may still appear. Only {@link PutOptions#retryOf} sends them again without doubling them
-     * @throws InvalidRequestException for {@link Durability#FAST}, and for stored bytes
+     * @throws InvalidRequestException for {@link Durability#FAST}, and for stored bytes except those of a rebuild (docs/reference/http.md#appends)
      * @throws IOException if reading the stream fails. Then the file is unchanged
      */
     default FileInfo append(String key, InputStream content, PutOptions options) throws IOException {

@@ -105,6 +105,11 @@ public final class VirtualCluster {
         /** The largest file that is stored within its manifest. Counts from the next start. */
         int inlineBytes = 10;
 
+        /** The same for a later version of a key, and the size of a chunk. */
+        int smallBytes = 10;
+
+        int chunkBytes = VirtualCluster.CHUNK;
+
         SimProcess process;
         Views views;
         Rpc rpc;
@@ -131,10 +136,10 @@ public final class VirtualCluster {
             boolean commitsWhenever = fault.equals(COMMITS_WHENEVER) && this == node(1);
             Duration longestUpload = commitsWhenever ? Duration.ofDays(10_000) : AGES.upload();
             return new NodeContext.Limits(
-                    10,
+                    smallBytes,
                     inlineBytes,
                     OptionalInt.empty(),
-                    TestCalls.budget(VirtualCluster.CHUNK, 64),
+                    TestCalls.budget(chunkBytes, 64),
                     longestUpload,
                     Duration.ofDays(7),
                     DAY,

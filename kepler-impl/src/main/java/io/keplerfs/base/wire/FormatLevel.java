@@ -72,13 +72,24 @@ public enum FormatLevel {
      *   <li>the messages {@code BULK_QUERY} and {@code BULK_ACCEPT}
      * </ul>
      */
-    FIVE(5);
+    FIVE(5),
+
+    /**
+     * Brings:
+     *
+     * <ul>
+     *   <li>format 6 of {@code node.json}
+     *   <li>content of kind 8 in a manifest: chunks and an inline tail
+     *   <li>prefix versions in a history, and format 2 of a page of versions
+     * </ul>
+     */
+    SIX(6);
 
     /** The lowest level at which this release works. */
     public static final FormatLevel OLDEST = ONE;
 
     /** The highest level that this release knows. */
-    public static final FormatLevel NEWEST = FIVE;
+    public static final FormatLevel NEWEST = SIX;
 
     private final int number;
 

@@ -63,8 +63,9 @@ public record ManifestVersionChunks(RegisterReader reader, ChunkReader chunks, H
         try {
             List<StoredVersion> damaged = History.of(RegisterValue.decode(row.value()))
                     .versions()
-                    .filter(version ->
-                            version.manifest().content() instanceof Manifest.Inline inline && !inline.fitsHash())
+                    .filter(version -> version.manifest().content() instanceof Manifest.Inline inline
+                            ? !inline.fitsHash()
+                            : !version.manifest().tail().fitsHash())
                     .toList();
             damaged.forEach(version -> log.warn(
                     "audit: version {} of {} does not match its SHA-256 on this node. Read it through another node, and put it again",

@@ -6,6 +6,7 @@ import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.HistoryPage;
 import io.keplerfs.files.format.StoredVersion;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * Decides which versions of a history move into a page, and how many a key may have.
@@ -65,7 +66,7 @@ public record HistoryPaging(History history) {
     private boolean exceedsLimit(int from, int times) {
         History older =
                 new History(history.items().subList(from, history.items().size()));
-        int bytes = older.versions().mapToInt(HistoryFormat::sizeOf).sum();
+        int bytes = bytesOf(from, history.items().size());
         long early = LEAST_OLDER_BYTES + 4 * history.pages().count() * LISTED_PAGE_BYTES;
         return bytes > Math.min(times * MOST_OLDER_BYTES, OVERDUE_BYTES)
                 || (bytes > times * early && older.versions().count() >= (long) times * FEW_VERSIONS);
@@ -134,8 +135,8 @@ public record HistoryPaging(History history) {
     private int endOfRecent() {
         List<History.Item> items = history.items();
         int end = 1;
-        for (int bytes = 0; end < items.size() && items.get(end) instanceof StoredVersion version; end++) {
-            bytes += HistoryFormat.sizeOf(version);
+        for (int bytes = 0; end < items.size() && items.get(end) instanceof StoredVersion; end++) {
+            bytes += bytesOf(end, end + 1);
             if (bytes > RECENT_BYTES) {
                 break;
             }
@@ -143,10 +144,13 @@ public record HistoryPaging(History history) {
         return end;
     }
 
+    /** What these older versions take in the register. */
     private int bytesOf(int from, int to) {
-        return new History(history.items().subList(from, to))
-                .versions()
-                .mapToInt(HistoryFormat::sizeOf)
+        List<History.Item> items = history.items();
+        return IntStream.range(from, to)
+                .map(at -> items.get(at) instanceof StoredVersion version
+                        ? HistoryFormat.sizeAfter(items.get(at - 1), version)
+                        : 0)
                 .sum();
     }
 }

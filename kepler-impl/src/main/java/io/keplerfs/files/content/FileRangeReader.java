@@ -7,6 +7,7 @@ import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.wire.LentBuffer;
 import io.keplerfs.files.admission.AsyncSemaphore;
 import io.keplerfs.files.context.ChunkReader;
+import io.keplerfs.files.format.InlineTail;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.spi.Pin;
 import java.nio.ByteBuffer;
@@ -34,6 +35,8 @@ public final class FileRangeReader {
 
     private final ChunkReader chunks;
     private final ChunkOffsets offsets;
+    private final InlineTail tail;
+    private final long tailOffset;
     private final Pin pin;
     private final GetOptions options;
     private final Supplier<CompletableFuture<?>> recheck;
@@ -62,6 +65,8 @@ public final class FileRangeReader {
             long end) {
         this.chunks = chunks;
         this.offsets = new ChunkOffsets(chunks, manifest, pin, options);
+        this.tail = manifest.tail();
+        this.tailOffset = manifest.tailOffset();
         this.pin = pin;
         this.options = options;
         this.recheck = recheck;
@@ -109,7 +114,10 @@ public final class FileRangeReader {
      */
     CompletableFuture<ByteBuffer> next() {
         release();
-        while (inFlight.size() < READ_AHEAD && fetchOffset < end) {
+        if (inFlight.isEmpty() && fetchOffset >= tailOffset) {
+            return Futures.start(() -> CompletableFuture.completedFuture(restOfTail()));
+        }
+        while (inFlight.size() < READ_AHEAD && fetchOffset < Math.min(end, tailOffset)) {
             CompletableFuture<ChunkOffsets.Placed> chunk = offsets.chunkAt(fetchOffset);
             boolean known = chunk.isDone() && !chunk.isCompletedExceptionally();
             if (known && !isSlow(chunk.join()) && chunks.budget().readChunks.tryAcquire()) {
@@ -125,6 +133,13 @@ public final class FileRangeReader {
         CompletableFuture<LentBuffer> first = inFlight.remove();
         held = first;
         return first.thenApply(LentBuffer::bytes);
+    }
+
+    private ByteBuffer restOfTail() throws CorruptFileException {
+        ByteBuffer rest = ByteBuffer.wrap(tail.verified(pin.bucket(), pin.key()))
+                .slice((int) (fetchOffset - tailOffset), (int) (end - fetchOffset));
+        fetchOffset = end;
+        return rest;
     }
 
     /** A slow caller gets whole chunks again when it has read one in small pieces fast enough. */

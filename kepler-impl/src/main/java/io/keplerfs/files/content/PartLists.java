@@ -50,6 +50,10 @@ public final class PartLists {
 
     /** Reads no data chunk. Fails like the read of a chunk. */
     public CompletableFuture<List<PartInfo>> of(Manifest manifest, Pin pin, Instant modifiedAt, Duration timeout) {
+        if (manifest.content() instanceof Manifest.Tailed tailed) {
+            return of(manifest.withoutTail(), pin, modifiedAt, timeout)
+                    .thenApply(inChunks -> tailed.tail().partsAfter(inChunks, modifiedAt));
+        }
         if (!(manifest.content() instanceof Manifest.JoinedTree tree)) {
             return completedFuture(
                     manifest.content() instanceof Manifest.Joined joined

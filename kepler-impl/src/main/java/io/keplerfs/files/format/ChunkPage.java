@@ -27,7 +27,7 @@ public record ChunkPage(
         int chunkSize,
         Optional<ChunkRef> index,
         Function<ByteBuffer, List<ChunkRef>> decoder) {
-    /** The pages in their order. An inline file has none. */
+    /** The pages in their order. An inline file has none, and no page covers an {@link InlineTail}. */
     public static List<ChunkPage> of(Manifest manifest) {
         long size = manifest.sizeBytes();
         if (manifest.content() instanceof Manifest.Chunks direct) {
@@ -36,6 +36,8 @@ public record ChunkPage(
             return inManifest(size, 0, Segment.chunksOf(joined.segments()));
         } else if (manifest.content() instanceof Manifest.Tree tree) {
             return of(tree, size);
+        } else if (manifest.content() instanceof Manifest.Tailed) {
+            return of(manifest.withoutTail());
         }
         return manifest.content() instanceof Manifest.JoinedTree tree ? of(tree) : List.of();
     }

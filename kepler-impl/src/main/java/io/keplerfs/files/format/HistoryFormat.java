@@ -14,6 +14,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.stream.IntStream;
 
 /**
  * Reads and writes the payload of a file's register, and the pages of its history. {@link Manifest} has the formats of a summary, of
@@ -24,10 +25,12 @@ import java.util.OptionalLong;
  *           format 4, from level 3 on, has after intact since: long newest since, 0 for the write that made this value
  * head      uuid version, zeros for the write that made this value | bool versioned | bool marker | summary | notes
  * notes     text tag | pairs | u8 hold: 0 none, 1 governance, 2 compliance | long until, ms since 1970 | bool legal
- * item      bool page = false | head | content
- *           bool page = true | uuid upload | chunk | uint its size | range of versions | range of uploads | bool has unversioned
+ * item      u8 0 | head | content
+ *           u8 1 | uuid upload | chunk | uint its size | range of versions | range of uploads | bool has unversioned
+ *           u8 2 | {@link PrefixVersion} of the item before it (from level 6 on)
  * range     uuid lowest | uuid highest
  * page      u8 format = 1 | list of (head | content)
+ *           u8 format = 2 | head | content | list of item, none of them a page (only if one is a prefix version)
  * </pre>
  *
  * <p>A single version that needs none of this is written as earlier releases wrote it: {@link Summary} of (u8 format = 2 | summary) |
@@ -37,6 +40,11 @@ public final class HistoryFormat {
     private static final int FORMAT = 3;
     private static final int EDIT_FORMAT = 4;
     private static final int PAGE_FORMAT = 1;
+    private static final int PREFIX_PAGE_FORMAT = 2;
+
+    private static final int VERSION_ITEM = 0;
+    private static final int PAGE_ITEM = 1;
+    private static final int PREFIX_ITEM = 2;
 
     private HistoryFormat() {}
 
@@ -86,8 +94,7 @@ public final class HistoryFormat {
                 .bool(!older.isEmpty())
                 .int64(intactSince);
         newestSince.ifPresent(summary::int64);
-        return manifest.writeContent(Summary.begin(summary))
-                .list(older, HistoryFormat::writeItem)
+        return writeOlder(manifest.writeContent(Summary.begin(summary)), history.items())
                 .toBytes();
     }
 
@@ -105,7 +112,7 @@ public final class HistoryFormat {
         List<History.Item> items = new ArrayList<>();
         items.add(withContent(readSummary(in, format, value).newest(), in));
         if (format >= FORMAT) {
-            items.addAll(in.list(HistoryFormat::readItem));
+            readOlder(in, items);
         }
         in.end();
         return new History(items);
@@ -185,6 +192,11 @@ public final class HistoryFormat {
     }
 
     public static byte[] pageToBytes(List<StoredVersion> versions) {
+        if (IntStream.range(1, versions.size())
+                .anyMatch(at -> PrefixVersion.fits(versions.get(at), versions.get(at - 1)))) {
+            return writeOlder(writeVersion(new WireWriter().u8(PREFIX_PAGE_FORMAT), versions.get(0)), versions)
+                    .toBytes();
+        }
         return new WireWriter()
                 .u8(PAGE_FORMAT)
                 .list(versions, HistoryFormat::writeVersion)
@@ -193,6 +205,16 @@ public final class HistoryFormat {
 
     /** @param bytes on the heap. The versions keep them */
     public static List<StoredVersion> readPage(ByteBuffer bytes) {
+        WireReader in = new WireReader(bytes.duplicate());
+        if (in.u8() == PREFIX_PAGE_FORMAT) {
+            List<History.Item> items = new ArrayList<>(List.of(readVersion(in)));
+            readOlder(in, items);
+            History page = new History(items);
+            if (page.pages().findAny().isPresent()) {
+                throw new MalformedMessageException("a page of versions names another page");
+            }
+            return page.versions().toList();
+        }
         return List.copyOf(
                 new WireReader(bytes).format("page of versions", PAGE_FORMAT).list(HistoryFormat::readVersion));
     }
@@ -201,9 +223,29 @@ public final class HistoryFormat {
         return writeVersion(new WireWriter(), version).size();
     }
 
-    private static void writeItem(WireWriter out, History.Item item) {
+    /** The bytes that a version takes behind this item. */
+    public static int sizeAfter(History.Item newer, StoredVersion version) {
+        return PrefixVersion.fits(version, newer)
+                ? PrefixVersion.write(new WireWriter(), version, newer.manifest())
+                        .size()
+                : sizeOf(version);
+    }
+
+    /** Writes the list of all items but the first. */
+    private static WireWriter writeOlder(WireWriter out, List<? extends History.Item> items) {
+        return out.list(
+                IntStream.range(1, items.size()).boxed().toList(),
+                (to, at) -> writeItem(to, items.get(at), items.get(at - 1)));
+    }
+
+    /** @param items has the first item, and gets the others */
+    private static void readOlder(WireReader in, List<History.Item> items) {
+        in.list(from -> items.add(readItem(from, items.get(items.size() - 1))));
+    }
+
+    private static void writeItem(WireWriter out, History.Item item, History.Item newer) {
         if (item instanceof HistoryPage page) {
-            out.bool(true)
+            out.u8(PAGE_ITEM)
                     .version(page.upload())
                     .chunk(page.chunk().id())
                     .uint(page.chunk().sizeBytes());
@@ -211,16 +253,23 @@ public final class HistoryFormat {
             out.version(page.uploads().lowest())
                     .version(page.uploads().highest())
                     .bool(page.hasUnversioned());
+        } else if (item instanceof StoredVersion version && PrefixVersion.fits(version, newer)) {
+            PrefixVersion.write(out.u8(PREFIX_ITEM), version, newer.manifest());
         } else {
-            writeVersion(out.bool(false), (StoredVersion) item);
+            writeVersion(out.u8(VERSION_ITEM), (StoredVersion) item);
         }
     }
 
-    private static History.Item readItem(WireReader in) {
-        return in.bool()
-                ? new HistoryPage(
-                        in.version(), new ChunkRef(in.chunk(), in.uint()), readRange(in), readRange(in), in.bool())
-                : readVersion(in);
+    private static History.Item readItem(WireReader in, History.Item newer) {
+        int kind = in.u8();
+        return switch (kind) {
+            case VERSION_ITEM -> readVersion(in);
+            case PAGE_ITEM ->
+                new HistoryPage(
+                        in.version(), new ChunkRef(in.chunk(), in.uint()), readRange(in), readRange(in), in.bool());
+            case PREFIX_ITEM -> PrefixVersion.read(in, newer.manifest());
+            default -> throw new MalformedMessageException("item of a history of kind " + kind);
+        };
     }
 
     private static HistoryPage.IdRange readRange(WireReader in) {

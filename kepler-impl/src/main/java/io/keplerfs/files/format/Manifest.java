@@ -53,6 +53,7 @@ import java.util.zip.CRC32C;
  *             5 inline   32 bytes SHA-256 of the content, bytes
  *             6 inline   32 bytes SHA-256, long CRC-32C, bytes (from level 3 on)
  *             7 inline   32 bytes SHA-256, long CRC-32C, uint size, all of the plain content, bytes of {@link InlineCodec} (from level 3 on)
+ *             8 tailed   content of kind 3 or 4, {@link InlineTail} (from level 6 on)
  * </pre>
  *
  * <p>The payload of a tombstone is {@code u8 2, bool fenced, [ long token ], long date, long cluster time, bool fast}, because a
@@ -87,6 +88,7 @@ public record Manifest(
     private static final int HASHED_INLINE = 5;
     private static final int CRC_INLINE = 6;
     private static final int COMPRESSED_INLINE = 7;
+    private static final int TAILED = 8;
     private static final Content UNREAD = new Joined(List.of());
 
     /** No content has this hash. So every release refuses to read a {@linkplain #standIn stand-in}. */
@@ -274,6 +276,33 @@ public record Manifest(
         }
     }
 
+    /** Chunks that are {@link Joined} or in a {@link JoinedTree}, and the bytes that follow them. */
+    public record Tailed(Content chunks, InlineTail tail) implements Content {}
+
+    /** Empty unless the content is {@link Tailed}. */
+    public InlineTail tail() {
+        return content instanceof Tailed tailed ? tailed.tail() : InlineTail.EMPTY;
+    }
+
+    /** The number of bytes before the tail. */
+    public long tailOffset() {
+        return sizeBytes - tail().sizeBytes();
+    }
+
+    /** The file up to its tail. */
+    public Manifest withoutTail() {
+        return content instanceof Tailed ? withTail(InlineTail.EMPTY) : this;
+    }
+
+    /** The same joined chunks with another tail, and with the size that results. */
+    public Manifest withTail(InlineTail other) {
+        Content chunks = content instanceof Tailed tailed ? tailed.chunks() : content;
+        checkState(chunks instanceof Joined || chunks instanceof JoinedTree, "only joined chunks take a tail");
+        Content all = other.isEmpty() ? chunks : new Tailed(chunks, other);
+        return new Manifest(
+                upload, tailOffset() + other.sizeBytes(), fencingToken, written, contentType, metadata, notes, all);
+    }
+
     /** The payload of a register that has only this version, under the id of its write. */
     public byte[] toBytes() {
         return HistoryFormat.toBytes(
@@ -305,6 +334,8 @@ public record Manifest(
             out.u8(JOINED).raw(Segment.toBytes(joined.segments()));
         } else if (content instanceof JoinedTree tree) {
             out.u8(JOINED_TREE).list(tree.indexes(), (to, index) -> index.writeTo(to));
+        } else if (content instanceof Tailed tailed) {
+            tailed.tail().writeTo(withoutTail().writeContent(out.u8(TAILED)));
         }
         return out;
     }
@@ -412,6 +443,13 @@ public record Manifest(
             }
             case CHUNKS -> new Chunks(in.uint(), ids(in.bytes()));
             case TREE -> new Tree(in.uint(), in.uint(), ids(in.bytes()));
+            case TAILED -> new Tailed(readJoined(in.u8(), in), InlineTail.read(in));
+            default -> readJoined(kind, in);
+        };
+    }
+
+    private static Content readJoined(int kind, WireReader in) {
+        return switch (kind) {
             case JOINED -> new Joined(Segment.readAll(in));
             case JOINED_TREE -> new JoinedTree(in.list(JoinedTree.Index::read));
             default -> throw new MalformedMessageException("manifest content of kind " + kind);

@@ -50,6 +50,10 @@ public record StoredVersion(VersionId id, boolean versioned, Manifest manifest) 
 
     /** The same version for a caller that keeps it. It holds no other version in memory. */
     public StoredVersion detached() {
+        if (!manifest.tail().isEmpty()) {
+            return new StoredVersion(
+                    id, versioned, manifest.withTail(manifest.tail().detached()));
+        }
         return manifest.content() instanceof Manifest.Inline inline
                 ? new StoredVersion(id, versioned, manifest.withContent(inline.detached()))
                 : this;

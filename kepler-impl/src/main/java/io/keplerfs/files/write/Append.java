@@ -23,6 +23,7 @@ import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.encryption.DataKey;
 import io.keplerfs.base.encryption.Keystream;
 import io.keplerfs.base.wire.BucketNames;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.SeenWrites;
 import io.keplerfs.cluster.replication.ChunkRef;
@@ -39,6 +40,7 @@ import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.context.UploadSource;
 import io.keplerfs.files.format.History;
+import io.keplerfs.files.format.InlineTail;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.StoredVersion;
@@ -66,13 +68,19 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>A file that still fits into its manifest is put anew.
  *   <li>A version that an append has written is <i>extended</i>: the new chunks are pinned under its upload, and the old ones are not
- *       touched.
+ *       touched. A few new bytes go into its {@link InlineTail}, and make no chunk.
  *   <li>Any other version is <i>renewed</i>: all chunks are pinned under a new upload. So is one whose {@link FileTail} is due.
  * </ul>
  */
 final class Append {
     /** A file with more parts is encrypted anew, because a mirror or a restore can send only {@link PartUpload#MAX_PARTS}. */
     private static final int MOST_PARTS = PartUpload.MAX_PARTS - 2 * KeyedJoin.MOST_NEW_PARTS;
+
+    /** Each append writes the whole inline tail again. With the line that no longer fits, a full tail fills four blocks of a disk. */
+    private static final int MOST_TAIL_BYTES = 15 << 10;
+
+    /** The tags of so many encrypted parts take half as much room as a full tail. */
+    private static final int MOST_TAIL_PARTS = 200;
 
     private final FileAppender appender;
     private final FilePut put;
@@ -336,6 +344,15 @@ final class Append {
             throws InvalidRequestException {
         PutOptions options = AppendOptions.after(base, register.key(), asked, namesState);
         NameRules.checkDescription(options);
+        if (asked.storedBytes()
+                && (FileEncryption.hasKey(asked.notes())
+                        || FileEncryption.hasKey(base.orElseThrow().manifest().notes()))) {
+            return withKey(
+                    options,
+                    Optional.empty(),
+                    write -> asStoredPart(
+                            new PutTarget(register, write.options(), call), whole(base.orElseThrow()), asked.notes()));
+        }
         if (staged == null && put.inline().fits(bucket, sizeOf(base) + small.length, options)) {
             // A file without parts has no salt, so it needs a new data key.
             return withKey(
@@ -388,9 +405,30 @@ final class Append {
                         : options.withNotes(options.notes().with(S3Notes.MULTIPART, "")),
                 call);
         if (base.isEmpty()) {
-            return renew(to, write.key(), join -> completedFuture(null));
+            return renew(to, write.key(), join -> addNew(join, new byte[0]));
         }
         StoredRange old = whole(base.get());
+        return tailIfRoom(to, old).thenCompose(tail -> {
+            List<FileTail.Run> runs =
+                    tail.dueRuns(node.uploadBuffers().sizeBytes(), node.loop().thresholds());
+            boolean isExtended = mayExtend
+                    && UploadIdGenerator.isShared(old.manifest().upload())
+                    && oldKey.isPresent() == write.key().isPresent()
+                    && runs.isEmpty()
+                    && !tail.endsUpload()
+                    && tail.lastPart() < MOST_PARTS;
+            return isExtended
+                    ? extend(to, write.key(), old, tail)
+                    : renew(
+                            to,
+                            write.key(),
+                            join -> sourceOf(old.beforeTail(), oldKey)
+                                    .thenCompose(source -> addOld(join, source, runs))
+                                    .thenCompose(added -> addTailAndNew(join, old)));
+        });
+    }
+
+    private CompletableFuture<FileTail> tailIfRoom(PutTarget to, StoredRange old) {
         // What is pinned under the upload of the file stays there, so the quota is asked first.
         return put.quotas()
                 .checkEarly(
@@ -399,23 +437,31 @@ final class Append {
                                 + (staged == null
                                         ? small.length
                                         : staged.content.whole().end()))
-                .thenCompose(hasRoom -> FileTail.of(node.chunkReader(), old, timeout))
-                .thenCompose(tail -> {
-                    List<FileTail.Run> runs = tail.dueRuns(
-                            node.uploadBuffers().sizeBytes(), node.loop().thresholds());
-                    boolean isExtended = mayExtend
-                            && UploadIdGenerator.isShared(old.manifest().upload())
-                            && oldKey.isPresent() == write.key().isPresent()
-                            && runs.isEmpty()
-                            && !tail.endsUpload()
-                            && tail.lastPart() < MOST_PARTS;
-                    return isExtended
-                            ? extend(to, write.key(), old, tail)
-                            : renew(
-                                    to,
-                                    write.key(),
-                                    join -> sourceOf(old, oldKey).thenCompose(source -> addOld(join, source, runs)));
-                });
+                .thenCompose(hasRoom -> FileTail.of(node.chunkReader(), old.beforeTail(), timeout));
+    }
+
+    /** Adds bytes that are encrypted already. That needs no data key, so it merges no chunks. */
+    private CompletableFuture<FileInfo> asStoredPart(PutTarget to, StoredRange old, Notes given) {
+        return tailIfRoom(to, old)
+                .thenCompose(tail -> Futures.start(() -> {
+                    StoredPart part = StoredPart.after(old, tail, given);
+                    if (!mayExtend || !UploadIdGenerator.isShared(old.manifest().upload()) || tail.endsUpload()) {
+                        return renew(
+                                to, join -> join.copy(old.beforeTail()).thenCompose(pinned -> addStored(join, part)));
+                    }
+                    UploadCommit commit = chunked.uploads().extend(register, old.pin(), Parts.plain(to.options()));
+                    return write(
+                            to,
+                            commit,
+                            join -> staysInline(old.manifest().tail(), tail, commit.upload())
+                                    .thenCompose(stays ->
+                                            stays ? completedFuture(part.inline(small)) : addStored(join, part)));
+                }));
+    }
+
+    private CompletableFuture<Manifest> addStored(Join join, StoredPart part) {
+        return part.inChunks(
+                node.loop(), join, small, Optional.ofNullable(staged).map(large -> large.content.whole()));
     }
 
     private CompletableFuture<FileInfo> extend(PutTarget to, Optional<DataKey> key, StoredRange old, FileTail tail) {
@@ -425,13 +471,35 @@ final class Append {
                         chunked.uploads().extend(register, old.pin(), Parts.plain(to.options())), new HashSet<>());
         extended = same;
         return write(to, same.commit, join -> {
-            join.resume(old.manifest(), tail.segments(), same.pinned);
-            return addNew(keyed(join, key, tail.lastPart()));
+            join.resume(old.manifest().withoutTail(), tail.segments(), same.pinned);
+            KeyedJoin keyed = keyed(join, key, tail.lastPart());
+            return staysInline(old.manifest().tail(), tail, same.commit.upload())
+                    .thenCompose(stays -> stays
+                            ? keyed.addTo(old.manifest().tail(), small).thenApply(old.manifest()::withTail)
+                            : addTailAndNew(keyed, old));
         });
     }
 
+    /**
+     * Whether the new bytes go into the inline tail. Pinning the last chunk again adds no row, and shows that the owners have not released
+     * the upload. Without that proof the append stores a chunk, which fails for a released upload.
+     */
+    private CompletableFuture<Boolean> staysInline(InlineTail inline, FileTail chunks, Upload upload) {
+        boolean fits = staged == null
+                && node.views().level().has(FormatLevel.SIX)
+                && inline.sizeBytes() + small.length
+                        <= Math.min(MOST_TAIL_BYTES, put.inline().smallBytes())
+                && inline.parts().size() < MOST_TAIL_PARTS
+                && inline.fitsHash();
+        return fits ? upload.pinStored(List.of(chunks.lastChunk())).thenApply(List::isEmpty) : completedFuture(false);
+    }
+
     private CompletableFuture<FileInfo> renew(
-            PutTarget to, Optional<DataKey> key, Function<KeyedJoin, CompletableFuture<Void>> addOld) {
+            PutTarget to, Optional<DataKey> key, Function<KeyedJoin, CompletableFuture<Manifest>> build) {
+        return renew(to, join -> build.apply(keyed(join, key, 0)));
+    }
+
+    private CompletableFuture<FileInfo> renew(PutTarget to, Function<Join, CompletableFuture<Manifest>> build) {
         return node.limits()
                 .budget()
                 .joins
@@ -440,10 +508,7 @@ final class Append {
                         call.deadline.leftToWait(),
                         () -> chunked.uploads()
                                 .beginShared(register, Parts.plain(to.options()))
-                                .thenCompose(commit -> write(to, commit, plain -> {
-                                    KeyedJoin join = keyed(plain, key, 0);
-                                    return addOld.apply(join).thenCompose(added -> addNew(join));
-                                })));
+                                .thenCompose(commit -> write(to, commit, build)));
     }
 
     private CompletableFuture<FileInfo> write(
@@ -456,7 +521,7 @@ final class Append {
                                 joined.upload(), joined.sizeBytes(), node.loop(), to.options(), joined.content())));
     }
 
-    /** Adds all of the old version, and merges its runs of short chunks. */
+    /** Adds the old version up to its inline tail, and merges its runs of short chunks. */
     private CompletableFuture<Void> addOld(KeyedJoin join, KeyedJoin.Source old, List<FileTail.Run> runs) {
         long size = old.whole().end();
         if (old.parts().size() >= MOST_PARTS) {
@@ -474,11 +539,22 @@ final class Append {
         return added.thenCompose(before -> join.share(old, rest, size));
     }
 
-    private CompletableFuture<Manifest> addNew(KeyedJoin join) {
+    private CompletableFuture<Manifest> addTailAndNew(KeyedJoin join, StoredRange old) {
+        return old.manifest().tail().isEmpty()
+                ? addNew(join, new byte[0])
+                : joiner.reader()
+                        .content(old.inTail(), Parts.plain(target.options()))
+                        .thenCompose(tail -> addNew(join, tail));
+    }
+
+    /** @param tail the content of the old inline tail, which shares a chunk with a few new bytes */
+    private CompletableFuture<Manifest> addNew(KeyedJoin join, byte[] tail) {
         Staged large = staged;
         return (large == null
-                        ? join.add(small)
-                        : join.share(large.content, 0, large.content.whole().end()))
+                        ? join.add(Bytes.concat(tail, small))
+                        : join.add(tail)
+                                .thenCompose(added -> join.share(
+                                        large.content, 0, large.content.whole().end())))
                 .thenCompose(added -> join.finish());
     }
 
@@ -487,6 +563,9 @@ final class Append {
     }
 
     private CompletableFuture<Optional<DataKey>> keyOf(Optional<StoredVersion> base) {
+        if (target.options().storedBytes()) {
+            return completedFuture(Optional.empty());
+        }
         return put.encryption()
                 .keyOf(target.name(), base.map(old -> old.manifest().notes()).orElse(Notes.NONE));
     }

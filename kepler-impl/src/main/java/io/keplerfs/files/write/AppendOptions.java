@@ -5,6 +5,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.files.commit.WriteCondition;
+import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.inner.OldReleases;
@@ -54,8 +55,16 @@ final class AppendOptions {
                 : ifNotTag.map(tagged::withIfNotTag).orElse(tagged);
     }
 
-    /** The result has the old data key in its notes, which tells {@link FileEncryption} how to encrypt. */
+    /** The result has the old data key in its notes, which tells {@link FileEncryption} how to encrypt. Stored bytes inherit nothing. */
     static PutOptions describe(PutOptions options, Optional<StoredVersion> base, String key, PutOptions asked) {
+        if (asked.storedBytes()) {
+            // The tag of encrypted bytes is that of their part.
+            Notes notes = FileEncryption.hasKey(asked.notes()) ? asked.notes().withTag("") : asked.notes();
+            return options.withStoredBytes()
+                    .withContentType(asked.contentType())
+                    .withMetadata(asked.metadata())
+                    .withNotes(notes);
+        }
         Optional<Manifest> old = base.map(StoredVersion::manifest);
         Map<String, String> notes = new HashMap<>(
                 Maps.filterKeys(old.map(Manifest::notes).orElse(Notes.NONE).pairs(), AttributeNotes::outlivesChange));

@@ -31,12 +31,15 @@ public record FileAppender(FilePut put, FileJoiner joiner, FileQueues queues, Mo
         if (asked.durability() == Durability.FAST) {
             throw new InvalidRequestException(
                     "an append needs the current version, so it cannot be fast. Use durability quorum or all");
-        } else if (asked.storedBytes()) {
-            throw new InvalidRequestException("an append takes content, and no stored bytes");
+        } else if (asked.storedBytes()
+                && asked.ifMatch().filter(etag -> !etag.equals("*")).isEmpty()) {
+            throw new InvalidRequestException(
+                    "an append takes content, and no stored bytes unless ifMatch names the version that they follow");
         }
         FilePut.check(bucket, key, asked);
         UploadSource source = new UploadSource(content, asked, call, put.node().workers());
-        RepetitionCheck repetitions = new RepetitionCheck(put.node(), asked.version(), call.deadline.age());
+        RepetitionCheck repetitions =
+                new RepetitionCheck(put.node(), asked.version(), asked.ifMatch(), call.deadline.age());
         CompletableFuture<Boolean> onArrival = repetitions.isUrgent() && !asked.isRetry()
                 ? lookOnArrival(bucket, key, asked, call, repetitions)
                 : completedFuture(false);

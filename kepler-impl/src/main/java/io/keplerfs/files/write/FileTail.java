@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
  * @param offset the first byte of the file that the segments list
  */
 record FileTail(List<Segment> segments, long offset) {
-    /** Each append leaves a short chunk. So many cost a reader less than 0.1 s, and still fit into an encrypted manifest. */
+    /** Appends leave short chunks. So many cost a reader less than 0.1 s, and still fit into an encrypted manifest. */
     static final int MOST_SHORT_CHUNKS = 200;
 
     /** A chunk is short below this share of a whole one. So a merge rewrites 50 MB at most. */
@@ -68,6 +68,11 @@ record FileTail(List<Segment> segments, long offset) {
     /** Whether the next append pins all chunks anew, even if it merges none. */
     boolean endsUpload() {
         return Segment.chunksOf(segments).size() % CHUNKS_PER_UPLOAD == 0;
+    }
+
+    ChunkRef lastChunk() {
+        List<ChunkRef> last = segments.get(segments.size() - 1).chunks();
+        return last.get(last.size() - 1);
     }
 
     int lastPart() {

@@ -52,6 +52,11 @@ public final class InlineFiles {
         return sizeBytes <= smallBytes || (mayBeMedium(sizeBytes, options) && !keepsVersions.test(bucket));
     }
 
+    /** The size of the largest small file. */
+    int smallBytes() {
+        return smallBytes;
+    }
+
     private boolean mayBeMedium(long sizeBytes, PutOptions options) {
         return sizeBytes <= mediumBytes && options.durability() != Durability.FAST;
     }

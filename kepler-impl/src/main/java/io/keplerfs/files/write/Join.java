@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * Builds the content of one file out of stored bytes. Each call must wait for the future of the one before.
  *
  * <p>It pins every chunk under its own upload, and counts only owners that hold the bytes at that moment. So the sources may be
- * deleted at any time: the join either fails, or it no longer depends on them. Bytes move only for inline files, and for a chunk
+ * deleted at any time: the join either fails, or it no longer depends on them. Bytes move only for inline files and tails, and for a chunk
  * that a range cuts or that too few of its owners hold.
  */
 public final class Join {
@@ -129,6 +129,10 @@ public final class Join {
             return completedFuture(null);
         } else if (source.manifest().content() instanceof Manifest.Inline inline) {
             return source.bytesOf(inline).thenCompose(this::addLoose);
+        } else if (source.end() > source.manifest().tailOffset()) {
+            return add(part, tag, source.beforeTail())
+                    .thenCompose(added -> source.tailBytes())
+                    .thenCompose(bytes -> addChunk(part, tag, bytes));
         }
         sizeBytes += source.length();
         ChunkOffsets offsets = offsets(source);

@@ -2,11 +2,14 @@ package io.keplerfs.files.write;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.google.common.collect.Lists;
+import com.google.common.primitives.Bytes;
 import io.keplerfs.PartInfo;
 import io.keplerfs.base.encryption.DataKey;
 import io.keplerfs.base.encryption.Keystream;
 import io.keplerfs.base.encryption.SaltedTag;
 import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.files.format.InlineTail;
 import io.keplerfs.files.format.Manifest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -127,9 +130,28 @@ final class KeyedJoin {
                                         node.workers().hashing()));
     }
 
-    /** Adds content that fits into one chunk. */
+    /** Adds content as one part. */
     CompletableFuture<Void> add(byte[] content) {
-        return content.length == 0 ? completedFuture(null) : newPart().thenCompose(part -> store(part, content));
+        int chunkBytes = node.uploadBuffers().sizeBytes();
+        if (content.length <= chunkBytes) {
+            return content.length == 0 ? completedFuture(null) : newPart().thenCompose(part -> store(part, content));
+        }
+        return newPart()
+                .thenCompose(part -> node.loop()
+                        .forEach(
+                                Lists.partition(Bytes.asList(content), chunkBytes),
+                                some -> store(part, Bytes.toArray(some))));
+    }
+
+    /** Completes with the tail that has this content as one more part. Stores nothing. */
+    CompletableFuture<InlineTail> addTo(InlineTail tail, byte[] content) {
+        lastPart += tail.parts().size();
+        return content.length == 0
+                ? completedFuture(tail)
+                : newPart()
+                        .thenApply(part -> tail.plus(
+                                Recoding.apply(part.cipher, content),
+                                part.cipher.map(any -> new InlineTail.Part(part.number, content.length, part.tag))));
     }
 
     private CompletableFuture<Void> store(Part part, byte[] content) {

@@ -72,7 +72,7 @@ final class PathCall {
         this.change = change;
         this.asked = asked;
         this.id = id;
-        this.repetitions = new RepetitionCheck(paths.node(), asked.version(), call.deadline.age());
+        this.repetitions = new RepetitionCheck(paths.node(), asked.version(), Optional.empty(), call.deadline.age());
         this.isLate = repetitions.isUrgent() && !asked.isRetry();
     }
 

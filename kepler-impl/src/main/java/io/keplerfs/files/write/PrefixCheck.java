@@ -38,6 +38,7 @@ public final class PrefixCheck {
         } else if (!prefix.manifest().hasChunks()) {
             return haveSameContent(range(key, whole, 0, size), range(key, prefix, 0, size));
         }
+        long tailOffset = prefix.manifest().tailOffset();
         AtomicBoolean fits = new AtomicBoolean(true);
         return chunksByOffset(key, whole)
                 .thenCompose(own -> chunksByOffset(key, prefix)
@@ -52,7 +53,11 @@ public final class PrefixCheck {
                                         ? hasChunk(key, whole, prefix, chunk.getKey(), chunk.getValue())
                                                 .thenAccept(fits::set)
                                         : completedFuture(null)))
-                .thenApply(done -> fits.get());
+                .thenCompose(done -> fits.get() && tailOffset < size
+                        ? haveSameContent(
+                                range(key, whole, tailOffset, size - tailOffset),
+                                range(key, prefix, tailOffset, size - tailOffset))
+                        : completedFuture(fits.get()));
     }
 
     /** Appends merge short chunks, and encrypt them anew when they do. */

@@ -25,15 +25,19 @@ final class RepetitionCheck {
     /** Empty if this node makes the id, which nobody else can send. */
     private final Optional<VersionId> id;
 
+    /** The etag of the only version that the append may follow. No earlier write can be the append, so none is a reason for doubt. */
+    private final Optional<String> follows;
+
     private boolean doubtsForgottenWrites;
 
     /** The newest value of the file that is known not to have the append. */
     private RegisterValue.PastWrite checked = RegisterValue.NONE.asPastWrite();
 
     /** @param waited how long ago the request has arrived */
-    RepetitionCheck(NodeContext node, Optional<VersionId> id, Duration waited) {
+    RepetitionCheck(NodeContext node, Optional<VersionId> id, Optional<String> follows, Duration waited) {
         this.node = node;
         this.id = id;
+        this.follows = follows;
         long madeMillis = id.map(chosen -> chosen.notBeforeMillis().orElse(0)).orElse(0L);
         long arrivedMillis = node.loop().time().millis() - waited.toMillis();
         this.doubtsForgottenWrites = madeMillis > 0 && arrivedMillis - madeMillis > Registers.NEW.toMillis();
@@ -62,7 +66,9 @@ final class RepetitionCheck {
                         : node.registers().recall(register, write, current, timeout))
                 .thenApply(found -> {
                     boolean inDoubt = found == Recollection.REMEMBERED
-                            || (found == Recollection.FORGOTTEN && doubtsForgottenWrites);
+                            || (found == Recollection.FORGOTTEN
+                                    && doubtsForgottenWrites
+                                    && !follows.equals(Optional.of(current.id().toString())));
                     if (!inDoubt) {
                         notIn(current);
                     }

@@ -1,10 +1,12 @@
 package io.keplerfs.files.write;
 
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
+import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -29,6 +31,27 @@ record StoredRange(RegisterKey register, VersionId version, Manifest manifest, l
     /** Whether it is a whole file in chunks, which a join shares. */
     boolean isShared() {
         return isWhole() && manifest.hasChunks();
+    }
+
+    /** What the range has of the chunks, as a range of the file without its inline tail. */
+    StoredRange beforeTail() {
+        long limit = manifest.tailOffset();
+        return new StoredRange(
+                register, version, manifest.withoutTail(), Math.min(offset, limit), Math.min(end, limit));
+    }
+
+    /** What the range has of the inline tail. */
+    StoredRange inTail() {
+        long limit = manifest.tailOffset();
+        return new StoredRange(register, version, manifest, Math.max(offset, limit), Math.max(end, limit));
+    }
+
+    /** The stored bytes of {@link #inTail}. Fails if they are damaged. */
+    CompletableFuture<byte[]> tailBytes() {
+        StoredRange range = inTail();
+        int from = (int) (range.offset - manifest.tailOffset());
+        return Futures.start(() -> CompletableFuture.completedFuture(Arrays.copyOfRange(
+                manifest.tail().verified(register.bucket(), register.key()), from, from + (int) range.length())));
     }
 
     Pin pin() {

@@ -93,6 +93,7 @@ record BucketRestore(
                         dates,
                         oldest,
                         Optional.empty(),
+                        Optional.empty(),
                         plan.present().holds() ? notes : notes.withHold(Hold.NONE)));
             }
         }
@@ -116,6 +117,7 @@ record BucketRestore(
     private void restoreRest(RestorePlan plan, RebuildDates dates, Iterable<SalvagedVersion> versions)
             throws IOException {
         Optional<VersionId> before = Optional.empty();
+        Optional<SalvagedVersion> restored = Optional.empty();
         boolean isOldest = true;
         for (SalvagedVersion version : versions) {
             FileInfo file = version.info();
@@ -123,7 +125,8 @@ record BucketRestore(
             if (isOldest && comesFirst(version)) {
                 isThere = restoreHold(file);
             } else {
-                Result result = restore(plan, dates, version, before, file.notes());
+                Result result = restore(plan, dates, version, before, restored, file.notes());
+                restored = Optional.of(version).filter(any -> result.outcome() == Outcome.RESTORED && !any.isMarker());
                 listener.accept(result);
                 isThere = result.outcome() == Outcome.RESTORED || result.outcome() == Outcome.ALREADY_PRESENT;
             }
@@ -146,9 +149,17 @@ record BucketRestore(
         return found.isPresent();
     }
 
-    /** @param before the version that must be the newest in the cluster, empty if the key must have none */
+    /**
+     * @param before the version that must be the newest in the cluster, empty if the key must have none
+     * @param restored the version of this key that this run has just written
+     */
     private Result restore(
-            RestorePlan plan, RebuildDates dates, SalvagedVersion version, Optional<VersionId> before, Notes notes)
+            RestorePlan plan,
+            RebuildDates dates,
+            SalvagedVersion version,
+            Optional<VersionId> before,
+            Optional<SalvagedVersion> restored,
+            Notes notes)
             throws IOException {
         FileInfo file = version.info();
         try {
@@ -176,14 +187,14 @@ record BucketRestore(
                 boolean hasNewId = isLost;
                 boolean versioned;
                 try {
-                    versioned = write(plan, version, newest, hasNewId, written);
+                    versioned = write(plan, version, restored, newest, hasNewId, written);
                 } catch (IndeterminateException forgotten) {
                     // The owners of a busy file that was deleted cannot tell whether they have had the old id.
                     if (!readsSetAside() || newest.isPresent() || file.versioned() || version.isMarker()) {
                         throw forgotten;
                     }
                     hasNewId = true;
-                    versioned = write(plan, version, newest, hasNewId, written);
+                    versioned = write(plan, version, restored, newest, hasNewId, written);
                 }
                 // Owners that remember the id of a version take the write for a repetition, and store nothing.
                 if (!hasNewId
@@ -267,7 +278,12 @@ record BucketRestore(
      * @param hasNewId true if no owner can tell what became of the old id, for example because the version replaces a stand-in
      */
     private boolean write(
-            RestorePlan plan, SalvagedVersion version, Optional<FileVersion> newest, boolean hasNewId, Notes notes)
+            RestorePlan plan,
+            SalvagedVersion version,
+            Optional<SalvagedVersion> restored,
+            Optional<FileVersion> newest,
+            boolean hasNewId,
+            Notes notes)
             throws IOException {
         FileInfo file = version.info();
         Optional<String> etag = newest.filter(found -> !found.marker())
@@ -292,6 +308,13 @@ record BucketRestore(
         UnaryOperator<PutOptions> described = options -> meaning.apply(options.withContentType(file.contentType())
                 .withMetadata(file.metadata())
                 .withNotes(notes));
+        if (restored.isPresent() && newest.isPresent() && !hasNewId) {
+            Optional<FileInfo> appended = new AppendedVersion(restored.get(), version)
+                    .append(bucket(), newest.get().file(), described.apply(condition));
+            if (appended.isPresent()) {
+                return appended.get().versioned();
+            }
+        }
         List<PartInfo> parts = version.parts();
         try (InputStream content = version.open()) {
             return (parts.isEmpty()

@@ -122,7 +122,8 @@ class ReleasedClusterTest {
         LEVEL_4(FormatLevel.FOUR),
         COMMIT_C786AB62(FormatLevel.FOUR),
         LEVEL_5(FormatLevel.FIVE),
-        COMMIT_161394AF(FormatLevel.FIVE);
+        COMMIT_161394AF(FormatLevel.FIVE),
+        LEVEL_6(FormatLevel.SIX);
 
         final FormatLevel level;
 
@@ -332,17 +333,27 @@ class ReleasedClusterTest {
     @Test
     void aLogKeepsEachVersionAndTakesFurtherAppends() throws IOException {
         assumeSince(Fixture.COMMIT_161394AF);
-        byte[] log = content(160, 220_000);
+        assertLogs("log", content(160, 220_000), 20_000);
+    }
+
+    @Test
+    void aLogWithInlineTailsKeepsEachVersionAndTakesFurtherAppends() throws IOException {
+        assumeSince(Fixture.LEVEL_6);
+        assertLogs("short-lines", content(160, 102_000), 3_000);
+    }
+
+    /** @param log with one more line than the fixture has */
+    private void assertLogs(String key, byte[] log, int lineBytes) throws IOException {
 
         for (Bucket logs : List.of(bucket("logs"), bucket("sealed-logs"))) {
-            logs.append("log", new ByteArrayInputStream(log, 200_000, 20_000), PutOptions.defaults());
+            logs.append(key, new ByteArrayInputStream(log, log.length - lineBytes, lineBytes), PutOptions.defaults());
 
             int size = log.length;
-            for (FileVersion version : logs.versions().list("log")) {
+            for (FileVersion version : logs.versions().list(key)) {
                 assertBytes(
-                        logs.versions().snapshot("log", version.file().version(), GetOptions.defaults()),
+                        logs.versions().snapshot(key, version.file().version(), GetOptions.defaults()),
                         Arrays.copyOf(log, size));
-                size -= 20_000;
+                size -= lineBytes;
             }
             assertThat(size).isZero();
         }

@@ -187,19 +187,22 @@ class AppendStoriesTest {
 
     @ParameterizedTest
     @CsvSource({"2, false", "200, false", "200, true"})
-    void anAppendCostsOneRowItsOwnBytesAndFourRequestsToEachOwner(int chunks, boolean encrypts) {
+    void appendsCostOneRowForEachFullTailTheirOwnBytesAndFourRequestsToEachOwner(int chunks, boolean encrypts) {
         encryptIf(encrypts);
 
         Cost cost = costOfAppendsTo(chunks);
 
-        assertThat(cost.references).isEqualTo(10);
-        assertThat(cost.chunkBytes).isEqualTo(10 * LINE);
+        // The inline tail has room for three lines here.
+        assertThat(cost.references).isEqualTo(2);
+        assertThat(cost.chunkBytes).isEqualTo(8 * LINE);
         assertThat(cost.requests).isBetween(20L, 42L);
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shortChunksAreMergedAndAllGarbageGoes(boolean encrypts) {
+        // Here a full inline tail is no short chunk, so the nodes have none.
+        cluster = new ClustersApart(1, List.of(3), Duration.ofDays(100), number -> new Release("161394af", 1, 5));
         encryptIf(encrypts);
         put(3 * WholeNode.CHUNK);
         for (int line = 0; line < 220; line++) {
@@ -360,6 +363,7 @@ class AppendStoriesTest {
         cluster.nodes.forEach(node -> node.life().age(Duration.ofDays(3)));
         cluster.pass(Duration.ofSeconds(30));
         append(LINE);
+        append(WholeNode.INLINE);
         cluster.pass(World.AGES.upload().multipliedBy(2));
 
         assertThat(manifest().upload()).isEqualTo(upload);

@@ -101,6 +101,17 @@ final class MixedLevels {
                         .anyMatch(MixedLevels::isCompressed)) {
             world.violation("the old release can open the disk of " + node.name() + ", which has a compressed file");
         }
+        if (node.onDisk(tables -> tables.registersAfter(null, Integer.MAX_VALUE)).stream()
+                .anyMatch(MixedLevels::hasInlineTail)) {
+            world.violation("the old release can open the disk of " + node.name() + ", which has an inline tail");
+        }
+    }
+
+    private static boolean hasInlineTail(RegisterRow row) {
+        return BucketRecord.holdsManifest(row.key())
+                && StoredVersion.newest(RegisterValue.decode(row.value()))
+                        .filter(version -> !version.manifest().tail().isEmpty())
+                        .isPresent();
     }
 
     private static boolean isCompressed(RegisterRow row) {

@@ -24,6 +24,9 @@ final class AppendRoute {
             throw new IllegalStateException("the gateway has no bucket of its own node");
         }
         NoteRights rights = new NoteRights(exchange.caller, target.bucket());
+        if (options.storedBytes()) {
+            rights.requireAll("appending stored bytes");
+        }
         AsyncAppends.Guard guard = extended -> {
             try {
                 InheritedNotes.requireMayChange(rights, extended);
