@@ -173,7 +173,8 @@ function checking({ repair, nodes }) {
   if (repair?.complete) return null;
   if (!repair) return say('plain', 'Checking the replicas', 'This node has not reported them yet.');
   const busy = nodes.filter(member => repair.checking.includes(member.id));
-  const answered = `${nodes.length - repair.silent.length} of ${plural(nodes.length, 'node')} have answered.`;
+  const answering = nodes.filter(member => !repair.silent.includes(member.id));
+  const answered = `${answering.length} of ${plural(nodes.length, 'node')} have answered.`;
   const comparing = busy.length > 0 ? ` ${names(busy)} ${verb(busy, 'is', 'are')} still comparing replicas.` : '';
   return say('plain', 'Checking the replicas', answered + comparing);
 }

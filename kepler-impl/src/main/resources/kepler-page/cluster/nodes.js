@@ -6,7 +6,7 @@ import { Spacer, rowHeight, useVisibleRows } from '../ui/visible-rows.js';
 import { Icon } from '../ui/widgets.js';
 import { Sparkline, TRAFFIC_LINES, peakOf } from './charts.js';
 import { NodeDetails } from './node-details.js';
-import { worstFirst } from './state.js';
+import { isPresent, worstFirst } from './state.js';
 
 const MAX_NODES_WITHOUT_SEARCH = 8;
 
@@ -35,7 +35,7 @@ export function Nodes({ state, chosen, toggle }) {
   return html`
     <section class="nodes ${isLong ? 'long' : ''}" aria-labelledby="nodes-title">
       <header>
-        <h2 id="nodes-title">${plural(state.members.length, 'node')}</h2>
+        <h2 id="nodes-title">${plural(state.members.filter(isPresent).length, 'node')}</h2>
         <${Compression} members=${state.members}/>
         ${isLong && html`<${Search} ...${{ search, setSearch }}/>`}
       </header>

@@ -5,7 +5,7 @@ import { html } from '../ui/html.js';
 import { Icon } from '../ui/widgets.js';
 import { useWidth } from './charts.js';
 import { arc, at, band, filledRadius, layOut, orbit, pointAt, radiiFor } from './ring-geometry.js';
-import { copiesOf, worstFirst } from './state.js';
+import { copiesOf, isPresent, worstFirst } from './state.js';
 import { timeLeft } from './work.js';
 
 const GLIDE_MILLIS = 900;
@@ -23,7 +23,7 @@ export function Ring({ state, work, chosen, toggle }) {
   const radii = radiiFor(width, Math.max(...members.map(member => member.label.length)));
   const { spans, zones } = useGlidingLayout(members);
   const frame = frameOf(width, radii, spans);
-  const label = `The ring: ${plural(members.length, 'node')} in ${plural(zones.length, 'zone')}. `
+  const label = `The ring: ${plural(members.filter(isPresent).length, 'node')} in ${plural(zones.length, 'zone')}. `
     + 'The table of nodes has the same facts.';
   return html`
     <figure class="ring" ref=${box}>

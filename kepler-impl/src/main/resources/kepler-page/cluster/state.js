@@ -28,6 +28,7 @@ let staleTimer = null;
 
 export const cluster = new Store({ ...known, members: [] });
 
+export const isPresent = ({ role }) => role !== 'gone';
 export const holdsData = ({ role }) => role !== 'gone' && role !== 'stateless';
 export const isAway = member => holdsData(member) && (member.state === 'dead' || member.state === 'left');
 export const needsAttention = member => holdsData(member) && (member.state !== 'alive' || member.diskFull);

@@ -9,6 +9,7 @@ import { headlineOf } from './headline.js';
 import { Nodes } from './nodes.js';
 import { Ring } from './ring.js';
 import { cluster, isBelowLevel } from './state.js';
+import { UnreadableFiles } from './unreadable.js';
 import { Upgrade } from './upgrade.js';
 import { Work, workOf } from './work.js';
 
@@ -26,6 +27,7 @@ export function ClusterView() {
     <main class="cluster" id="main" tabindex="-1">
       <div class="say">
         <${Headline} ...${headlineOf({ ...state, followers })}/>
+        ${state.repair?.missingFiles > 0 && html`<${UnreadableFiles} count=${state.repair.missingFiles}/>`}
         <${Upgrade} upgrade=${state.upgrade}/>
         ${state.s3Uri && html`<p class="upgrade s3">S3 endpoint of this node: <code>${state.s3Uri}</code></p>`}
         ${work && html`<${Work} ...${shared}/>`}

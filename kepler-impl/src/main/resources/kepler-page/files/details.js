@@ -11,6 +11,7 @@ import { copyTo, download, remove, rename } from './actions.js';
 import { signLink } from './calls.js';
 import { Copies } from './copies.js';
 import { baseName, folderOf, Name, visible } from './names.js';
+import { NoteFacts } from './notes.js';
 import { Preview } from './preview.js';
 import { restoreDeleted } from './restore.js';
 import { useVersioning } from './settings.js';
@@ -66,7 +67,8 @@ const DeletedActions = ({ file }) => html`
     <button onClick=${() => download([file])}><${Icon} name="down"/>Download</button>
   </div>`;
 
-function Facts({ file: { sizeBytes, modifiedAt, contentType, version, marker } }) {
+function Facts({ file }) {
+  const { sizeBytes, modifiedAt, contentType, version, marker } = file;
   const { copy, isCopied } = useClipboard(version);
   return html`
     <dl>
@@ -80,6 +82,7 @@ function Facts({ file: { sizeBytes, modifiedAt, contentType, version, marker } }
         <${IconButton} icon=${isCopied ? 'check' : 'copy'} kind="small" label="Copy the whole version id"
           onClick=${copy}/>
       </dd></div>
+      <${NoteFacts} key=${version} file=${file}/>
     </dl>`;
 }
 

@@ -1,6 +1,6 @@
 // Tells on how many disks an uploaded file is. A node answers after two copies, so the page asks for the third.
 import { useState } from 'preact/hooks';
-import { cluster } from '../cluster/state.js';
+import { cluster, copiesOf } from '../cluster/state.js';
 import { liveCopies, loadCopies } from '../files/calls.js';
 import { backoffMillis, limiter, sleep } from '../net/waiting.js';
 import { plural } from '../ui/format.js';
@@ -24,7 +24,7 @@ async function countCopies(file, signal) {
 export function Receipt({ file }) {
   // A repeated join has no receipt if the node of the first one died.
   const { owners, fsyncedCopies = 0 } = file.receipt ?? {};
-  const ownerCount = owners?.length ?? (cluster.state.members.length || 3);
+  const ownerCount = owners?.length ?? (copiesOf(cluster.state) || 3);
   const wanted = Math.max(fsyncedCopies, Math.min(ownerCount, cluster.state.replicationFactor ?? 3));
   const known = () => confirmed.get(file) ?? fsyncedCopies;
   const [copies, setCopies] = useState(known);

@@ -46,6 +46,7 @@ class MissingDataPageIT {
             browser.open(nodes.a().url() + "/#/cluster")
                     .awaitText("h1", "1 file cannot be read")
                     .awaitText(".banner", "Data is missing.")
+                    .awaitText(".unreadable a", "box/report")
                     .assertAccessible("missing data")
                     .screenshot("real-missing-data");
             assertThat(repair.missingFiles("", 10).files())
@@ -60,7 +61,7 @@ class MissingDataPageIT {
             box.delete("report");
             await().atMost(Daemons.PATIENCE)
                     .until(() -> repair.missingFiles("", 0).count() == 0);
-            browser.awaitText("h1", "One node, one replica").awaitGone(".banner");
+            browser.awaitText("h1", "One node, one replica").awaitGone(".banner").awaitGone(".unreadable");
         }
     }
 
