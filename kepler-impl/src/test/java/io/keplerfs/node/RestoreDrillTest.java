@@ -10,6 +10,8 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.admin.Salvage;
 import io.keplerfs.admin.Salvage.Outcome;
 import java.io.IOException;
+import io.keplerfs.admin.NodeAdmin;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,6 +87,23 @@ class RestoreDrillTest {
         assertThatThrownBy(() -> KeplerNode.start(
                         options("real").dataDirectory(home.resolve("drill")).build()))
                 .hasMessageContaining("belongs to node 'drill'");
+    }
+
+    @Test
+    void anEmptyCopyOfChunksCountsOnlyBesideABackup() throws IOException {
+        try (KeplerNode small = KeplerNode.start(options("small").build())) {
+            small.cluster().createBucket("docs").put("q3.txt", "hello".getBytes(UTF_8));
+            NodeAdmin.of(small).backup(home.resolve("small.db"));
+        }
+        Path empty = Files.createDirectory(home.resolve("small-chunks"));
+        List<Outcome> outcomes = new ArrayList<>();
+        try (Salvage salvage = Salvage.open(List.of(home.resolve("small.db"), empty))) {
+            salvage.restoreAsDrill(home.resolve("drill"), result -> outcomes.add(result.outcome()));
+        }
+
+        assertThat(outcomes).containsExactly(Outcome.RESTORED);
+        assertThatThrownBy(() -> Salvage.open(List.of(home.resolve("real"), empty)))
+                .hasMessageContaining("Leave out a disk that is empty");
     }
 
     @Test

@@ -115,6 +115,16 @@ public final class OfflineDirectory implements Closeable {
         return new OfflineDirectory(source, false, lock);
     }
 
+    /** As {@link #open}, but takes an empty directory for the copy of {@code chunks/} of a node that has only small files. */
+    public static OfflineDirectory openBesideBackup(Path source, long nowMillis) throws IOException {
+        if (!Files.isDirectory(source) || !Directories.list(source).isEmpty()) {
+            return open(source, nowMillis);
+        }
+        OfflineDirectory empty = new OfflineDirectory(source, true, null);
+        empty.note("it is empty, which is right for the chunks of a node that had only small files");
+        return empty;
+    }
+
     private static boolean hasChunks(Path source) throws IOException {
         return Files.isDirectory(source)
                 && (source.endsWith(DataDirectory.CHUNKS)

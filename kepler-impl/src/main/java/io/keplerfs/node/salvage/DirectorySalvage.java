@@ -23,6 +23,7 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.text.FileKinds;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -99,8 +100,9 @@ final class DirectorySalvage implements Salvage {
         }
         boolean opened = false;
         try {
+            boolean hasBackup = paths.stream().anyMatch(FileKinds::isFile);
             for (Path path : paths) {
-                salvage.sources.add(OfflineDirectory.open(path, nowMillis));
+                salvage.sources.add(hasBackup ? OfflineDirectory.openBesideBackup(path, nowMillis) : OfflineDirectory.open(path, nowMillis));
             }
             salvage.readAll();
             opened = true;
@@ -272,7 +274,10 @@ final class DirectorySalvage implements Salvage {
                 own.values().forEach(copies -> bytes -= sizeOf(copies));
                 own.clear();
             } else if (!FollowRule.allIn(settings).isEmpty()) {
-                log.warn("bucket {} comes back without its mirrors and webhooks. Add them again", name);
+                // Data that was set aside returns to a cluster that still has its followers.
+                if (!readsSetAside) {
+                    log.warn("a rebuild does not restore the mirrors and webhooks of bucket {}. A new cluster needs them again", name);
+                }
                 buckets.put(name, RestorePlan.portable(settings));
             }
         }
