@@ -25,17 +25,19 @@ public final class KeyNames {
 
     private KeyNames() {}
 
-    /** For a message that quotes what somebody has typed. */
+    /** Hides only what is spelt as the keys of a key file are. For messages, and for names that a node has, had or has accepted. */
     public static String withoutKeys(String text) {
         return IN_TEXT.matcher(text).replaceAll(HIDDEN);
     }
 
-    /** False for a path, an ARN, a URL or an id at a key service, however long it is. */
+    /** Whether the text has padded base64 or long hex, which no word, path, ARN or id at a key service has. */
+    public static boolean isEncodedKey(String text) {
+        return PADDED.matcher(text).find() || BETWEEN_TOKENS.splitAsStream(text).anyMatch(HEX.asMatchPredicate());
+    }
+
+    /** A guess, which is also true for some names with many capitals. So it is no reason to refuse a name. */
     public static boolean looksLikeKey(String name) {
-        return PADDED.matcher(name).find()
-                || BETWEEN_TOKENS
-                        .splitAsStream(name)
-                        .anyMatch(token -> HEX.matcher(token).matches() || isUnpadded(token));
+        return isEncodedKey(name) || BETWEEN_TOKENS.splitAsStream(name).anyMatch(KeyNames::isUnpadded);
     }
 
     /** Two of five random characters are capitals. Words have far fewer, even in camel case. */
@@ -45,7 +47,7 @@ public final class KeyNames {
                 && !ID_OR_WORDS_IN_CAPITALS.matcher(token).matches();
     }
 
-    /** The name, or a placeholder if it may be a key. */
+    /** For a typed name that no node has: the name, or a placeholder if it may be a key. */
     public static String shown(String name) {
         return looksLikeKey(name) ? HIDDEN : name;
     }

@@ -60,7 +60,7 @@ record KeyNameCheck(NodeContext node, KeyComparison comparison) {
             // Below that level the keys of the other nodes are unknown.
             boolean isMisspelt =
                     !agreement.names().isEmpty() && node.views().level().has(FormatLevel.THREE);
-            if (KeyNames.looksLikeKey(name) || (refuses && isMisspelt)) {
+            if (KeyNames.isEncodedKey(name) || node.wrappingKeys().hasKeyIn(name) || (refuses && isMisspelt)) {
                 return failedFuture(new InvalidRequestException(problem));
             }
             log.warn("{}", problem);
@@ -73,7 +73,7 @@ record KeyNameCheck(NodeContext node, KeyComparison comparison) {
         return agreement.names().isEmpty()
                 ? "Give a key " + add
                 : "Give the name of a key ("
-                        + agreement.names().stream().map(KeyNames::shown).collect(Collectors.joining(", "))
+                        + agreement.names().stream().map(KeyNames::withoutKeys).collect(Collectors.joining(", "))
                         + "), or add the key " + add;
     }
 }

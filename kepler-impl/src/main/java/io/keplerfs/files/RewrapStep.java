@@ -33,7 +33,7 @@ final class RewrapStep implements DataKeyWalk.Visitor {
     public CompletableFuture<?> visit(WrappedKey wrapped, String what, DataKeyWalk.Replacement replacement) {
         Optional<FileKey> unwrapped = keys.unwrap(wrapped);
         if (unwrapped.isEmpty()) {
-            String lack = what + " needs a key '" + KeyNames.shown(wrapped.name()) + "' that the node lacks";
+            String lack = what + " needs a key '" + KeyNames.withoutKeys(wrapped.name()) + "' that the node lacks";
             return completedFuture(add(new Counts(0, 0, 0, 1, List.of(lack))));
         }
         FileKey found = unwrapped.get();
@@ -90,7 +90,7 @@ final class RewrapStep implements DataKeyWalk.Visitor {
             fingerprints.stream()
                     .distinct()
                     .forEach(key -> all.add(new DataKeys.Key(
-                            KeyNames.shown(name),
+                            KeyNames.withoutKeys(name),
                             key,
                             fingerprints.indexOf(key) + 1,
                             fingerprints.indexOf(key) == wrapping,

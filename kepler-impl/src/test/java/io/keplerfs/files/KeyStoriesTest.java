@@ -464,6 +464,18 @@ class KeyStoriesTest {
     }
 
     @Test
+    void aNameWithManyCapitalsIsNotTakenForAKey() {
+        String name = "ACME-Prod-EU-Payroll-KMS-Key-001";
+        // The destination of a restore gets the bucket before it has the key.
+        cluster.await(cluster.node(1).cluster.createBucketAsync("new", BucketSettings.DEFAULTS.withEncryption(name)));
+        keyFiles.put(1, Map.of("default", List.of(OLD), name, List.of(NEW)));
+        reload(1);
+
+        assertThat(cluster.failureOf(change(settings -> settings.withEncryption("payrol"))))
+                .hasMessageContaining(name);
+    }
+
+    @Test
     void aPastedKeyIsNeitherStoredNorPrinted() {
         byte[] secret = OLD.getEncoded();
         for (String pasted : List.of(

@@ -177,7 +177,10 @@ public final class RebuildCommand extends Subcommand implements Callable<Integer
         } else if (results.exitCode(found) == ExitCode.OK) {
             output.note(
                     "The cluster now has the files of the sources. Keep the sources until 'kepler status' shows no"
-                            + " problem." + (setAside ? "" : " A rebuild does not restore access keys, mirrors and webhooks, so a new cluster needs them again. 'kepler config apply' restores them."));
+                            + " problem."
+                            + (setAside
+                                    ? ""
+                                    : " A rebuild does not restore access keys, mirrors and webhooks, so a new cluster needs them again. 'kepler config apply' restores them."));
         }
     }
 

@@ -289,7 +289,7 @@ public final class BucketsCommand extends ClientCommand {
                 versioning == BucketSettings.Versioning.OFF ? "" : "  versioning " + JsonShapes.word(versioning);
         remark += bucket.settings()
                 .encryptionKey()
-                .map(key -> "  encrypted with key " + Visible.name(KeyNames.shown(key)))
+                .map(key -> "  encrypted with key " + Visible.name(KeyNames.withoutKeys(key)))
                 .orElse("");
         return detailed ? String.format("%-24s  %s%s", bucket.createdAt(), bucket.name(), remark) : bucket.name();
     }

@@ -108,7 +108,9 @@ public final class JsonShapes {
         if (!rules.isEmpty()) {
             object.add("expiry", rules);
         }
-        bucket.settings().encryptionKey().ifPresent(key -> object.addProperty("encryptionKey", KeyNames.shown(key)));
+        bucket.settings()
+                .encryptionKey()
+                .ifPresent(key -> object.addProperty("encryptionKey", KeyNames.withoutKeys(key)));
         return object;
     }
 

@@ -29,7 +29,11 @@ class FileFactsPageIT {
         try (Daemons nodes = Daemons.start(home, 1, Map.of("S3_KEY_FILE", keys.toString()));
                 KeplerCluster cluster = nodes.a().connect();
                 Browser browser = new Browser(nodes.all())) {
-            cluster.createBucket("box", BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON).withHolds());
+            cluster.createBucket(
+                    "box",
+                    BucketSettings.DEFAULTS
+                            .withVersioning(BucketSettings.Versioning.ON)
+                            .withHolds());
             Bucket box = cluster.bucket("box");
             box.put("plain", CONTENT);
             cluster.changeBucket("box", settings -> settings.withEncryption(KEY_NAME));

@@ -62,7 +62,10 @@ class LargeClusterPageIT {
                     madeUp.start(300);
                     madeUp.member(187, {role: 'gone', state: 'dead', owner: false, ringShare: 0});
                     madeUp.work('repair', 'n187')""");
-            browser.awaitText("h1", "node-187 is gone").awaitText("#nodes-title", "299 nodes").theme("dark").assertAccessible("300 nodes");
+            browser.awaitText("h1", "node-187 is gone")
+                    .awaitText("#nodes-title", "299 nodes")
+                    .theme("dark")
+                    .assertAccessible("300 nodes");
             browser.screenshot("cluster-300-repair-dark");
             printShareOfCore(browser);
             keyboard(browser);

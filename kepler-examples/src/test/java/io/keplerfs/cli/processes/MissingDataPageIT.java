@@ -61,7 +61,9 @@ class MissingDataPageIT {
             box.delete("report");
             await().atMost(Daemons.PATIENCE)
                     .until(() -> repair.missingFiles("", 0).count() == 0);
-            browser.awaitText("h1", "One node, one replica").awaitGone(".banner").awaitGone(".unreadable");
+            browser.awaitText("h1", "One node, one replica")
+                    .awaitGone(".banner")
+                    .awaitGone(".unreadable");
         }
     }
 

@@ -213,12 +213,12 @@ public record KeyAgreement(KeyFingerprints own, boolean ownsData, List<Member> m
                 .filter(name ->
                         member.first(name).isPresent() && !member.first(name).equals(own.first(name)))
                 .findFirst()
-                .map(name -> "has another first key of the name '" + KeyNames.shown(name) + "'");
+                .map(name -> "has another first key of the name '" + KeyNames.withoutKeys(name) + "'");
     }
 
     /** Names a key for people. */
     public static String describe(String name, String fingerprint) {
-        return "'" + KeyNames.shown(name) + "' (" + fingerprint + ")";
+        return "'" + KeyNames.withoutKeys(name) + "' (" + fingerprint + ")";
     }
 
     private static String labels(List<Member> some) {

@@ -18,6 +18,7 @@ import io.keplerfs.spi.EncryptionKeyProvider;
 import io.keplerfs.text.EncryptionRule;
 import io.keplerfs.text.KeyNames;
 import java.io.IOException;
+import java.util.Base64;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -105,11 +106,21 @@ public final class WrappingKeys {
             log.info(
                     "loaded encryption keys, by name: {}",
                     now.byName().entrySet().stream()
-                            .map(name -> KeyNames.shown(name.getKey()) + "=" + name.getValue())
+                            .map(name -> KeyNames.withoutKeys(name.getKey()) + "=" + name.getValue())
                             .toList());
         }
         loaded = new Loaded(Map.copyOf(secrets), now);
         inUse.removeIf(key -> !now.has(key));
+    }
+
+    /** Whether the text has one of this node's keys in base64 or base64url, with or without padding. */
+    public boolean hasKeyIn(String text) {
+        String standard = text.replace('-', '+').replace('_', '/');
+        return loaded.secrets.values().stream()
+                .flatMap(List::stream)
+                .flatMap(secret -> Stream.ofNullable(secret.getEncoded()))
+                .map(Base64.getEncoder().withoutPadding()::encodeToString)
+                .anyMatch(standard::contains);
     }
 
     public boolean hasProvider() {
@@ -136,12 +147,12 @@ public final class WrappingKeys {
         checkArgument(
                 EncryptionRule.KEY_NAME.matcher(name).matches(),
                 "the name of an encryption key needs 1 to 255 ASCII characters without a blank");
-        checkArgument(!secrets.isEmpty(), "the list of the encryption keys '%s' is empty", KeyNames.shown(name));
+        checkArgument(!secrets.isEmpty(), "the list of the encryption keys '%s' is empty", KeyNames.withoutKeys(name));
         try {
             secrets.forEach(new DataKey(new byte[DataKey.BYTES])::wrap);
         } catch (IllegalStateException unfit) {
             throw new IllegalArgumentException(
-                    "the encryption key '" + KeyNames.shown(name) + "' is no AES key that can wrap keys", unfit);
+                    "the encryption key '" + KeyNames.withoutKeys(name) + "' is no AES key that can wrap keys", unfit);
         }
         return List.copyOf(secrets);
     }
@@ -304,7 +315,7 @@ public final class WrappingKeys {
 
     /** Says that a read has failed for lack of this key. The first time, it also warns the operator. */
     public String reportLack(String name) {
-        String problem = "this node lacks the key '" + KeyNames.shown(name)
+        String problem = "this node lacks the key '" + KeyNames.withoutKeys(name)
                 + "' with which the file was encrypted (S3_KEY_FILE, encryptionKeyFile, encryptionKeys)"
                 + (loaded.secrets.containsKey(name)
                         ? ". It has another key of that name, so the key was replaced, or the node that wrote the file has other keys"

@@ -21,9 +21,9 @@ import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.restore.UserFiles;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Transport;
+import io.keplerfs.text.FileKinds;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.VersionId;
-import io.keplerfs.text.FileKinds;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -102,7 +102,10 @@ final class DirectorySalvage implements Salvage {
         try {
             boolean hasBackup = paths.stream().anyMatch(FileKinds::isFile);
             for (Path path : paths) {
-                salvage.sources.add(hasBackup ? OfflineDirectory.openBesideBackup(path, nowMillis) : OfflineDirectory.open(path, nowMillis));
+                salvage.sources.add(
+                        hasBackup
+                                ? OfflineDirectory.openBesideBackup(path, nowMillis)
+                                : OfflineDirectory.open(path, nowMillis));
             }
             salvage.readAll();
             opened = true;
@@ -276,7 +279,9 @@ final class DirectorySalvage implements Salvage {
             } else if (!FollowRule.allIn(settings).isEmpty()) {
                 // Data that was set aside returns to a cluster that still has its followers.
                 if (!readsSetAside) {
-                    log.warn("a rebuild does not restore the mirrors and webhooks of bucket {}. A new cluster needs them again", name);
+                    log.warn(
+                            "a rebuild does not restore the mirrors and webhooks of bucket {}. A new cluster needs them again",
+                            name);
                 }
                 buckets.put(name, RestorePlan.portable(settings));
             }
