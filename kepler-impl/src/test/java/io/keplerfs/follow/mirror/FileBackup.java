@@ -11,6 +11,7 @@ import io.keplerfs.restore.RestorePlan;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -35,13 +36,14 @@ public final class FileBackup {
 
     /** Makes one attempt, and leaves the settings of the bucket alone. */
     @SuppressWarnings("NullAway") // A proof that loads no index needs no walk.
-    public MirrorCopy.Finding restore(Bucket bucket, boolean overwrites, Instant now) throws IOException {
-        Site site = answering(Site.class, "open", content);
+    public MirrorCopy.Finding restore(Bucket bucket, boolean overwrites, Instant now, long clusterMillis)
+            throws IOException {
+        Site site = answering(Site.class, Map.of("open", content));
         RestorePlan.Backup backup =
                 new RestorePlan.Backup(RestorePlan.Tool.MIRROR_RESTORE, bucket.name(), Optional.empty(), false, true);
         RestorePlan plan = new RestorePlan(backup, bucket.name(), BucketSettings.DEFAULTS, true, false);
         MirrorCopy.RestoreOptions options = MirrorCopy.RestoreOptions.defaults().withOverwrite(overwrites);
-        FollowClock clock = answering(FollowClock.class, "wall", now);
+        FollowClock clock = answering(FollowClock.class, Map.of("wall", now, "clusterMillis", clusterMillis));
         try (BackupProof proof = new BackupProof(site, null, Optional.empty())) {
             return new FileRestore(
                             bucket,
@@ -58,12 +60,12 @@ public final class FileBackup {
         }
     }
 
-    private static <T> T answering(Class<T> type, String name, Object answer) {
+    private static <T> T answering(Class<T> type, Map<String, Object> answers) {
         return Reflection.newProxy(type, (self, method, arguments) -> {
-            if (!method.getName().equals(name)) {
+            if (!answers.containsKey(method.getName())) {
                 throw new UnsupportedOperationException("the backup of one file cannot answer " + method);
             }
-            return answer;
+            return answers.get(method.getName());
         });
     }
 }

@@ -372,7 +372,8 @@ final class BucketCaller extends Caller {
         boolean overwrites = mishap == Kind.DELETE ? world.oneIn(4) : !world.oneIn(4);
         Body attempt = call -> {
             call.records = Objects.requireNonNull(original.records());
-            MirrorCopy.Finding finding = backup.restore(bucket, overwrites, connection.now());
+            MirrorCopy.Finding finding = backup.restore(
+                    bucket, overwrites, connection.now(), pair.timeOfRestore(connection.node.clusterMillis()));
             call.remarks += " (" + finding.outcome() + ")";
             // A restore also replaces a file that it has failed to read.
             call.seen = overwrites || connection.hasFailed() ? null : Seen.ABSENT;

@@ -47,6 +47,7 @@ final class FilePair {
     boolean hasVersions;
 
     private final String stem;
+    private final Set<Long> timesOfRestores = new HashSet<>();
 
     FilePair(int number, String bucket, UUID home, boolean hasWrappedPaths) {
         this.stem = STEM + "%03d-".formatted(number);
@@ -84,6 +85,11 @@ final class FilePair {
     /** Whether this key belongs to its files, or to those from which it copies. */
     boolean needs(String key) {
         return key.contains(stem) || sources.stream().anyMatch(source -> key.contains(source.stem));
+    }
+
+    /** The id of a restored file follows from this time and the date of its backup. All backups of the pool have the same date. */
+    long timeOfRestore(long clusterMillis) {
+        return timesOfRestores.add(clusterMillis) ? clusterMillis : timeOfRestore(clusterMillis - 1);
     }
 
     Stream<Call> removals() {
