@@ -70,6 +70,8 @@
     <jimfs.version>1.3.2</jimfs.version>
     <bouncycastle.version>1.81</bouncycastle.version>
     <h2.version>2.5.252</h2.version>
+    <postgresql.version>42.7.14</postgresql.version>
+    <mariadb.version>3.5.11</mariadb.version>
     <sshd.version>2.16.0</sshd.version>
     <lucene.version>9.12.3</lucene.version>
     <reactor.version>3.7.19</reactor.version>

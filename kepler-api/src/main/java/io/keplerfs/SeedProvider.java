@@ -22,4 +22,34 @@ public interface SeedProvider {
      * @throws IOException if the source of the addresses does not answer
      */
     List<String> seeds() throws IOException;
+
+    /**
+     * Returns whether this provider enters its node into a registry, as {@link io.keplerfs.jdbc.JdbcSeeds} does. Default false. The
+     * answer must not change. If it is true:
+     *
+     * <ul>
+     *   <li>The node calls {@link #nodeStarts} and {@link #nodeCloses}.
+     *   <li>Each address stands for one node, which may have crashed. So the node calls up to 64 of them at once.
+     *   <li>While the node is alone and not ready, its health shows the message of an IOException of {@link #seeds}. Keep secrets out of it.
+     * </ul>
+     */
+    default boolean registersNodes() {
+        return false;
+    }
+
+    /**
+     * Tells a provider that {@linkplain #registersNodes registers nodes} where its node listens, before the first call of {@link #seeds}.
+     * It runs on the thread that starts the node, so it should not wait. An exception fails the start.
+     *
+     * @param gossipAddress the advertised {@code host:port}. The port is bound already
+     */
+    default void nodeStarts(KeplerOptions options, String gossipAddress) {}
+
+    /**
+     * Tells the provider that the node closes, if {@link #nodeStarts} has returned. It runs on a thread of its own, which the node
+     * interrupts and leaves behind after 2 s. A call of {@link #seeds} may overlap or follow it, and must not register the node again.
+     *
+     * @throws IOException if the registry does not answer. The node logs that
+     */
+    default void nodeCloses() throws IOException {}
 }

@@ -6,7 +6,6 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PutOptions;
-import io.keplerfs.work.IsolatedThreads;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -14,9 +13,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import javax.sql.DataSource;
 
 /**
@@ -172,24 +168,8 @@ public final class KeplerOutbox implements AutoCloseable {
     }
 
     /** Calls the table on a new thread, which has no transaction of the application. The relay may be waiting for the cluster. */
-    private static <T> T outsideTransaction(Callable<T> call) throws SQLException {
-        CompletableFuture<T> result = new CompletableFuture<>();
-        Thread thread = new IsolatedThreads().newThread("kepler-outbox-query", () -> {
-            try {
-                result.complete(call.call());
-            } catch (Exception | Error failed) {
-                result.completeExceptionally(failed);
-            }
-        });
-        thread.start();
-        try {
-            return result.join();
-        } catch (CompletionException failed) {
-            if (failed.getCause() instanceof SQLException outcome) {
-                throw outcome;
-            }
-            throw failed.getCause() instanceof RuntimeException unchecked ? unchecked : failed;
-        }
+    private static <T> T outsideTransaction(Transactions.Work<T> work) throws SQLException {
+        return Transactions.outside("kepler-outbox-query", work);
     }
 
     /** Stops the thread, and waits up to 5 s for it. Other instances, or the next start, complete what is left. */

@@ -48,24 +48,8 @@ record OutboxTable(DataSource database) {
         try (Connection connection = database.getConnection()) {
             product = connection.getMetaData().getDatabaseProductName();
         }
-        try {
-            check();
-        } catch (SQLException missing) {
-            create(idColumn(product));
-        }
-    }
-
-    private void create(String idColumn) throws SQLException {
-        try {
-            run(CREATE.formatted(idColumn), PreparedStatement::execute);
-        } catch (SQLException refused) {
-            try {
-                check(); // another instance may have been faster
-            } catch (SQLException stillMissing) {
-                refused.addSuppressed(stillMissing);
-                throw refused;
-            }
-        }
+        TableCreation.unlessPresent(
+                this::check, () -> run(CREATE.formatted(idColumn(product)), PreparedStatement::execute));
     }
 
     private static String idColumn(String product) {
@@ -155,24 +139,9 @@ record OutboxTable(DataSource database) {
         });
     }
 
-    /**
-     * Runs the statement in a transaction of its own. Some pools pass on the transaction that the last user of a connection has left
-     * open, with its old snapshot and its uncommitted rows. So this method rolls back first.
-     */
     private <T> T run(String sql, Work<T> work) throws SQLException {
         try (Connection connection = database.getConnection()) {
-            if (connection.getAutoCommit()) {
-                return execute(connection, sql, work);
-            }
-            connection.rollback();
-            try {
-                T result = execute(connection, sql, work);
-                connection.commit();
-                return result;
-            } catch (SQLException | RuntimeException failed) {
-                rollBack(connection, failed);
-                throw failed;
-            }
+            return Transactions.commit(connection, () -> execute(connection, sql, work));
         }
     }
 
@@ -183,14 +152,6 @@ record OutboxTable(DataSource database) {
         }
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             return work.run(statement);
-        }
-    }
-
-    private static void rollBack(Connection connection, Exception reason) {
-        try {
-            connection.rollback();
-        } catch (SQLException broken) {
-            reason.addSuppressed(broken);
         }
     }
 }

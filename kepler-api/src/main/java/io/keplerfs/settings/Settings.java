@@ -78,7 +78,8 @@ public final class Settings {
                     "label", "NODE_ID", TEXT.checkedBy(Settings::checkLabel), "node")
             .byDefault("required")
             .inSpring(
-                    null, "For a new directory, the default is `HOSTNAME`, or without seeds `spring.application.name`")
+                    null,
+                    "For a new directory, the default is `HOSTNAME`, or without seeds `spring.application.name`. With `kepler.discovery`, it gets a random suffix")
             .means(
                     "Name of this node. Each node needs a unique name. The data directory stores it, so it is optional if you point the node at an existing directory");
     public static final Setting<Integer> HTTP_PORT = declare("http-port", PORT.checkedBy(Kind.range(-1, 65535)), 3000)

@@ -15,6 +15,8 @@ import io.keplerfs.node.salvage.RestoreDrill;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
+import io.keplerfs.text.HostText;
+import io.keplerfs.values.NodeAddress;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -38,6 +40,9 @@ final class Backends {
     /** Chunk writes overlap. Eight writers reach three times the throughput of one (measured). */
     private static final int DISK_WORKERS = 8;
 
+    /** Time that {@link SeedProvider#nodeCloses} promises. */
+    private static final Duration DEREGISTER_TIMEOUT = Duration.ofSeconds(2);
+
     private static final Logger log = LoggerFactory.getLogger(Backends.class);
 
     private final KeplerOptions options;
@@ -45,6 +50,9 @@ final class Backends {
     private final SecureRandom random;
     private final CloseStack closeStack;
     private final Optional<SeedProvider> seedProvider;
+
+    /** The built-in membership, which asks the seed provider. A restore drill has none. */
+    private Optional<SwimMembership> swim = Optional.empty();
 
     /** @param backups copies the metadata of the store inside the wrappers */
     record Storage(Store store, Backups backups) {}
@@ -125,11 +133,42 @@ final class Backends {
                 .orElseGet(() -> new TcpTransport(System::nanoTime, random, certificates));
         Transport transport = wrap(Transport.class, inner, options.transportWrappers(), Transport::close);
         PlugInGaps.ofOptions(options, transport).forEach(log::warn);
-        Membership membership = options.membership()
-                .<Membership>map(Supplier::get)
-                .orElseGet(() -> new SwimMembership(System::nanoTime, random, seedProvider));
+        Membership membership =
+                options.membership().<Membership>map(Supplier::get).orElseGet(this::openSwim);
         return new Links(
                 transport, wrap(Membership.class, membership, options.membershipWrappers(), Membership::close));
+    }
+
+    private SwimMembership openSwim() {
+        swim = Optional.of(new SwimMembership(System::nanoTime, random, seedProvider));
+        return swim.get();
+    }
+
+    /** Tells a provider that registers nodes where this one listens. Returns the source of {@link SwimMembership#registryProblem}. */
+    Optional<Supplier<String>> register(NodeAddress address) {
+        if (swim.isEmpty() || seedProvider.isEmpty() || !seedProvider.get().registersNodes()) {
+            return Optional.empty();
+        }
+        SeedProvider registry = seedProvider.get();
+        registry.nodeStarts(options, HostText.bracketed(address.host()) + ":" + address.gossipPort());
+        closeStack.add(() -> deregister(registry));
+        return Optional.of(swim.get()::registryProblem);
+    }
+
+    private void deregister(SeedProvider registry) {
+        Thread call = threads.forApplication("seeds").newThread(() -> {
+            try {
+                registry.nodeCloses();
+            } catch (IOException | RuntimeException failed) {
+                log.warn(
+                        "node {} closes, but its seed provider may still list it: {}",
+                        options.label(),
+                        failed.toString());
+            }
+        });
+        call.start();
+        Uninterruptibles.joinUninterruptibly(call, DEREGISTER_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        call.interrupt();
     }
 
     /** The node of a drill is alone on a network in memory, so it can neither call nor be called. Empty for other nodes. */

@@ -22,12 +22,14 @@ import java.util.stream.Collectors;
  * Tells which members answer this node, and what keeps this node out of their cluster. Thread-safe.
  *
  * @param founding still empty when the first health check of a starting node comes
+ * @param registryProblem says why a node that has met nobody gets no seeds, or returns an empty text
  */
 record ClusterContact(
         Rpc rpc,
         Membership membership,
         Members members,
         Supplier<Optional<ClusterEntry>> founding,
+        Supplier<String> registryProblem,
         CapacityCheck capacity) {
     /** A health check must answer within a second, also while a member is silent. */
     private static final Duration HEALTH_TIMEOUT = Duration.ofMillis(500);

@@ -112,10 +112,19 @@ record HealthService(
     /** Asks the members that answer whether their disks are full. While one falls silent, this takes up to half a second. */
     @Override
     public CompletableFuture<NodeHealth> health(boolean withRedundant) {
-        return calls.probe(loop, () -> check(withRedundant).thenApply(this::withKeys), () -> {
+        return calls.probe(loop, () -> check(withRedundant).thenApply(own -> withKeys(withRegistry(own))), () -> {
             NodeHealth liveness = liveness().join();
             return liveness.live() ? Condition.UNREADY.because(calls.whyCutOff()) : liveness;
         });
+    }
+
+    /** A node that is ready needs no seeds, so its health does not depend on their registry. */
+    private NodeHealth withRegistry(NodeHealth own) {
+        String problem = own.ready() ? "" : contact.registryProblem().get();
+        return problem.isEmpty()
+                ? own
+                : new NodeHealth(
+                        own.live(), own.ready(), own.writableShare(), own.redundant(), own.reason() + "; " + problem);
     }
 
     /** The node stays ready. It serves all other files, and a rollout that brings new keys must be able to continue. */

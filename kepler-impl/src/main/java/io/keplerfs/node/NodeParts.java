@@ -131,6 +131,7 @@ public final class NodeParts {
     /** Empty until the start, because the founding needs the ports of this node. */
     private volatile Optional<ClusterEntry> founding = Optional.empty();
 
+    private volatile Supplier<String> registryProblem = () -> "";
     private volatile Map<String, Target> targets = Map.of();
     private volatile MirrorAdmin.Trials trials = MirrorAdmin.Trials.NONE;
 
@@ -367,7 +368,8 @@ public final class NodeParts {
 
     private HealthService buildHealth() {
         new DiskUsageRpc(rpc).serve(store);
-        ClusterContact contact = new ClusterContact(rpc, environment.membership(), members, () -> founding, capacity);
+        ClusterContact contact = new ClusterContact(
+                rpc, environment.membership(), members, () -> founding, () -> registryProblem.get(), capacity);
         return new HealthService(
                 environment.loop(),
                 rpc,
@@ -574,6 +576,11 @@ public final class NodeParts {
     /** Lets a new mirror try its target. Thread-safe. */
     void useTrials(MirrorAdmin.Trials ofThisNode) {
         trials = ofThisNode;
+    }
+
+    /** Lets the health of this node say why it gets no seeds. Thread-safe. */
+    void reportRegistryProblem(Supplier<String> problem) {
+        registryProblem = problem;
     }
 
     /** Names the S3 endpoint of this node in its status. Thread-safe. */

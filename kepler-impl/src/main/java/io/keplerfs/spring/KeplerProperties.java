@@ -47,6 +47,12 @@ final class KeplerProperties {
         CLIENT
     }
 
+    /** How the node finds the others, apart from seeds and beans. */
+    enum Discovery {
+        NONE,
+        JDBC
+    }
+
     /** What the node does before it is closed. */
     enum OnShutdown {
         LEAVE,

@@ -15,6 +15,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
@@ -42,8 +43,9 @@ final class NodeConfiguration {
             KeplerProperties properties,
             Environment environment,
             ObjectProvider<KeplerOptionsCustomizer> customizers,
-            ListableBeanFactory beans) {
+            ConfigurableListableBeanFactory beans) {
         KeplerOptions.Builder builder = NodeProperties.builder(properties, environment);
+        new JdbcDiscovery(properties, environment, beans).seeds().ifPresent(builder::seedProvider);
         customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
         try {
             KeplerOptions options = new PluginBeans(beans).addTo(builder.build());

@@ -1,6 +1,7 @@
 package io.keplerfs.spring;
 
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.SeedProvider;
 import io.keplerfs.settings.Setting;
 import io.keplerfs.settings.Settings;
 import io.keplerfs.settings.StoredLabel;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
@@ -81,8 +83,20 @@ final class NodeProperties {
             return options;
         }
         return StoredLabel.in(options.dataDirectory())
+                .or(() -> drawsLabel(options) ? Optional.of(withRandomEnd(options.label())) : Optional.empty())
                 .map(label -> options.toBuilder().label(label).build())
                 .orElse(options);
+    }
+
+    /** Nodes that register themselves have equal configuration, and may share a host. Their data directories keep the drawn labels. */
+    private static boolean drawsLabel(KeplerOptions options) {
+        return options.seedProvider().filter(SeedProvider::registersNodes).isPresent()
+                && options.storeFactory().isEmpty();
+    }
+
+    private static String withRandomEnd(String label) {
+        String end = "-" + UUID.randomUUID().toString().substring(0, 8);
+        return label.substring(0, Math.min(label.length(), LONGEST_LABEL - end.length())) + end;
     }
 
     private static boolean hasChosenLabel(KeplerOptions options, Environment environment) {
@@ -95,6 +109,7 @@ final class NodeProperties {
         boolean isChosen =
                 hasChosenLabel(options, environment) || StringUtils.hasText(environment.getProperty("HOSTNAME"));
         if (!isChosen
+                && !drawsLabel(options)
                 && options.ownsData()
                 && (!options.seeds().isEmpty() || options.seedProvider().isPresent())) {
             throw new SetupException(

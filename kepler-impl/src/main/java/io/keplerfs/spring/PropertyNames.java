@@ -2,6 +2,7 @@ package io.keplerfs.spring;
 
 import com.google.common.base.CaseFormat;
 import io.keplerfs.settings.Setting;
+import io.keplerfs.spring.KeplerProperties.Discovery;
 import io.keplerfs.spring.KeplerProperties.Mode;
 import io.keplerfs.spring.KeplerProperties.OnShutdown;
 import io.keplerfs.text.Words;
@@ -32,6 +33,26 @@ final class PropertyNames {
             new Own("urls", List.class, "", "Addresses of gateways for a client, such as `http://127.0.0.1:3000`"),
             new Own("key", String.class, "", "Access key of a client. Default is the root key of the cluster secret"),
             new Own("ca-file", String.class, "", "PEM file with further certificates that a client trusts"),
+            new Own(
+                    "discovery",
+                    Discovery.class,
+                    "none",
+                    "`jdbc` finds the other nodes through the application's database"),
+            new Own(
+                    "discovery-name",
+                    String.class,
+                    "",
+                    "Name of the cluster in the database. Default is `spring.application.name`"),
+            new Own(
+                    "discovery-create-table",
+                    Boolean.class,
+                    "false",
+                    "Whether the node creates the table `kepler_seeds` if it is missing"),
+            new Own(
+                    "discovery-loopback",
+                    Boolean.class,
+                    "false",
+                    "Whether a node on loopback uses the database too, for a cluster on one machine"),
             new Own("on-shutdown", OnShutdown.class, "leave", "`leave` keeps the node's place, `drain` removes it"),
             new Own("drain-timeout", Duration.class, "60s", "Longest time for the drain at shutdown"),
             new Own(

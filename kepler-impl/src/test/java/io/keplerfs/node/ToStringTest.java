@@ -33,6 +33,7 @@ import io.keplerfs.folder.FolderOptions;
 import io.keplerfs.folder.NameFilter;
 import io.keplerfs.folder.PastFolder;
 import io.keplerfs.folder.PrefixWatch;
+import io.keplerfs.jdbc.JdbcSeeds;
 import io.keplerfs.jdbc.KeplerOutbox;
 import io.keplerfs.junit.KeplerTestCluster;
 import io.keplerfs.junit.S3Access;
@@ -203,7 +204,7 @@ class ToStringTest {
         JdbcDataSource database = new JdbcDataSource();
         database.setURL("jdbc:h2:" + home.resolve("outbox"));
         KeplerOutbox.createTable(database);
-        add(open(KeplerOutbox.start(database, cluster)));
+        add(open(KeplerOutbox.start(database, cluster)), JdbcSeeds.of(database, "shop"));
         add(open(MirrorCopy.open(cluster, "plain", Target.kepler("site", url, "root", SECRET))));
     }
 

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.beans.factory.support.StaticListableBeanFactory;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.mock.env.MockEnvironment;
@@ -229,8 +229,8 @@ class NodePropertiesTest {
                 .keplerOptions(
                         new KeplerProperties(environment),
                         environment,
-                        new StaticListableBeanFactory().getBeanProvider(KeplerOptionsCustomizer.class),
-                        new StaticListableBeanFactory())
+                        new DefaultListableBeanFactory().getBeanProvider(KeplerOptionsCustomizer.class),
+                        new DefaultListableBeanFactory())
                 .label();
 
         assertThat(label.get()).isEqualTo("first");

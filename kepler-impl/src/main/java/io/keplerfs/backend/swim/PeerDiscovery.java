@@ -35,6 +35,7 @@ final class PeerDiscovery {
     private final Map<GossipAddress, Target> targets = new LinkedHashMap<>();
     private List<GossipAddress> seeds;
     private int inProgress;
+    private int mostInProgress = MAX_IN_PROGRESS;
 
     PeerDiscovery(SwimTimings timings, NodeId self, List<GossipAddress> seeds, long nowNanos) {
         this.timings = timings;
@@ -48,6 +49,11 @@ final class PeerDiscovery {
         targets.keySet().removeIf(address -> seeds.contains(address) && !addresses.contains(address));
         addresses.forEach(address -> targets.computeIfAbsent(address, added -> new Target(added, nowNanos)));
         seeds = List.copyOf(addresses);
+    }
+
+    /** Allows this many hellos in progress beyond the usual number. */
+    void allowFurther(int hellos) {
+        mostInProgress = MAX_IN_PROGRESS + hellos;
     }
 
     /** Returns how the last hello to each address of the seeds ended. */
@@ -87,7 +93,7 @@ final class PeerDiscovery {
             if (inCluster && target.node != null && isLivingMember.test(target.node)) {
                 // Checked again later, because the member may be gone by then.
                 target.dueNanos = nowNanos + timings.greetLate().toNanos();
-            } else if (inProgress < MAX_IN_PROGRESS) {
+            } else if (inProgress < mostInProgress) {
                 begin(target, inCluster, nowNanos);
                 greeted.add(target.address);
             }
@@ -159,7 +165,7 @@ final class PeerDiscovery {
     long wakeNanos(long nowNanos) {
         long wait = timings.greetAlone().toNanos();
         for (Target target : targets.values()) {
-            if (!target.inProgress && inProgress < MAX_IN_PROGRESS) {
+            if (!target.inProgress && inProgress < mostInProgress) {
                 wait = Math.min(wait, target.dueNanos - nowNanos);
             }
         }

@@ -1,6 +1,7 @@
 package io.keplerfs.backend.swim;
 
 import io.keplerfs.SeedProvider;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ThreadFactory;
@@ -26,6 +27,7 @@ final class ProvidedSeeds {
     private volatile List<GossipAddress> last = List.of();
     private volatile @Nullable Thread call;
     private volatile boolean failing;
+    private volatile String problem = "has not answered yet";
     private long askedNanos;
 
     ProvidedSeeds(SeedProvider provider, ThreadFactory threads) {
@@ -38,13 +40,20 @@ final class ProvidedSeeds {
         return last;
     }
 
+    /** Says why the provider has given no current answer. Empty if it has given one. */
+    String problem() {
+        String what = problem;
+        return what.isEmpty() ? "" : "the seed provider " + what;
+    }
+
     /** Starts a call if one is due, or interrupts one that takes too long. Never waits. */
     void tick(boolean alone, long nowNanos) {
         Thread latest = call;
         Duration age = Duration.ofNanos(nowNanos - askedNanos);
         if (latest != null && latest.isAlive()) {
             if (age.compareTo(INTERRUPT_AFTER) >= 0) {
-                warnOnce("has not answered for " + age.toSeconds() + " s", null);
+                problem = "has not answered for " + age.toSeconds() + " s";
+                warnOnce(problem, null);
                 latest.interrupt();
             }
         } else if (latest == null || age.compareTo(alone ? ASK_ALONE : ASK_AMONG_MEMBERS) >= 0) {
@@ -64,7 +73,9 @@ final class ProvidedSeeds {
             }
             last = answer;
             failing = false;
+            problem = "";
         } catch (Throwable failure) { // An error of the application must not fail the node.
+            problem = "failed: " + (failure instanceof IOException ? failure.getMessage() : "see the log");
             warnOnce("failed", failure);
         }
     }

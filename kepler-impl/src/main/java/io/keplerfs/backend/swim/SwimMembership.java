@@ -97,6 +97,12 @@ public final class SwimMembership implements Membership {
         return current == null ? List.of() : current.seeds();
     }
 
+    /** Says why a provider that registers nodes gives no seeds. Empty if it gives some, or if this node knows a living member. */
+    public String registryProblem() {
+        SwimRunner current = runner;
+        return current == null ? "" : current.registryProblem();
+    }
+
     @Override
     public Report report() {
         SwimRunner current = runner;

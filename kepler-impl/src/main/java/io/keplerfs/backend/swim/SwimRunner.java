@@ -44,6 +44,9 @@ final class SwimRunner implements AutoCloseable {
     /** The Java runtime caches addresses for longer than that, see {@code networkaddress.cache.ttl}. */
     private static final long RESOLVE_SEEDS_NANOS = Duration.ofSeconds(1).toNanos();
 
+    /** Seeds of a registry that get a hello at the same time. Each silent one holds a thread. */
+    private static final int MAX_REGISTERED_AT_ONCE = 64;
+
     private static final long CLOSE_NANOS = Duration.ofSeconds(5).toNanos();
 
     private final GossipSockets sockets;
@@ -63,6 +66,8 @@ final class SwimRunner implements AutoCloseable {
     private final List<Thread> threads;
     private final List<GossipAddress> seeds;
     private final Optional<ProvidedSeeds> provided;
+    private final Optional<ProvidedSeeds> registry;
+    private List<GossipAddress> registered = List.of();
     private long resolveSeedsAtNanos;
     private boolean resolvingSeeds;
     private boolean warnedOfFullRoster;
@@ -92,6 +97,7 @@ final class SwimRunner implements AutoCloseable {
         members = protocol.members();
         seeds = local.seeds().stream().map(GossipAddress::parse).toList();
         provided = seedProvider.map(provider -> new ProvidedSeeds(provider, local.threads()));
+        registry = seedProvider.filter(SeedProvider::registersNodes).flatMap(provider -> provided);
         resolveSeedsAtNanos = nanoClock.getAsLong();
         exchanges = new TcpExchanges(codec, resolver, counters, nanoClock, local.threads());
         datagrams = new Datagrams(sockets.udp(), codec, resolver, exchanges, counters);
@@ -111,6 +117,10 @@ final class SwimRunner implements AutoCloseable {
 
     List<Membership.Seed> seeds() {
         return knownSeeds;
+    }
+
+    String registryProblem() {
+        return registry.filter(any -> isAlone()).map(ProvidedSeeds::problem).orElse("");
     }
 
     Membership.Report report() {
@@ -181,7 +191,9 @@ final class SwimRunner implements AutoCloseable {
         long now = nanoClock.getAsLong();
         exchanges.closeOverdue(now);
         provided.ifPresent(provider -> provider.tick(isAlone(), now));
-        if ((provided.isPresent() || !seeds.isEmpty()) && !resolvingSeeds && now - resolveSeedsAtNanos >= 0) {
+        if (registry.isPresent()) {
+            useRegistered(registry.get().last(), now);
+        } else if ((provided.isPresent() || !seeds.isEmpty()) && !resolvingSeeds && now - resolveSeedsAtNanos >= 0) {
             resolveSeeds(now);
         }
         perform(protocol.tick(now));
@@ -192,6 +204,17 @@ final class SwimRunner implements AutoCloseable {
         return members.stream()
                 .noneMatch(member -> member.state() == MemberState.ALIVE
                         && !member.id().equals(local.self().id()));
+    }
+
+    /** Makes room for a hello to each address, which also resolves its name. So a living node never waits behind dead ones. */
+    private void useRegistered(List<GossipAddress> addresses, long now) {
+        if (!addresses.equals(registered)) {
+            registered = addresses;
+            int further = Math.min(addresses.size(), MAX_REGISTERED_AT_ONCE);
+            exchanges.allowFurther(further);
+            protocol.discovery().allowFurther(further);
+            protocol.useSeeds(addresses.stream().distinct().toList(), now);
+        }
     }
 
     /** Looks up the seeds again, because their names may be known late, and may get other addresses. */

@@ -97,6 +97,15 @@ final class TcpExchanges implements AutoCloseable {
         }
     }
 
+    /** Allows this many requests in progress beyond the usual number. Only one thread may call it. */
+    void allowFurther(int requests) {
+        int size = MAX_ASKING + requests;
+        // The pool refuses a maximum below its core size at any moment.
+        asking.setMaximumPoolSize(Math.max(size, asking.getCorePoolSize()));
+        asking.setCorePoolSize(size);
+        asking.setMaximumPoolSize(size);
+    }
+
     /** Runs a task that may wait for the network. Returns false if too many are waiting. */
     boolean run(Runnable task) {
         try {

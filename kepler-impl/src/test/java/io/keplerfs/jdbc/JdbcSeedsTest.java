@@ -1,0 +1,90 @@
+package io.keplerfs.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.logging.Logger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs the suite on H2, and adds the rules that are the same for every database. */
+@Tag("long")
+@Tag("gate")
+class JdbcSeedsTest extends SeedTableSuite {
+    @Override
+    String url() {
+        return "jdbc:h2:mem:seeds;DB_CLOSE_DELAY=-1";
+    }
+
+    @Test
+    void aMalformedRowIsSkippedAndLoggedOnce() throws Exception {
+        pool.addRows(Duration.ZERO, List.of("", "no-port", "b:70000", "two\nlines:1", "b:1"));
+        List<String> lines = new CopyOnWriteArrayList<>();
+        Logger log = Logger.getLogger(JdbcSeeds.class.getName());
+        log.setFilter(line -> !lines.add(line.getMessage()));
+        try {
+            JdbcSeeds a = node("a:1");
+            a.seeds();
+            assertThat(a.seeds()).containsExactly("a:1", "b:1");
+        } finally {
+            log.setFilter(null);
+        }
+        assertThat(lines).hasSize(4).noneMatch(line -> line.contains("\n"));
+    }
+
+    @Test
+    void aNodeOnLoopbackKeepsAwayFromTheDatabase() throws Exception {
+        pool.borrowed.set(0);
+        for (var local : List.of(options().bindHost("127.0.0.1"), options().advertiseHost("localhost"))) {
+            JdbcSeeds seeds = started(shop().withTableCreation(), local, "localhost:1");
+            assertThatThrownBy(seeds::seeds).hasMessageContaining("withLoopback");
+            seeds.nodeCloses();
+
+            assertThat(started(seeds, local.expectedNodes(1), "localhost:2").seeds())
+                    .containsExactly("localhost:2");
+        }
+        assertThat(pool.borrowed).hasValue(0);
+    }
+
+    @Test
+    void aMemberWithoutDataOnlyReads() throws Exception {
+        node("a:1").seeds();
+        pool.statements.clear();
+        JdbcSeeds reader = started(shop(), options().ownsData(false).expectedNodes(0), "b:1");
+
+        assertThat(reader.seeds()).containsExactly("a:1");
+        reader.nodeCloses();
+
+        assertThat(pool.statements).singleElement().asString().startsWith("SELECT");
+    }
+
+    @Test
+    void aClusterOfOneNodeRestsBetweenItsWritesAndCleansEveryHour() throws Exception {
+        SeedRegistration alone = new SeedRegistration(
+                pool.source(), "shop", false, options().expectedNodes(1).build(), "a:1");
+        alone.refresh(0);
+        pool.addRows(Duration.ofDays(2), List.of("killed:1"));
+        pool.statements.clear();
+
+        for (int second = 1; second <= 30; second++) {
+            alone.refresh(TimeUnit.SECONDS.toNanos(second));
+        }
+        assertThat(pool.statements).hasSize(2);
+
+        alone.refresh(TimeUnit.HOURS.toNanos(1));
+        assertThat(pool.addresses()).containsExactly("a:1");
+    }
+
+    @Test
+    void whatCannotWorkIsRefused() {
+        assertThatThrownBy(() -> started(shop(), options().expectedNodes(0), "a:1"))
+                .hasMessageContainingAll("expectedNodes", "may just be down");
+        assertThatThrownBy(() -> started(node("a:1"), options(), "b:1")).hasMessageContaining("another running node");
+        assertThatThrownBy(shop()::seeds).hasMessageContaining("knows no node");
+        assertThatThrownBy(() -> JdbcSeeds.of(pool.source(), "x".repeat(101))).hasMessageContaining("1 to 100");
+    }
+}

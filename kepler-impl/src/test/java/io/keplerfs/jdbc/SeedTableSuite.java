@@ -1,0 +1,172 @@
+package io.keplerfs.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.keplerfs.KeplerOptions;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.FutureTask;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Checks what {@link JdbcSeeds} does to its table. It runs on each database in both commit modes, and calls none of the addresses. */
+@ParameterizedClass(name = "auto-commit {0}")
+@ValueSource(booleans = {true, false})
+abstract class SeedTableSuite {
+    @Parameter
+    boolean autoCommit;
+
+    WatchedPool pool;
+
+    abstract String url();
+
+    String setTimeZone(String offset) {
+        return "SET TIME ZONE '" + offset + "'";
+    }
+
+    @BeforeEach
+    void createTable() throws SQLException {
+        pool = new WatchedPool(url(), autoCommit);
+        pool.sql("DROP TABLE IF EXISTS kepler_seeds");
+        JdbcSeeds.createTable(pool.source());
+    }
+
+    @AfterEach
+    void thePoolIsAsItWasFound() {
+        assertThat(pool.complaints).isEmpty();
+        assertThat(pool.held).hasValue(0);
+    }
+
+    static KeplerOptions.Builder options() {
+        return KeplerOptions.builder()
+                .bindHost("0.0.0.0")
+                .allowInsecureNetwork(true)
+                .expectedNodes(3);
+    }
+
+    static JdbcSeeds started(JdbcSeeds seeds, KeplerOptions.Builder options, String address) {
+        seeds.nodeStarts(options.build(), address);
+        return seeds;
+    }
+
+    JdbcSeeds shop() {
+        return JdbcSeeds.of(pool.source(), "shop");
+    }
+
+    JdbcSeeds node(String address) {
+        return started(shop(), options(), address);
+    }
+
+    @Test
+    void ofNodesThatStartAtOnceWithoutATableOneSeesAll() throws Exception {
+        pool.sql("DROP TABLE kepler_seeds");
+        List<String> all = List.of("[::2]:1", "a:1", "b:1", "c:1");
+        List<FutureTask<List<String>>> calls = all.stream()
+                .map(address -> new FutureTask<>(started(shop().withTableCreation(), options(), address)::seeds))
+                .toList();
+        calls.forEach(call -> new Thread(call).start());
+
+        List<List<String>> answers = new ArrayList<>();
+        for (FutureTask<List<String>> call : calls) {
+            answers.add(call.get());
+        }
+        assertThat(answers).contains(all);
+    }
+
+    @Test
+    void aClosingNodeDeletesOnlyItsRowAndNeverWritesItAgain() throws Exception {
+        JdbcSeeds a = node("a:1");
+        node("b:1").seeds();
+        assertThat(a.seeds()).containsExactly("a:1", "b:1");
+
+        a.nodeCloses();
+        a.seeds();
+
+        assertThat(pool.addresses()).containsExactly("b:1");
+    }
+
+    @Test
+    void theNextCallRestoresARowThatIsDeletedOrOld() throws Exception {
+        JdbcSeeds a = node("a:1");
+        a.seeds();
+        for (String damage : List.of("DELETE FROM kepler_seeds", "UPDATE kepler_seeds SET written_millis = 0")) {
+            pool.sql(damage);
+            a.seeds();
+            assertThat(node("b:1").seeds()).containsExactly("a:1", "b:1");
+        }
+    }
+
+    @Test
+    void theRowsOfADumpAreNoSeedsAndThoseOfKilledNodesGoAfterADay() throws Exception {
+        pool.addRows(Duration.ofSeconds(70), List.of("fresh:1"));
+        pool.addRows(Duration.ofSeconds(121), List.of("dump:1"));
+        pool.addRows(Duration.ofHours(-1), List.of("future:1"));
+        pool.addRows(Duration.ofHours(25), List.of("killed:1"));
+
+        assertThat(started(JdbcSeeds.of(pool.source(), "o'ther"), options(), "z:1")
+                        .seeds())
+                .containsExactly("z:1");
+        assertThat(pool.addresses()).contains("killed:1");
+
+        assertThat(node("a:1").seeds()).containsExactly("a:1", "fresh:1");
+        assertThat(pool.addresses()).containsExactly("a:1", "dump:1", "fresh:1", "future:1", "z:1");
+    }
+
+    @Test
+    void theTimeZonesOfSessionsChangeNothing() throws Exception {
+        DataSource east = new WatchedPool(url(), autoCommit, setTimeZone("+12:00")).source();
+        DataSource west = new WatchedPool(url(), autoCommit, setTimeZone("-12:00")).source();
+        started(JdbcSeeds.of(east, "shop"), options(), "a:1").seeds();
+
+        assertThat(started(JdbcSeeds.of(west, "shop"), options(), "b:1").seeds())
+                .containsExactly("a:1", "b:1");
+    }
+
+    @Test
+    void anAnswerHasTheNodeItselfAndTheNewestRowsUpTo64() throws Exception {
+        List<String> newer = new ArrayList<>();
+        for (int port = 1; port <= 70; port++) {
+            newer.add("new:" + port);
+        }
+        pool.addRows(Duration.ofSeconds(30), List.of("b:1"));
+        pool.addRows(Duration.ofMinutes(-1), newer);
+
+        assertThat(node("z:1").seeds()).hasSize(64).contains("z:1").doesNotContain("b:1");
+    }
+
+    @Test
+    void aSettledNodeSendsTwoStatementsOverOneConnection() throws Exception {
+        JdbcSeeds a = started(shop().withTableCreation(), options(), "a:1");
+        a.seeds();
+        pool.statements.clear();
+        pool.borrowed.set(0);
+
+        a.seeds();
+
+        assertThat(pool.statements).map(sql -> sql.split(" ")[0]).containsExactly("UPDATE", "SELECT");
+        assertThat(pool.borrowed).hasValue(1);
+    }
+
+    @Test
+    void aMissingTableIsNamedUntilTheStatementOfTheManualHasRun() throws Exception {
+        JdbcSeeds a = node("a:1");
+        pool.sql("DROP TABLE kepler_seeds");
+        assertThatThrownBy(a::seeds).hasMessageContainingAll("table kepler_seeds", "JdbcSeeds.createTable");
+
+        pool.sql(Files.readString(Path.of("../docs/java/discovery.md"))
+                .split("```sql")[1]
+                .split("```")[0]);
+
+        assertThat(a.seeds()).containsExactly("a:1");
+    }
+}

@@ -1,0 +1,122 @@
+package io.keplerfs.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.keplerfs.KeplerNode;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import org.h2.jdbcx.JdbcConnectionPool;
+import org.h2.jdbcx.JdbcDataSource;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+
+@Tag("long")
+class JdbcDiscoveryTest {
+    private final String url = "jdbc:h2:mem:" + UUID.randomUUID();
+
+    @TempDir
+    Path home;
+
+    private ApplicationContextRunner withoutDatabase(String directory) {
+        return Applications.plain()
+                .withPropertyValues(
+                        "spring.application.name=shop",
+                        "HOSTNAME=",
+                        "kepler.discovery=jdbc",
+                        "kepler.discovery-loopback=true",
+                        "kepler.expected-nodes=2",
+                        "kepler.gossip-port=0",
+                        "kepler.transfer-port=0",
+                        "kepler.data-directory=" + home.resolve(directory));
+    }
+
+    private ApplicationContextRunner application(String directory) {
+        return withoutDatabase(directory)
+                .withBean("orders", JdbcConnectionPool.class, () -> JdbcConnectionPool.create(url, "", ""), bean -> {
+                    bean.setDestroyMethodName("dispose");
+                    bean.setLazyInit(true);
+                });
+    }
+
+    private static List<String> labels(Connection database) throws SQLException {
+        List<String> labels = new ArrayList<>();
+        try (ResultSet rows =
+                database.createStatement().executeQuery("SELECT label FROM kepler_seeds WHERE cluster_name = 'shop'")) {
+            while (rows.next()) {
+                labels.add(rows.getString(1));
+            }
+        }
+        return labels;
+    }
+
+    @Test
+    void instancesStartBeforeTheTableExistsAndCloseBeforeTheirPools() throws Exception {
+        try (Connection database = DriverManager.getConnection(url, "", "")) {
+            application("a").run(first -> {
+                KeplerNode a = first.getBean(KeplerNode.class);
+                await().atMost(Applications.PATIENCE)
+                        .until(() -> a.health().reason().contains("kepler.discovery-create-table"));
+
+                application("b")
+                        .withPropertyValues("kepler.discovery-create-table=true")
+                        .run(second -> {
+                            KeplerNode b = second.getBean(KeplerNode.class);
+                            assertThat(a.awaitReady(Applications.PATIENCE) && b.awaitReady(Applications.PATIENCE))
+                                    .isTrue();
+                            assertThat(labels(database))
+                                    .containsExactlyInAnyOrder(a.label(), b.label())
+                                    .doesNotHaveDuplicates();
+                        });
+            });
+            assertThat(labels(database)).isEmpty();
+        }
+    }
+
+    @Test
+    void aDirectoryKeepsItsDrawnLabelAndAChosenLabelStays() {
+        List<String> labels = new ArrayList<>();
+        for (var start :
+                List.of(application("a"), application("a"), application("b").withPropertyValues("kepler.label=mine"))) {
+            start.withPropertyValues("kepler.discovery-create-table=true")
+                    .run(context -> labels.add(context.getBean(KeplerNode.class).label()));
+        }
+
+        assertThat(labels.get(0)).matches("shop-[0-9a-f]{8}");
+        assertThat(labels).containsExactly(labels.get(0), labels.get(0), "mine");
+    }
+
+    @Test
+    void ofSeveralDataSourcesOneMustBePrimary() {
+        assertRefused(application("a").withBean("reports", JdbcDataSource.class), "orders", "reports", "@Primary");
+
+        application("a")
+                .withBean("reports", JdbcDataSource.class, JdbcDataSource::new, bean -> bean.setPrimary(true))
+                .run(context -> assertThat(context.getBeanFactory().getDependentBeans("reports"))
+                        .contains("keplerOptions"));
+    }
+
+    @Test
+    void aStartThatCannotWorkSaysWhatToSet() {
+        assertRefused(withoutDatabase("a"), "no DataSource");
+        assertRefused(application("a").withPropertyValues("spring.application.name="), "kepler.discovery-name");
+        assertRefused(application("a").withPropertyValues("kepler.seeds=localhost:1"), "kepler.seeds is set too");
+        assertRefused(
+                application("a").withPropertyValues("kepler.expected-nodes=0"),
+                "kepler.expected-nodes",
+                "may just be down");
+    }
+
+    private static void assertRefused(ApplicationContextRunner application, String... parts) {
+        application.run(context ->
+                assertThat(Applications.analysis(context.getStartupFailure())).contains(parts));
+    }
+}
