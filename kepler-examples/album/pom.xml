@@ -32,6 +32,9 @@
     <dependency><groupId>io.keplerfs</groupId><artifactId>kepler-impl</artifactId><version>${kepler.version}</version></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-web</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId></dependency>
+    <!-- Only for the profile "database", in which the instances find each other through a table. -->
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-jdbc</artifactId></dependency>
+    <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId><scope>runtime</scope></dependency>
     <!-- Only for the gateway, which takes uploads straight from the browser. -->
     <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http</artifactId></dependency>
     <!-- Spring Boot 4 brings these annotations, and 3.5 does not. -->

@@ -12,7 +12,7 @@ final class SilentPorts implements AutoCloseable {
 
     SilentPorts(int count) throws IOException {
         while (sockets.size() < count) {
-            sockets.add(new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1")));
+            sockets.add(new ServerSocket(0, 50, InetAddress.getByAddress(new byte[] {127, 0, 0, 1})));
         }
     }
 

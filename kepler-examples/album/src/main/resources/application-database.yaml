@@ -1,0 +1,10 @@
+# The profile "database" lets three instances find each other through the database at spring.datasource.url.
+kepler:
+  discovery: jdbc
+  discovery-create-table: true
+  expected-nodes: 3
+  gossip-port: 0
+  transfer-port: 0
+  # For several machines, replace these two lines with bind-host and cluster-secret.
+  discovery-loopback: true
+  network: local
