@@ -38,7 +38,7 @@ public final class FileBackup {
     @SuppressWarnings("NullAway") // A proof that loads no index needs no walk.
     public MirrorCopy.Finding restore(Bucket bucket, boolean overwrites, Instant now, long clusterMillis)
             throws IOException {
-        Site site = answering(Site.class, Map.of("open", content));
+        Site site = answering(Site.class, Map.of("open", content, "statPinned", Optional.of(entry)));
         RestorePlan.Backup backup =
                 new RestorePlan.Backup(RestorePlan.Tool.MIRROR_RESTORE, bucket.name(), Optional.empty(), false, true);
         RestorePlan plan = new RestorePlan(backup, bucket.name(), BucketSettings.DEFAULTS, true, false);
