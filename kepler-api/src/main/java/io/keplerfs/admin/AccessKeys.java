@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public interface AccessKeys {
     /**
-     * A new key with its secret. No later call shows the secret again.
+     * A new key with its secret. Only {@link #export} shows the secret again.
      *
      * @param key the key
      * @param secret password for basic authentication, with the id of the key as the user
@@ -63,6 +63,20 @@ public interface AccessKeys {
 
     /** Async twin of {@link #importKey}. */
     CompletableFuture<AccessKey> importKeyAsync(String id, String secret, AccessKeyOptions options);
+
+    /**
+     * Lists all keys with their secrets, for a {@link ConfigBackup}. A remote client needs the root key, or the key in {@code admin.key}.
+     *
+     * @throws io.keplerfs.ForbiddenException for any stored key, even one with every right
+     */
+    default List<Created> export() throws KeplerException {
+        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).exportAsync());
+    }
+
+    /** Async twin of {@link #export}. */
+    default CompletableFuture<List<Created>> exportAsync() {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException(getClass().getName() + " exports no keys"));
+    }
 
     /** Lists all keys by id. The root key is not stored, so it is not among them. */
     default List<AccessKey> list() throws KeplerException {

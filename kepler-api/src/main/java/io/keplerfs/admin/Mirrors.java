@@ -1,5 +1,6 @@
 package io.keplerfs.admin;
 
+import java.util.Map;
 import io.keplerfs.KeplerException;
 import io.keplerfs.Waiting;
 import java.util.List;
@@ -26,6 +27,32 @@ public interface Mirrors {
         ALL,
         /** With the next change. Only for a webhook. */
         NOW
+    }
+
+    /**
+     * A mirror or a webhook as a {@link ConfigBackup} has it, without its position.
+     *
+     * @param kind which of the two it is
+     * @param paused whether it sends nothing until {@link #resume}
+     * @param options as the note {@code kepler.followers} of its bucket stores them. Empty for the defaults
+     */
+    record Rule(FollowerStatus.Kind kind, boolean paused, Map<String, String> options) {
+        public Rule {
+            options = Map.copyOf(options);
+        }
+    }
+
+    /**
+     * Adds a mirror or a webhook of another cluster in one step, so that a paused one sends nothing. One that exists stays as it is.
+     * Otherwise the call acts and fails as {@link #add} and {@link #addWebhook} do.
+     */
+    default FollowerStatus importRule(String bucket, String target, Rule rule) throws KeplerException {
+        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).importRuleAsync(bucket, target, rule));
+    }
+
+    /** Async twin of {@link #importRule}. */
+    default CompletableFuture<FollowerStatus> importRuleAsync(String bucket, String target, Rule rule) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException(getClass().getName() + " imports no rules"));
     }
 
     /** Lists mirrors and webhooks, by bucket and target. */

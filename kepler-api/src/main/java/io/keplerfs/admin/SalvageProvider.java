@@ -63,4 +63,14 @@ public interface SalvageProvider {
     default Target target(Path file, String name) {
         throw new UnsupportedOperationException(getClass().getName() + " knows no targets");
     }
+
+    /** See {@link ConfigBackup#of}. */
+    default ConfigBackup configOf(KeplerCluster cluster) throws IOException {
+        throw new UnsupportedOperationException(getClass().getName() + " backs up no configuration");
+    }
+
+    /** See {@link ConfigBackup#read}. */
+    default ConfigBackup readConfig(Path file, String passphrase) throws IOException {
+        throw new UnsupportedOperationException(getClass().getName() + " backs up no configuration");
+    }
 }

@@ -1,5 +1,7 @@
 package io.keplerfs.restore;
 
+import io.keplerfs.BucketInfo;
+import java.util.Optional;
 import io.keplerfs.admin.MirrorCopy;
 import java.io.IOException;
 import java.util.function.Consumer;
@@ -20,4 +22,7 @@ public interface InnerCopy extends MirrorCopy {
     default Report restore(RestoreOptions options, Consumer<Finding> listener) throws IOException {
         return restoreWithAdvice(options, listener).report();
     }
+
+    /** The bucket whose copies the target holds, with the settings of its backup. Empty if the target has no readable claim. */
+    Optional<BucketInfo> owner() throws IOException;
 }

@@ -36,7 +36,7 @@ public final class RestorePlan {
     /** This note of a bucket names the other bucket whose copy was restored into it. It lets that restore be repeated. */
     public static final String RESTORED_FROM = "kepler.restored-from";
 
-    private static final String REGION = "s3.location";
+    public static final String REGION = "s3.location";
 
     /** S3's CreateBucket sets an owner and a region by itself, and an application may set its expiry rules at each start. */
     private static final Set<String> OF_CREATION = Set.of(S3Notes.OWNER, REGION, ExpiryNote.RULES);
@@ -361,7 +361,8 @@ public final class RestorePlan {
         return (ofBackup + " in the backup, and " + ofBucket + " in the bucket").toLowerCase(Locale.ROOT);
     }
 
-    private static String nameOf(String note) {
+    /** The name of a setting for people. */
+    public static String nameOf(String note) {
         return NAMES.getOrDefault(note, "note " + note);
     }
 }

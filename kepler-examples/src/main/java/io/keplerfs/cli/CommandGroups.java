@@ -21,7 +21,7 @@ final class CommandGroups implements IHelpSectionRenderer {
             new Group("Buckets", "mb rb buckets import webhook"),
             new Group("Operate a cluster", "status repair scrub compression owners gc drain shrink evict upgrade"),
             new Group("Security", "access keys rewrap"),
-            new Group("Back up and recover", "mirror restore backup rebuild force-view"));
+            new Group("Back up and recover", "mirror config restore backup rebuild force-view"));
 
     @Override
     public String render(Help help) {

@@ -1,5 +1,6 @@
 package io.keplerfs.cli;
 
+import io.keplerfs.cli.admin.ConfigCommand;
 import io.keplerfs.cli.admin.AccessCommand;
 import io.keplerfs.cli.admin.BackupCommand;
 import io.keplerfs.cli.admin.CompressionCommand;
@@ -140,6 +141,7 @@ public final class Kepler implements Runnable, Subcommand.Parent {
             "rewrap",
             "mirror",
             "webhook",
+            "config",
             "backup",
             "rebuild",
             "bench",
@@ -251,6 +253,7 @@ public final class Kepler implements Runnable, Subcommand.Parent {
             case "rewrap" -> new RewrapCommand();
             case "mirror" -> new MirrorCommand();
             case "webhook" -> new WebhookCommand();
+            case "config" -> new ConfigCommand();
             case "backup" -> new BackupCommand();
             case "rebuild" -> new RebuildCommand();
             case "bench" -> new BenchCommand();
@@ -339,10 +342,11 @@ public final class Kepler implements Runnable, Subcommand.Parent {
         command.usageMessage().parameterListHeading("%nArguments:%n").optionListHeading("%nOptions:%n");
         if (!command.subcommands().isEmpty()) {
             command.preprocessor(new ActionFirst());
+            String usual = ActionFirst.defaultOf(command);
             command.usageMessage()
                     .synopsisSubcommandLabel("[ACTION]")
                     .commandListHeading(
-                            "%nActions, each with its own --help (default: " + ActionFirst.defaultOf(command) + "):%n");
+                            "%nActions, each with its own --help" + (command.subcommands().containsKey(usual) ? " (default: " + usual + ")" : "") + ":%n");
             command.subcommands().values().stream().distinct().forEach(action -> addHelp(action.getCommandSpec()));
         }
     }

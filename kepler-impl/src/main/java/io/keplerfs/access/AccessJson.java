@@ -1,5 +1,6 @@
 package io.keplerfs.access;
 
+import io.keplerfs.admin.AccessKeys;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonNull;
@@ -40,6 +41,9 @@ public final class AccessJson {
             },
             json -> new AccessKeyPage(
                     KEYS.read(json), Optional.ofNullable(json.get("next")).map(JsonElement::getAsString)));
+
+    public static final Codec<List<AccessKeys.Created>> SECRETS = Codec.<AccessKeys.Created>object(json -> new AccessKeys.Created(
+            json.field("key", AccessKeys.Created::key, KEY), json.field("secret", AccessKeys.Created::secret, Codec.TEXT))).listIn("accessKeys");
 
     private AccessJson() {}
 

@@ -47,6 +47,11 @@ record RemoteAccessKeys(RequestFactory requests, GatewayClient client)
     }
 
     @Override
+    public CompletableFuture<List<Created>> exportAsync() {
+        return client.fetch(() -> requests.read("export access keys", ApiUrls.path("v1/access-secrets")), as(AccessJson.SECRETS));
+    }
+
+    @Override
     public CompletableFuture<AccessKeyPage> listPageAsync(ListOptions options) {
         return client.page(
                 () -> requests.flatPage("list access keys", ApiUrls.accessKeys(), options),

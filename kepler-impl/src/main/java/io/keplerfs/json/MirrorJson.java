@@ -1,5 +1,6 @@
 package io.keplerfs.json;
 
+import io.keplerfs.admin.Mirrors;
 import static io.keplerfs.base.wire.Codec.BOOLEAN;
 import static io.keplerfs.base.wire.Codec.DOUBLE;
 import static io.keplerfs.base.wire.Codec.INT;
@@ -26,6 +27,12 @@ public final class MirrorJson {
     public static final Codec<MirrorOptions> OPTIONS = object(json -> MirrorOptions.defaults()
             .withDeletes(json.fieldOr(true, "deletes", MirrorOptions::deletes, BOOLEAN))
             .withHistory(json.fieldOr(true, "history", MirrorOptions::history, BOOLEAN)));
+
+    /** The backup of a configuration stores this too. */
+    public static final Codec<Mirrors.Rule> RULE = object(json -> new Mirrors.Rule(
+        json.field("kind", Mirrors.Rule::kind, Codec.word(FollowerStatus.Kind.class)),
+        json.field("paused", Mirrors.Rule::paused, BOOLEAN),
+        json.field("options", Mirrors.Rule::options, Codec.SORTED_PAIRS)));
 
     private static final Codec<EventFilter> FILTER = object(json -> new EventFilter(
             json.fieldUnless("", "id", EventFilter::id, TEXT),

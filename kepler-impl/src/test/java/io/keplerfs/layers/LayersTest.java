@@ -93,7 +93,8 @@ class LayersTest {
             entry("files.context", "ApplicationCalls CallWatcher NodeContext"),
             entry("files.expiry", "LifecycleRounds RuleSource"),
             entry("files.lookup", "SalvagedVersion SalvagedVersionReader"),
-            entry("follow.imports", "ImportRun"),
+            entry("follow.config", "ClusterConfig SavedConfig"),
+entry("follow.imports", "ImportRun"),
             entry("follow.targets", "FollowClock TargetLink TargetsFile"),
             entry("gateway.http.call", "GatewayAccess GatewayOptions HealthCheck"),
             entry(
@@ -150,7 +151,7 @@ class LayersTest {
                         "client",
                         "lock",
                         "folder",
-                        "restore",
+                        "restore", "access",
                         "cluster.register",
                         "base.encryption"));
         layers.put("gateway.web", with(base, "cluster.monitor"));

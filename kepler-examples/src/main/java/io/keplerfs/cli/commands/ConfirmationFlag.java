@@ -13,7 +13,7 @@ import java.nio.charset.StandardCharsets;
 import picocli.CommandLine.Option;
 
 /** Asks a person before a likely mistake, unless {@code --yes} is given. Without a terminal, nobody is asked. */
-final class ConfirmationFlag {
+public final class ConfirmationFlag {
     @Option(
             names = {"-y", "--yes"},
             description = "Do not ask on a terminal before files of the target are lost.")
@@ -33,7 +33,7 @@ final class ConfirmationFlag {
         };
     }
 
-    static boolean ask(String question, CommandEnvironment environment) {
+    public static boolean ask(String question, CommandEnvironment environment) {
         environment.err().print(Visible.name(question) + " [y/N] ");
         environment.err().flush();
         try {

@@ -64,6 +64,11 @@ public final class Policy {
         return statements.isEmpty();
     }
 
+    /** Whether a statement allows anything to anybody. */
+    public boolean grants() {
+        return statements.stream().anyMatch(Statement::allows);
+    }
+
     /** Whether a statement denies anything to anybody. */
     public boolean denies() {
         return statements.stream().anyMatch(statement -> !statement.allows());

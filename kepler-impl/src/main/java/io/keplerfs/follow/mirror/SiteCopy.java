@@ -1,6 +1,7 @@
 package io.keplerfs.follow.mirror;
 
 import io.keplerfs.Bucket;
+import java.time.Instant;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.FileInfo;
@@ -200,6 +201,11 @@ public final class SiteCopy implements InnerCopy {
 
     private Optional<FollowRule> ruleOf(BucketInfo source) {
         return FollowRule.in(source.settings(), link.target().name());
+    }
+
+    @Override
+    public Optional<BucketInfo> owner() throws IOException {
+        return walk(none -> {}, walk -> walk.insist(() -> claimAt(site))).map(claim -> new BucketInfo(claim.bucket(), Instant.ofEpochMilli(claim.createdMillis()), claim.settings()));
     }
 
     @Override

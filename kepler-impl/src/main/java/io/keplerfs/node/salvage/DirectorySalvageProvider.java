@@ -1,5 +1,10 @@
 package io.keplerfs.node.salvage;
 
+import io.keplerfs.follow.config.ClusterConfig;
+import io.keplerfs.admin.ConfigBackup;
+import io.keplerfs.restore.InnerCopy;
+import java.time.Instant;
+import io.keplerfs.follow.config.SavedConfig;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.BucketImport;
 import io.keplerfs.admin.MirrorCopy;
@@ -94,5 +99,21 @@ public final class DirectorySalvageProvider implements SalvageProvider {
                     + (all.isEmpty() ? "none" : String.join(", ", all.keySet())));
         }
         return target;
+    }
+
+    @Override
+    public ConfigBackup configOf(KeplerCluster cluster) throws IOException {
+        RequiredLibraries.check();
+        return backupOf(ClusterConfig.of(cluster, Instant.now()));
+    }
+
+    @Override
+    public ConfigBackup readConfig(Path file, String passphrase) throws IOException {
+        RequiredLibraries.check();
+        return backupOf(SavedConfig.load(file, passphrase));
+    }
+
+    private ConfigBackup backupOf(ClusterConfig config) {
+        return new SavedConfig(config, (cluster, bucket, target) -> (InnerCopy) openCopy(cluster, bucket, target), new SecureRandom());
     }
 }

@@ -1,5 +1,7 @@
 package io.keplerfs.gateway.http.routes;
 
+import io.keplerfs.gateway.web.message.Problem;
+import io.keplerfs.access.StoredKey;
 import com.google.gson.JsonObject;
 import io.keplerfs.KeplerException;
 import io.keplerfs.access.AccessJson;
@@ -57,6 +59,16 @@ final class AccessRoutes {
         target.query().allowOnly("prefix", "after", "limit");
         PagedAnswer.send(
                 exchange, target.query(), AccessJson.KEY_PAGE, keys(exchange)::listPageAsync, AccessKeyPage::next);
+    }
+
+    /** The holders of the root key and of the admin key can read the data of a node anyway. No stored key learns the secret of another. */
+    void export(Exchange exchange, RequestTarget target) throws RefusedRequestException {
+        target.query().allowOnly();
+        if (StoredKey.isId(exchange.caller.id())) {
+            throw new RefusedRequestException(Problem.forbidden("only the root key may read the secrets of access keys, and key "
+                    + exchange.caller.id() + " is not it. Set CLUSTER_SECRET_FILE in place of KEPLER_KEY"));
+        }
+        exchange.answer(keys(exchange).exportAsync(), AccessJson.SECRETS);
     }
 
     /** Creates a key, or imports one if the body has its id and secret. */

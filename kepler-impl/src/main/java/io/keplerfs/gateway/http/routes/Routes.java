@@ -120,6 +120,7 @@ public final class Routes {
                 new Route("GET", "/v1/access-keys/{id}", OPERATE, noBody(access::get)),
                 new Route("PATCH", "/v1/access-keys/{id}", OPERATE, json(access::change)),
                 new Route("DELETE", "/v1/access-keys/{id}", OPERATE, noBody(access::remove)),
+                new Route("GET", "/v1/access-secrets", OPERATE, noBody(access::export)),
                 // Operation
                 new Route("GET", "/v1/keys", OPERATE, noBody(keys::list)),
                 new Route("POST", "/v1/keys", OPERATE, json(keys::add)),
@@ -152,6 +153,7 @@ public final class Routes {
                 new Route("POST", "/v1/mirrors/{bucket}/{target}/resume", OPERATE, noBody(mirrors::resume)),
                 new Route("POST", "/v1/mirrors/{bucket}/{target}/restart", OPERATE, noBody(mirrors::restart)),
                 new Route("PUT", "/v1/mirrors/{bucket}/{target}/webhook", OPERATE, longJson(mirrors::addWebhook)),
+                new Route("PUT", "/v1/mirrors/{bucket}/{target}/rule", OPERATE, longJson(mirrors::importRule)),
                 new Route("PUT", "/v1/mirrors/{bucket}/{target}", OPERATE, longJson(mirrors::add)),
                 new Route("DELETE", "/v1/mirrors/{bucket}/{target}", OPERATE, noBody(mirrors::remove)),
                 // Where the bytes are

@@ -1,0 +1,52 @@
+package io.keplerfs.follow.config;
+
+import java.util.HashSet;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerException;
+import io.keplerfs.ListOptions;
+import io.keplerfs.ListPage;
+import java.util.Optional;
+import io.keplerfs.base.notes.ReservedNotes;
+import io.keplerfs.restore.RestoreDestination;
+import java.util.Set;
+import io.keplerfs.follow.feed.SystemBucket;
+/**
+ * Tells which parts of a configuration a cluster has had, so that an apply does not undo a removal, such as that of a leaked key.
+ * The cluster of the export has had all of them. Any other cluster gets an empty file in its system bucket for each part.
+ */
+record AppliedMarks(KeplerCluster cluster, boolean isOrigin, Set<String> marks) {
+    private static final String PREFIX = "applied/";
+
+    static AppliedMarks read(KeplerCluster cluster, ClusterConfig config) throws KeplerException {
+        Set<String> marks = new HashSet<>();
+        Optional<ListOptions> next = new RestoreDestination(cluster, SystemBucket.NAME).find().filter(ReservedNotes::isSystem).map(system -> ListOptions.prefix(PREFIX));
+        while (next.isPresent()) {
+            ListPage page = cluster.bucket(SystemBucket.NAME).listPage(next.get());
+            page.files().forEach(file -> marks.add(file.key()));
+            next = page.next().map(next.get()::withAfter);
+        }
+        return new AppliedMarks(cluster, ClusterConfig.idOf(cluster).equals(config.clusterId()), marks);
+    }
+
+    static String ofBucket(String name) {
+        return PREFIX + "buckets/" + name;
+    }
+
+    static String ofKey(String id) {
+        return PREFIX + "keys/" + id;
+    }
+
+    static String ofFollower(String bucket, String target) {
+        return PREFIX + "followers/" + target + "/" + bucket;
+    }
+
+    boolean has(String mark) {
+        return isOrigin || marks.contains(mark);
+    }
+
+    void add(String mark) throws KeplerException {
+        if (!has(mark)) {
+            SystemBucket.create(cluster).put(mark, new byte[0]);
+        }
+    }
+}

@@ -1,0 +1,123 @@
+package io.keplerfs.follow.config;
+
+import javax.crypto.AEADBadTagException;
+import java.util.Arrays;
+import java.util.Base64;
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
+import javax.crypto.Cipher;
+import javax.crypto.spec.GCMParameterSpec;
+import java.security.GeneralSecurityException;
+import io.keplerfs.InvalidRequestException;
+import java.text.Normalizer;
+import javax.crypto.spec.PBEKeySpec;
+import java.util.regex.Pattern;
+import java.util.random.RandomGenerator;
+import javax.crypto.SecretKeyFactory;
+import javax.crypto.spec.SecretKeySpec;
+import static java.nio.charset.StandardCharsets.UTF_8;
+/**
+ * Encrypts a text with a passphrase. The result is Base64 between two marker lines, which survives editors and mail.
+ *
+ * <pre>
+ * u8 format = 1 | int iterations | 16 bytes salt | 12 bytes nonce | AES-256-GCM of the text, with its tag | int CRC-32C of all before
+ * </pre>
+ *
+ * <p>The key is PBKDF2-HMAC-SHA256 of the passphrase. The tag covers the header too. The checksum tells damage from a wrong passphrase.
+ */
+final class ConfigEnvelope {
+    /** Makes each guess of the passphrase take a good part of a second. */
+    static final int ITERATIONS = 600_000;
+
+    /** A forged header must not keep the reader busy for hours. */
+    private static final int MAX_ITERATIONS = 10_000_000;
+
+    private static final int MIN_PASSPHRASE_CHARACTERS = 16;
+    private static final byte FORMAT = 1;
+    private static final int SALT_OFFSET = 1 + Integer.BYTES;
+    private static final int NONCE_OFFSET = SALT_OFFSET + 16;
+    private static final int HEADER_BYTES = NONCE_OFFSET + 12;
+    private static final int TAG_BYTES = 16;
+    private static final String BEGIN = "-----BEGIN KEPLERFS CONFIGURATION-----";
+    private static final String END = "-----END KEPLERFS CONFIGURATION-----";
+    private static final Pattern INVISIBLE = Pattern.compile("[\\s\\p{Z}\\p{Cf}]+");
+
+    private ConfigEnvelope() {}
+
+    static String seal(String text, String passphrase, int iterations, RandomGenerator random) throws InvalidRequestException {
+        if (passphrase.strip().length() < MIN_PASSPHRASE_CHARACTERS) {
+            throw new InvalidRequestException("the passphrase needs at least " + MIN_PASSPHRASE_CHARACTERS + " characters, because it protects all access keys");
+        }
+        byte[] header = new byte[HEADER_BYTES];
+        random.nextBytes(header);
+        ByteBuffer.wrap(header).put(FORMAT).putInt(iterations);
+        byte[] encrypted = crypt(Cipher.ENCRYPT_MODE, header, passphrase, text.getBytes(UTF_8));
+        ByteBuffer all = ByteBuffer.allocate(HEADER_BYTES + encrypted.length + Integer.BYTES).put(header).put(encrypted);
+        all.putInt(checksum(all.array()));
+        return BEGIN + "\n" + Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(all.array()) + "\n" + END + "\n";
+    }
+
+    static String open(String sealed, String passphrase) throws InvalidRequestException {
+        byte[] all = decode(sealed);
+        int end = all.length - Integer.BYTES;
+        if (end < HEADER_BYTES + TAG_BYTES || ByteBuffer.wrap(all).getInt(end) != checksum(all)) {
+            throw damaged("its checksum does not match");
+        } else if (all[0] != FORMAT) {
+            throw new InvalidRequestException("the file has format " + Byte.toUnsignedInt(all[0]) + ", and this release reads format " + FORMAT + ". Use a later release");
+        }
+        return new String(crypt(Cipher.DECRYPT_MODE, Arrays.copyOf(all, HEADER_BYTES), passphrase, Arrays.copyOfRange(all, HEADER_BYTES, end)), UTF_8);
+    }
+
+    private static byte[] decode(String sealed) throws InvalidRequestException {
+        String text = visible(sealed);
+        int begin = text.indexOf(visible(BEGIN));
+        int end = text.indexOf(visible(END), begin + visible(BEGIN).length());
+        if (begin < 0) {
+            throw new InvalidRequestException("the file lacks the line " + BEGIN + ". Name a file that 'kepler config export' has written");
+        } else if (text.lastIndexOf(visible(BEGIN)) != begin) {
+            throw new InvalidRequestException("the file has several configurations. Keep one of them");
+        } else if (end < 0) {
+            throw damaged("its end is missing");
+        }
+        try {
+            return Base64.getDecoder().decode(text.substring(begin + visible(BEGIN).length(), end));
+        } catch (IllegalArgumentException notBase64) {
+            throw damaged("characters were added or lost");
+        }
+    }
+
+    private static String visible(String text) {
+        return INVISIBLE.matcher(text).replaceAll("");
+    }
+
+    private static int checksum(byte[] all) {
+        CRC32C crc = new CRC32C();
+        crc.update(all, 0, all.length - Integer.BYTES);
+        return (int) crc.getValue();
+    }
+
+    private static byte[] crypt(int mode, byte[] header, String passphrase, byte[] input) throws InvalidRequestException {
+        int iterations = ByteBuffer.wrap(header).getInt(1);
+        if (iterations < 1 || iterations > MAX_ITERATIONS) {
+            throw damaged("it asks for " + iterations + " iterations");
+        }
+        // Systems differ in how they spell a letter with an accent.
+        char[] letters = Normalizer.normalize(passphrase, Normalizer.Form.NFC).toCharArray();
+        try {
+            byte[] key = SecretKeyFactory.getInstance("PBKDF2WithHmacSHA256")
+                    .generateSecret(new PBEKeySpec(letters, Arrays.copyOfRange(header, SALT_OFFSET, NONCE_OFFSET), iterations, 256)).getEncoded();
+            Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
+            cipher.init(mode, new SecretKeySpec(key, "AES"), new GCMParameterSpec(TAG_BYTES * Byte.SIZE, header, NONCE_OFFSET, HEADER_BYTES - NONCE_OFFSET));
+            cipher.updateAAD(header);
+            return cipher.doFinal(input);
+        } catch (AEADBadTagException otherKey) {
+            throw new InvalidRequestException("the passphrase is wrong, or the file was forged. Give the passphrase of the export", otherKey);
+        } catch (GeneralSecurityException notThisJvm) {
+            throw new IllegalStateException("this JVM lacks PBKDF2 or AES-256-GCM", notThisJvm);
+        }
+    }
+
+    static InvalidRequestException damaged(String why) {
+        return new InvalidRequestException("the file is damaged: " + why + ". Use another copy of it");
+    }
+}

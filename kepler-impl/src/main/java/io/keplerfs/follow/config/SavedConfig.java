@@ -1,0 +1,118 @@
+package io.keplerfs.follow.config;
+
+import io.keplerfs.admin.ConfigBackup;
+import java.util.function.Consumer;
+import io.keplerfs.text.FileKinds;
+import java.nio.file.Files;
+import java.io.IOException;
+import io.keplerfs.restore.InnerCopy;
+import java.io.InputStream;
+import java.time.Instant;
+import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerCluster;
+import java.util.List;
+import java.util.Objects;
+import java.nio.file.Path;
+import io.keplerfs.PreconditionFailedException;
+import java.util.random.RandomGenerator;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import io.keplerfs.values.Target;
+import io.keplerfs.text.TextFile;
+import io.keplerfs.follow.config.ClusterConfig.BucketConfig;
+import io.keplerfs.follow.config.ClusterConfig.Follower;
+import io.keplerfs.admin.ConfigBackup.Action;
+import io.keplerfs.admin.ConfigBackup.Difference;
+
+/** Keeps a configuration in a local file, and starts the runs that apply it. */
+public record SavedConfig(ClusterConfig config, CopyOpener copies, RandomGenerator random) implements ConfigBackup {
+
+    /** The file is read into memory. The most buckets and keys, each with a few kilobytes of rules, stay below this. */
+    private static final int MAX_BYTES = 256 << 20;
+
+    /** Opens the copy of a bucket at a target. */
+    public interface CopyOpener {
+        InnerCopy open(KeplerCluster cluster, String bucket, Target target) throws IOException;
+    }
+
+    public static ClusterConfig load(Path file, String passphrase) throws IOException {
+        if (Files.isDirectory(file) || Files.size(file) > MAX_BYTES) {
+            throw new InvalidRequestException(file + " is a directory, or too large. Name a file that 'kepler config export' has written");
+        }
+        try (InputStream in = Files.newInputStream(file)) {
+            byte[] bytes = in.readNBytes(MAX_BYTES);
+            // UTF-16 without a byte order mark has a NUL beside each letter.
+            String text = new String(bytes, TextFile.charsetOf(bytes)).replace("\0", "");
+            return ConfigJson.CONFIG.parse(ConfigEnvelope.open(text, passphrase)).orElseThrow(() -> ConfigEnvelope.damaged("its content is no configuration"));
+        } catch (InvalidRequestException refused) {
+            throw new InvalidRequestException(file + ": " + refused.getMessage(), refused);
+        }
+    }
+
+    @Override
+    public void write(Path file, String passphrase) throws IOException {
+        String text = "KeplerFS configuration of " + createdAt() + ". 'kepler config apply' reads it.\n"
+                + ConfigEnvelope.seal(ConfigJson.CONFIG.text(config), passphrase, ConfigEnvelope.ITERATIONS, random);
+        if (text.length() > MAX_BYTES) {
+            throw new InvalidRequestException("the configuration has more than " + MAX_BYTES + " bytes. Remove long notes from buckets");
+        }
+        Path place = Files.exists(file) ? replaceable(file, passphrase) : file.toAbsolutePath();
+        Path directory = Objects.requireNonNull(place.getParent()).toRealPath();
+        // Only its owner can read a temporary file.
+        Path draft = Files.createTempFile(directory, ".kepler-config", ".tmp");
+        try {
+            Files.writeString(draft, text, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+            Files.move(draft, place, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Files.deleteIfExists(draft);
+        }
+    }
+
+    /** Returns the path behind any symbolic link. */
+    private Path replaceable(Path file, String passphrase) throws IOException {
+        String advice = ", so it was not replaced. Choose another name";
+        if (!FileKinds.isFile(file)) {
+            throw new PreconditionFailedException(file + " is no regular file" + advice);
+        }
+        try {
+            if (Files.size(file) > 0 && !load(file, passphrase).clusterId().equals(config.clusterId())) {
+                throw new PreconditionFailedException(file + " has the configuration of another cluster" + advice);
+            }
+        } catch (InvalidRequestException unreadable) {
+            PreconditionFailedException refusal = new PreconditionFailedException(file + " is no configuration that this passphrase opens" + advice);
+            refusal.addSuppressed(unreadable);
+            throw refusal;
+        }
+        return file.toRealPath();
+    }
+
+    @Override
+    public Instant createdAt() {
+        return config.createdAt();
+    }
+
+    @Override
+    public List<String> buckets() {
+        return config.buckets().stream().map(BucketConfig::name).toList();
+    }
+
+    @Override
+    public List<String> accessKeyIds() {
+        return config.keys().stream().map(one -> one.key().id()).toList();
+    }
+
+    @Override
+    public List<Difference> compare(KeplerCluster cluster, ApplyOptions options) throws IOException {
+        return ConfigApply.run(config, cluster, options, copies, new ApplySteps(true, unheard -> {}));
+    }
+
+    @Override
+    public List<Difference> apply(KeplerCluster cluster, ApplyOptions options, Consumer<Difference> listener) throws IOException {
+        return ConfigApply.run(config, cluster, options, copies, new ApplySteps(false, listener));
+    }
+
+    @Override
+    public String toString() {
+        return "ConfigBackup[" + createdAt() + "]";
+    }
+}
