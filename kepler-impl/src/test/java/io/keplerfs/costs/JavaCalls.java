@@ -1,5 +1,7 @@
 package io.keplerfs.costs;
 
+import io.keplerfs.admin.FollowerStatus;
+import java.util.Map;
 import static io.keplerfs.costs.FilledNode.PUT;
 import static io.keplerfs.costs.FilledNode.SMALL;
 import static io.keplerfs.costs.PublicCall.call;
@@ -397,6 +399,7 @@ final class JavaCalls {
                                 .accessKeys()
                                 .importKey(node.newName(), "the-secret-of-some-key", AccessKeyOptions.named("some"))),
                 call("AccessKeys.list", node -> node.admin.accessKeys().list()).ofAll(),
+call("AccessKeys.export", node -> node.admin.accessKeys().export()).ofAll(),
                 call("AccessKeys.listPage", node -> node.admin.accessKeys().listPage(PAGE)),
                 call("AccessKeys.get", node -> node.admin.accessKeys().get(node.s3.keyId())),
                 call(
@@ -455,6 +458,7 @@ final class JavaCalls {
                     }
                     return () -> node.admin.mirrors().addWebhook(busy, "offsite", List.of(EventFilter.ALL));
                 }),
+call("Mirrors.importRule", node -> node.admin.mirrors().importRule("history", "offsite", new Mirrors.Rule(FollowerStatus.Kind.MIRROR, false, Map.of()))),
                 call("Mirrors.pause", node -> node.admin.mirrors().pause("history", "offsite")),
                 call("Mirrors.resume", node -> node.admin.mirrors().resume("history", "offsite")),
                 call("Mirrors.restart", node -> node.admin.mirrors().restart("history", "offsite", Mirrors.Start.ALL)),

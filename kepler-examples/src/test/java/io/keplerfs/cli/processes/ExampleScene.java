@@ -181,6 +181,7 @@ final class ExampleScene implements AutoCloseable {
             case "access" -> line.replaceAll("\\bID\\b", line.contains(" import ") ? "imported" : newKey());
             case "keys" -> withFingerprints(line);
             case "conflicts" -> line.replaceAll("\\bID\\b", conflict());
+            case "config" -> line.replace("-file passphrase", "-file secret.txt");
             case "watch" -> line + " --count 1";
             case "import" -> fromOwnS3Port(line);
             case "restore" -> atPresent(line);

@@ -107,12 +107,16 @@ final class RecoveryPage implements AutoCloseable {
 
     /** Runs one line of the manual in this directory, and returns its output. It must succeed. */
     static String shell(Path home, String line) throws IOException, InterruptedException {
+        return shell(home, line, Map.of());
+    }
+
+    static String shell(Path home, String line, Map<String, String> variables) throws IOException, InterruptedException {
         String command = line.replaceFirst("^kepler ", "exec \"\\$@\" ");
         List<String> words = new ArrayList<>(List.of("sh", "-c", command, "sh"));
         words.addAll(Daemon.keplerCommand());
         Path log = Files.createTempFile(home, "command", ".log");
         Process process =
-                Daemon.builder(words, Map.of(), log).directory(home.toFile()).start();
+                Daemon.builder(words, variables, log).directory(home.toFile()).start();
         try {
             boolean ended = process.waitFor(Daemons.PATIENCE.toSeconds(), TimeUnit.SECONDS);
             String output = Files.readString(log);

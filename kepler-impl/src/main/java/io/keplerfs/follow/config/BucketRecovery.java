@@ -1,5 +1,6 @@
 package io.keplerfs.follow.config;
 
+import io.keplerfs.base.notes.FollowRule;
 import java.util.concurrent.ArrayBlockingQueue;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
@@ -38,14 +39,16 @@ record BucketRecovery(KeplerCluster cluster, SavedConfig.CopyOpener copies, Map<
         List<String> names = mirrors.stream().sorted(BEST_FIRST).map(Follower::target).toList();
         Optional<BucketInfo> found = new RestoreDestination(cluster, bucket).find();
         Map<String, BucketInfo> owners = new LinkedHashMap<>();
+        boolean hasAdopted = false;
         for (String target : names) {
-            atTarget(bucket, target, copy -> {
+            boolean hasAnswered = atTarget(bucket, target, copy -> {
                 copy.owner().filter(owner -> owner.name().equals(bucket)).ifPresent(owner -> owners.put(target, owner));
                 return true;
             });
+            hasAdopted |= !hasAnswered && found.flatMap(info -> FollowRule.in(info.settings(), target)).isPresent();
         }
         // After an adoption the bucket is ahead of its copies, and another restore would bring deleted files back.
-        boolean hasAdopted = owners.values().removeIf(owner -> found.map(BucketInfo::createdAt).equals(Optional.of(owner.createdAt())));
+        hasAdopted |= owners.values().removeIf(owner -> found.map(BucketInfo::createdAt).equals(Optional.of(owner.createdAt())));
         Optional<BucketSettings> expected = found.map(BucketInfo::settings);
         if (!hasAdopted) {
             String source = names.get(0);

@@ -58,6 +58,7 @@ class RightsOfRoutesTest {
             case "/v1/copies/{bucket}" -> "write box"; // BulkCopyTest checks the source
             case "/v1/chunks/{id}", "/v1/repair/missing/files" -> "read *";
             case "/v1/buckets/{bucket}" -> "buckets box";
+            case "/v1/access-secrets" -> "the root key";
             case "/v1/keys",
                     "/v1/keys/{fingerprint}",
                     "/v1/access-keys",
@@ -77,6 +78,7 @@ class RightsOfRoutesTest {
                     "/v1/mirrors/{bucket}/{target}/resume",
                     "/v1/mirrors/{bucket}/{target}/restart",
                     "/v1/mirrors/{bucket}/{target}/webhook",
+"/v1/mirrors/{bucket}/{target}/rule",
                     "/v1/repair/throttle",
                     "/v1/repair/{work}/start",
                     "/v1/repair/{work}/pause",

@@ -1,5 +1,7 @@
 package io.keplerfs.node.host;
 
+import io.keplerfs.admin.FollowerStatus;
+import java.util.Map;
 import com.google.common.reflect.TypeToken;
 import io.keplerfs.Bucket;
 import io.keplerfs.Conflicts;
@@ -181,6 +183,7 @@ public final class ApiCalls {
             case "AccessKeyOptions" -> AccessKeyOptions.named("name-" + files);
             case "MirrorOptions" -> MirrorOptions.defaults();
             case "List<EventFilter>" -> List.of(EventFilter.ALL);
+            case "Rule" -> new Mirrors.Rule(FollowerStatus.Kind.MIRROR, true, Map.of());
             case "Start" -> Mirrors.Start.ALL;
             default -> throw new AssertionError("give ApiCalls a value of the type " + type);
         };

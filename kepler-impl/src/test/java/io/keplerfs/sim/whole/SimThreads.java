@@ -1,5 +1,6 @@
 package io.keplerfs.sim.whole;
 
+import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.Bucket;
 import io.keplerfs.Conflicts;
 import io.keplerfs.FileSnapshot;
@@ -61,7 +62,7 @@ public final class SimThreads implements AutoCloseable {
             ClusterAdmin.class,
             Mirrors.class,
             DataKeys.class,
-            Quotas.class,
+            Quotas.class, AccessKeys.class,
             ClusterViews.class);
 
     private final Semaphore turnOfLoop = new Semaphore(0);

@@ -1,0 +1,306 @@
+package io.keplerfs.sim.backups;
+
+import io.keplerfs.admin.AccessKeyOptions;
+import java.util.concurrent.atomic.AtomicInteger;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.follow.config.ClusterConfig;
+import java.util.concurrent.CompletableFuture;
+import java.time.Duration;
+import io.keplerfs.base.notes.FollowRule;
+import java.io.IOException;
+import java.time.Instant;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.follow.mirror.KeplerSite;
+import java.util.List;
+import io.keplerfs.follow.mirror.ManualMirror;
+import java.util.Map;
+import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.admin.MirrorOptions;
+import com.google.common.util.concurrent.MoreExecutors;
+import org.junit.jupiter.params.ParameterizedTest;
+import io.keplerfs.admin.Quota;
+import java.util.Random;
+import io.keplerfs.restore.RestorePlan;
+import io.keplerfs.admin.Right;
+import io.keplerfs.admin.Rights;
+import io.keplerfs.text.S3Notes;
+import io.keplerfs.follow.config.SavedConfig;
+import io.keplerfs.sim.plans.SeedRuns;
+import io.keplerfs.sim.Seeds;
+import io.keplerfs.follow.mirror.SiteCopy;
+import io.keplerfs.follow.feed.SystemBucket;
+import org.junit.jupiter.api.Tag;
+import io.keplerfs.values.Target;
+import io.keplerfs.follow.targets.TargetLink;
+import org.junit.jupiter.api.Test;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.User;
+import org.junit.jupiter.params.provider.ValueSource;
+import io.keplerfs.sim.whole.World;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import io.keplerfs.admin.ConfigBackup.Action;
+import io.keplerfs.admin.ConfigBackup.ApplyOptions;
+import io.keplerfs.admin.ConfigBackup.Difference;
+import io.keplerfs.BucketSettings.Versioning;
+
+/** Loses a cluster in virtual time, and brings it back from its configuration and its mirror. */
+@Tag("long")
+class ConfigBackupTest {
+    private static final Target OFFSITE = Target.kepler("offsite", "http://offsite.invalid", "", "");
+    private static final ApplyOptions PLAIN = ApplyOptions.defaults();
+    private static final ApplyOptions RESTORE = PLAIN.withRestore(name -> OFFSITE);
+    private static final List<String> FILES = List.of("a", "b", "c/d");
+
+    /** Each attempt loses its connection a few calls later than the one before, before or after a call has taken effect. */
+    @Test
+    @Tag("seeds")
+    void interruptedAppliesBringEverythingBackAndARepetitionChangesNothing() {
+        Seeds.each(Seeds.count(5), seed -> tell(seed, story -> {
+            SavedConfig saved = story.export(story.old);
+            if (story.world.random.nextBoolean()) {
+                story.fresh.createBucket("photos");
+                story.fresh.createBucket("plain");
+            }
+            int attempts = 0;
+            for (int calls = 1; !story.appliesWithin(saved, calls); calls += 1 + story.world.random.nextInt(4)) {
+                assertThat(++attempts).isLessThan(300);
+            }
+            assertThat(attempts).isPositive();
+            story.assertHas(saved);
+            story.fresh.bucket("photos").delete("a");
+            assertThat(story.apply(saved, RESTORE)).isEmpty();
+            assertThat(story.apply(saved, PLAIN)).isEmpty();
+            assertThat(story.fresh.bucket("photos").find("a")).isEmpty();
+        }));
+    }
+
+    @Test
+    void aDryRunChangesNothingAndPredictsTheApply() {
+        tell(1, story -> {
+            SavedConfig saved = story.export(story.old);
+            List<Difference> planned = saved.compare(story.fresh, RESTORE);
+            assertThat(story.fresh.buckets()).isEmpty();
+            assertThat(story.fresh.admin().accessKeys().list()).isEmpty();
+            assertThat(story.apply(saved, RESTORE)).isEqualTo(planned).allMatch(one -> one.action() == Action.ADD);
+            assertThat(planned.toString()).doesNotContain("the-secret");
+        });
+    }
+
+    @Test
+    void aMirroredBucketWaitsForItsFiles() {
+        tell(2, story -> {
+            SavedConfig saved = story.export(story.old);
+            assertThat(subjects(story.apply(saved, PLAIN), Action.WAIT)).containsExactly("bucket photos");
+            assertThat(story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults(), any -> {}).isClean()).isTrue();
+            story.apply(saved, PLAIN);
+            story.assertHas(saved);
+        });
+    }
+
+    @Test
+    void anIncompleteRestoreIsNeverAdopted() {
+        tell(3, story -> {
+            story.offsite.bucket("photos").delete("b");
+            SavedConfig saved = story.export(story.old);
+            assertThat(subjects(story.apply(saved, RESTORE), Action.FAIL)).containsExactly("file photos/b", "files of photos");
+            assertThat(story.fresh.admin().accessKeys().list()).hasSize(3);
+            assertThat(story.copy(story.fresh).owner().orElseThrow().createdAt()).isEqualTo(story.old.bucketInfo("photos").createdAt());
+            story.copy(story.fresh).adopt(true, any -> {});
+            assertThat(subjects(story.apply(saved, RESTORE), Action.ADD)).contains("mirror of photos to offsite");
+        });
+    }
+
+    @Test
+    void aPolicyThatWasRemovedAfterTheExportStaysAway() {
+        tell(4, story -> {
+            story.old.changeBucket("photos", settings -> settings.withNote(S3Notes.POLICY, policy("Allow", "photos")));
+            SavedConfig saved = story.export(story.old);
+            story.old.changeBucket("photos", settings -> settings.withoutNote(S3Notes.POLICY));
+            story.mirror.send(FILES);
+            assertThat(subjects(story.apply(saved, RESTORE), Action.KEEP)).containsExactly("policy of photos");
+            assertThat(story.fresh.bucketInfo("photos").settings().notes()).doesNotContainKey(S3Notes.POLICY);
+        });
+    }
+
+    @Test
+    void aBucketInUseOnlyGainsProtection() {
+        tell(5, story -> {
+            BucketSettings strict = new BucketSettings(Versioning.ON, true, Map.of(S3Notes.POLICY, policy("Deny", "used"))).withEncryption();
+            story.old.createBucket("used", strict.withExpiry("", Duration.ofDays(1)).withNote(S3Notes.ACL, "READ:*all").withNote("team", "old"));
+            story.old.createBucket("versions", BucketSettings.DEFAULTS.withVersioning(Versioning.SUSPENDED));
+            story.fresh.createBucket("versions", BucketSettings.DEFAULTS.withVersioning(Versioning.ON));
+            story.fresh.createBucket("used", BucketSettings.DEFAULTS.withNote("team", "new"));
+            story.fresh.bucket("used").put("private", new byte[1]);
+            assertThat(subjects(story.apply(story.export(story.old), RESTORE), Action.KEEP))
+                .containsExactly("ACL of used", "expiry of used", "note team of used", "versioning of versions");
+            assertThat(story.fresh.bucketInfo("used").settings()).isEqualTo(strict.withNote("team", "new"));
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void laterDecisionsStay(boolean atTheOldSite) {
+        tell(6, story -> {
+            SavedConfig saved = story.export(story.old);
+            KeplerCluster cluster = atTheOldSite ? story.old : story.fresh;
+            saved.apply(cluster, RESTORE, any -> {});
+            cluster.admin().accessKeys().remove("key-0");
+            cluster.admin().accessKeys().change("key-1", AccessKeyOptions.unchanged().withRights(Rights.NONE));
+            cluster.admin().quotas().set("photos", Quota.NONE.withFiles(9));
+            cluster.changeBucket("photos", settings -> FollowRule.removeFrom(settings, "offsite"));
+            cluster.deleteBucket("plain");
+            assertThat(saved.apply(cluster, RESTORE, any -> {})).hasSize(5).allMatch(one -> one.action() == Action.KEEP);
+            assertThat(subjects(saved.apply(cluster, PLAIN.withBringBack(true), any -> {}), Action.ADD))
+                .containsExactly("mirror of photos to offsite", "bucket plain", "access key key-0");
+            assertThat(FollowRule.in(cluster.bucketInfo("photos").settings(), "offsite").orElseThrow().paused()).isTrue();
+        });
+    }
+
+    @Test
+    void aTargetThatNoNodeHasCostsOnlyItsWebhook() {
+        tell(7, story -> {
+            story.fresh.bucket(SystemBucket.NAME).delete(SystemBucket.lease("hook"));
+            SavedConfig saved = story.export(story.old);
+            assertThat(subjects(story.apply(saved, RESTORE), Action.FAIL)).containsExactly("webhook of photos to hook");
+            Story.giveTargets(story.fresh);
+            assertThat(story.apply(saved, RESTORE)).hasSize(1);
+            story.assertHas(saved);
+        });
+    }
+
+    private static String policy(String effect, String bucket) {
+        return "{\"Version\":\"2012-10-17\",\"Statement\":[{\"Effect\":\"" + effect + "\",\"Principal\":\"*\",\"Action\":\"s3:GetObject\",\"Resource\":\"arn:aws:s3:::" + bucket + "/*\"}]}";
+    }
+
+    private static List<String> subjects(List<Difference> all, Action action) {
+        return all.stream().filter(one -> one.action() == action).map(Difference::subject).toList();
+    }
+
+    private interface Script {
+        void run(Story story) throws IOException;
+    }
+
+    private static void tell(long seed, Script script) {
+        World world = new World(seed);
+        SeedRuns.quietly(() -> {
+            try (world.threads) {
+                CompletableFuture<Boolean> told = world.threads.start(world.outside(), () -> {
+                    try (BackupClusters clusters = new BackupClusters(world, Duration.ZERO)) {
+                        script.run(new Story(world, clusters));
+                    }
+                    return true;
+                });
+                world.loop.runUntil(told::isDone, Duration.ofHours(5));
+                assertThat(told).isDone();
+                told.join();
+            }
+        });
+    }
+
+    /** An old cluster with a drawn configuration, the target of its mirror, and an empty cluster. */
+    private static final class Story {
+        final World world;
+        final BackupClusters clusters;
+        final World freshNodes;
+        final KeplerCluster old;
+        final KeplerCluster offsite;
+        final KeplerCluster fresh;
+        final ManualMirror mirror;
+
+        Story(World world, BackupClusters clusters) throws IOException {
+            this.world = world;
+            this.clusters = clusters;
+            World oldNodes = clusters.newCluster(1, true);
+            old = clusters.connect(oldNodes);
+            offsite = clusters.connect(clusters.newCluster(1, true));
+            freshNodes = clusters.newCluster(1, true);
+            fresh = clusters.connect(freshNodes);
+            giveTargets(old);
+            giveTargets(fresh);
+            offsite.createBucket("photos", BucketSettings.DEFAULTS.withVersioning(Versioning.ON));
+            configure();
+            mirror = ManualMirror.start(old, "photos", new KeplerSite(offsite, "photos"), link(), BackupClusters.keysOf(oldNodes.nodes.get(0)));
+            mirror.send(FILES);
+        }
+
+        /** A lease proves that a node has the target. */
+        static void giveTargets(KeplerCluster cluster) throws IOException {
+            for (String target : List.of("offsite", "hook")) {
+                SystemBucket.create(cluster).put(SystemBucket.lease(target), new byte[0]);
+            }
+        }
+
+        private void configure() throws IOException {
+            old.createBucket("plain", drawSettings("plain"));
+            old.createBucket("photos", drawSettings("photos"));
+            for (String key : FILES) {
+                old.bucket("photos").put(key, key.getBytes(UTF_8));
+            }
+            // The bucket is above its quota, so the quota must come after the files.
+            old.admin().quotas().set("photos", Quota.NONE.withFiles(1));
+            old.admin().mirrors().add("photos", "offsite", MirrorOptions.defaults().withHistory(world.random.nextBoolean()));
+            FollowRule hook = FollowRule.webhook("hook", 1, "of the old cluster", Map.of("0.events", "s3:ObjectCreated:*", "0.s3", "0 QueueConfiguration arn:aws:sqs:::hook"));
+            old.changeBucket("photos", (world.random.nextBoolean() ? hook.pause() : hook)::addTo);
+            for (int i = 2; i >= 0; i--) {
+                clusters.pause(Duration.ofMillis(5));
+                old.admin().accessKeys().importKey("key-" + i, "the-secret-of-key-" + i, AccessKeyOptions.named("number " + i)
+                    .withRights(Rights.NONE.with(Right.values()[world.random.nextInt(4)], "*"))
+                    .withDisabled(world.random.nextBoolean())
+                    .withExpiresAt(world.random.nextBoolean() ? AccessKeyOptions.NEVER : Instant.parse("2001-01-01T00:00:00Z"))
+                    .withUser(User.of("key-" + world.random.nextInt(3))));
+            }
+        }
+
+        private BucketSettings drawSettings(String bucket) {
+            Versioning versioning = Versioning.values()[world.random.nextInt(3)];
+            BucketSettings settings = new BucketSettings(versioning, versioning == Versioning.ON && world.random.nextBoolean(), Map.of("not in listings", "x".repeat(3000)));
+            settings = world.random.nextBoolean() ? settings.withEncryption() : settings;
+            settings = world.random.nextBoolean() ? settings.withExpiry("tmp/", Duration.ofDays(1)) : settings;
+            return world.random.nextBoolean() ? settings.withNote(S3Notes.POLICY, policy("Allow", bucket)) : settings;
+        }
+
+        private TargetLink link() {
+            return new TargetLink(OFFSITE, clusters, Thread::new, count -> MoreExecutors.newDirectExecutorService(), new Random(world.random.nextLong()));
+        }
+
+        SiteCopy copy(KeplerCluster cluster) {
+            return new SiteCopy(cluster, "photos", new KeplerSite(offsite, "photos"), link());
+        }
+
+        SavedConfig export(KeplerCluster cluster) throws IOException {
+            return new SavedConfig(ClusterConfig.of(cluster, clusters.wall()), (into, bucket, target) -> copy(into), new Random(1));
+        }
+
+        List<Difference> apply(SavedConfig saved, ApplyOptions options) throws IOException {
+            return saved.apply(fresh, options, any -> {});
+        }
+
+        boolean appliesWithin(SavedConfig saved, int calls) throws IOException {
+            AtomicInteger left = new AtomicInteger(calls);
+            KeplerCluster failing = world.threads.blocking(freshNodes.nodes.get(0).cluster(), call -> {
+                if (left.decrementAndGet() >= 0) {
+                    return call.call();
+                } else if (left.get() == -1 && world.random.nextBoolean()) {
+                    CompletableFuture<?> unused = call.call();
+                }
+                return CompletableFuture.failedFuture(new UnavailableException("the connection is lost"));
+            });
+            try {
+                return saved.apply(failing, RESTORE, any -> {}).stream().noneMatch(Difference::needsALook);
+            } catch (UnavailableException lost) {
+                return false;
+            }
+        }
+
+        void assertHas(SavedConfig saved) throws IOException {
+            assertThat(export(fresh).config()).usingRecursiveComparison().ignoringCollectionOrder().ignoringFieldsMatchingRegexes("clusterId", ".*createdAt").isEqualTo(saved.config());
+            for (String bucket : List.of("photos", "plain")) {
+                assertThat(RestorePlan.portable(fresh.bucketInfo(bucket).settings())).isEqualTo(RestorePlan.portable(old.bucketInfo(bucket).settings()));
+            }
+            for (String key : FILES) {
+                assertThat(fresh.bucket("photos").get(key)).isEqualTo(key.getBytes(UTF_8));
+            }
+        }
+    }
+}
