@@ -40,7 +40,9 @@ final class ConfigEnvelope {
     private static final int TAG_BYTES = 16;
     private static final String BEGIN = "-----BEGIN KEPLERFS CONFIGURATION-----";
     private static final String END = "-----END KEPLERFS CONFIGURATION-----";
-    private static final Pattern INVISIBLE = Pattern.compile("[\\s\\p{Z}\\p{Cf}]+");
+
+    /** A no-break space in another encoding arrives as the replacement character. */
+    private static final Pattern INVISIBLE = Pattern.compile("[\\s\\p{Z}\\p{Cf}\\x{FFFD}]+");
 
     private ConfigEnvelope() {}
 
