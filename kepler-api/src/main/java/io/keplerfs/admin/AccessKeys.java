@@ -75,7 +75,8 @@ public interface AccessKeys {
 
     /** Async twin of {@link #export}. */
     default CompletableFuture<List<Created>> exportAsync() {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException(getClass().getName() + " exports no keys"));
+        return CompletableFuture.failedFuture(
+                new UnsupportedOperationException(getClass().getName() + " exports no keys"));
     }
 
     /** Lists all keys by id. The root key is not stored, so it is not among them. */

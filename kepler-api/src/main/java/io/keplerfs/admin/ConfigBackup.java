@@ -1,15 +1,16 @@
 package io.keplerfs.admin;
 
-import java.util.function.Consumer;
-import io.keplerfs.text.Description;
-import java.util.function.Function;
-import java.io.IOException;
-import java.time.Instant;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.text.Description;
+import io.keplerfs.values.Target;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.nio.file.Path;
-import io.keplerfs.values.Target;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
 /**
  * The configuration of a cluster at one time: its buckets with their settings, quotas, mirrors and webhooks, and its access keys with
  * their secrets. It has no files, and nothing that a node gets at its start, such as targets and encryption keys. Immutable. Its calls
@@ -69,7 +70,8 @@ public interface ConfigBackup {
      * @param listener hears of each difference when its step has ended
      * @return all differences. The call is complete if none {@linkplain Difference#needsALook needs a look}
      */
-    List<Difference> apply(KeplerCluster cluster, ApplyOptions options, Consumer<Difference> listener) throws IOException;
+    List<Difference> apply(KeplerCluster cluster, ApplyOptions options, Consumer<Difference> listener)
+            throws IOException;
 
     /** What becomes of a difference. */
     enum Action {
@@ -155,7 +157,11 @@ public interface ConfigBackup {
 
         @Override
         public String toString() {
-            return new Description("ApplyOptions").with("restores", targets.isPresent()).with("needsFiles", needsFiles).with("bringsBack", bringsBack).toString();
+            return new Description("ApplyOptions")
+                    .with("restores", targets.isPresent())
+                    .with("needsFiles", needsFiles)
+                    .with("bringsBack", bringsBack)
+                    .toString();
         }
     }
 }

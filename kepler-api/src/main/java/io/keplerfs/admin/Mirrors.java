@@ -1,9 +1,9 @@
 package io.keplerfs.admin;
 
-import java.util.Map;
 import io.keplerfs.KeplerException;
 import io.keplerfs.Waiting;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -52,7 +52,8 @@ public interface Mirrors {
 
     /** Async twin of {@link #importRule}. */
     default CompletableFuture<FollowerStatus> importRuleAsync(String bucket, String target, Rule rule) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException(getClass().getName() + " imports no rules"));
+        return CompletableFuture.failedFuture(
+                new UnsupportedOperationException(getClass().getName() + " imports no rules"));
     }
 
     /** Lists mirrors and webhooks, by bucket and target. */

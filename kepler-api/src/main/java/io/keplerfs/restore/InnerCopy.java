@@ -1,9 +1,9 @@
 package io.keplerfs.restore;
 
 import io.keplerfs.BucketInfo;
-import java.util.Optional;
 import io.keplerfs.admin.MirrorCopy;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Tells the command line more about a restore than the released report can hold. Each result of {@link MirrorCopy#open} implements it. */

@@ -1,9 +1,9 @@
 package io.keplerfs.cli;
 
-import io.keplerfs.cli.admin.ConfigCommand;
 import io.keplerfs.cli.admin.AccessCommand;
 import io.keplerfs.cli.admin.BackupCommand;
 import io.keplerfs.cli.admin.CompressionCommand;
+import io.keplerfs.cli.admin.ConfigCommand;
 import io.keplerfs.cli.admin.DrainCommand;
 import io.keplerfs.cli.admin.EvictCommand;
 import io.keplerfs.cli.admin.ForceViewCommand;
@@ -345,8 +345,8 @@ public final class Kepler implements Runnable, Subcommand.Parent {
             String usual = ActionFirst.defaultOf(command);
             command.usageMessage()
                     .synopsisSubcommandLabel("[ACTION]")
-                    .commandListHeading(
-                            "%nActions, each with its own --help" + (command.subcommands().containsKey(usual) ? " (default: " + usual + ")" : "") + ":%n");
+                    .commandListHeading("%nActions, each with its own --help"
+                            + (command.subcommands().containsKey(usual) ? " (default: " + usual + ")" : "") + ":%n");
             command.subcommands().values().stream().distinct().forEach(action -> addHelp(action.getCommandSpec()));
         }
     }

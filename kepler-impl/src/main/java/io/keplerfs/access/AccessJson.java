@@ -1,6 +1,5 @@
 package io.keplerfs.access;
 
-import io.keplerfs.admin.AccessKeys;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonNull;
@@ -9,6 +8,7 @@ import com.google.gson.JsonPrimitive;
 import io.keplerfs.admin.AccessKey;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeyPage;
+import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
 import io.keplerfs.admin.User;
@@ -42,8 +42,11 @@ public final class AccessJson {
             json -> new AccessKeyPage(
                     KEYS.read(json), Optional.ofNullable(json.get("next")).map(JsonElement::getAsString)));
 
-    public static final Codec<List<AccessKeys.Created>> SECRETS = Codec.<AccessKeys.Created>object(json -> new AccessKeys.Created(
-            json.field("key", AccessKeys.Created::key, KEY), json.field("secret", AccessKeys.Created::secret, Codec.TEXT))).listIn("accessKeys");
+    public static final Codec<List<AccessKeys.Created>> SECRETS = Codec.<AccessKeys.Created>object(
+                    json -> new AccessKeys.Created(
+                            json.field("key", AccessKeys.Created::key, KEY),
+                            json.field("secret", AccessKeys.Created::secret, Codec.TEXT)))
+            .listIn("accessKeys");
 
     private AccessJson() {}
 

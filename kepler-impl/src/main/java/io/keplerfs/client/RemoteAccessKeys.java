@@ -48,7 +48,8 @@ record RemoteAccessKeys(RequestFactory requests, GatewayClient client)
 
     @Override
     public CompletableFuture<List<Created>> exportAsync() {
-        return client.fetch(() -> requests.read("export access keys", ApiUrls.path("v1/access-secrets")), as(AccessJson.SECRETS));
+        return client.fetch(
+                () -> requests.read("export access keys", ApiUrls.path("v1/access-secrets")), as(AccessJson.SECRETS));
     }
 
     @Override

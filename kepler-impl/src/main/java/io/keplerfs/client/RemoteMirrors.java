@@ -46,8 +46,12 @@ record RemoteMirrors(RequestFactory requests, GatewayClient client) implements M
 
     @Override
     public CompletableFuture<FollowerStatus> importRuleAsync(String bucket, String target, Rule rule) {
-return client.write(() -> requests.write("add a " + rule.kind().word() + " of " + bucket, requests.call("PUT", ApiUrls.mirror(bucket, target, "/rule"), MirrorJson.RULE.tree(rule))), as(MirrorJson.FOLLOWER));
-}
+        return client.write(
+                () -> requests.write(
+                        "add a " + rule.kind().word() + " of " + bucket,
+                        requests.call("PUT", ApiUrls.mirror(bucket, target, "/rule"), MirrorJson.RULE.tree(rule))),
+                as(MirrorJson.FOLLOWER));
+    }
 
     @Override
     public CompletableFuture<FollowerStatus> pauseAsync(String bucket, String target) {

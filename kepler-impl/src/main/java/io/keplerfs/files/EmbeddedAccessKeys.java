@@ -123,7 +123,12 @@ record EmbeddedAccessKeys(Views views, FileServices services, SignedLink.Signer 
 
     @Override
     public CompletableFuture<List<Created>> exportAsync() {
-        return calls.read(Demand.LISTING, () -> stored(TIMEOUT).thenApply(all -> all.stream().map(one -> new Created(one.key(), one.secret())).toList()));
+        return calls.read(
+                Demand.LISTING,
+                () -> stored(TIMEOUT)
+                        .thenApply(all -> all.stream()
+                                .map(one -> new Created(one.key(), one.secret()))
+                                .toList()));
     }
 
     @Override

@@ -44,8 +44,9 @@ record EmbeddedMirrors(Function<Patience, Mirrors> mirrors, AsyncCalls calls)
 
     @Override
     public CompletableFuture<FollowerStatus> importRuleAsync(String bucket, String target, Rule rule) {
-return calls.write(Demand.EXEMPT, (version, patience) -> mirrors.apply(patience).importRuleAsync(bucket, target, rule));
-}
+        return calls.write(
+                Demand.EXEMPT, (version, patience) -> mirrors.apply(patience).importRuleAsync(bucket, target, rule));
+    }
 
     @Override
     public CompletableFuture<FollowerStatus> pauseAsync(String bucket, String target) {

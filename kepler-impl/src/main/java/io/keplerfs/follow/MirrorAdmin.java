@@ -259,26 +259,32 @@ public record MirrorAdmin(
 
     @Override
     public CompletableFuture<FollowerStatus> importRuleAsync(String bucket, String target, Rule rule) {
-return checked(target, () -> {
-    CompletableFuture<Optional<String>> start = rule.kind() == Kind.WEBHOOK
-        ? cursorOfNow(cluster.bucket(bucket), Optional.empty()).thenApply(Optional::of) : completedFuture(Optional.empty());
-    return start.thenCompose(from -> addIfMissing(bucket, target, rule, from));
-});
-}
-
-private CompletableFuture<FollowerStatus> addIfMissing(String bucket, String target, Rule rule, Optional<String> from) {
-    FollowRule wanted;
-    try {
-        wanted = new FollowRule(target, rule.kind(), clusterMillis.getAsLong(), from, rule.paused(), 0, rule.options());
-    } catch (IllegalArgumentException | IndexOutOfBoundsException malformed) {
-        return refuse("the options of the webhook are malformed: " + malformed.getMessage());
+        return checked(target, () -> {
+            CompletableFuture<Optional<String>> start = rule.kind() == Kind.WEBHOOK
+                    ? cursorOfNow(cluster.bucket(bucket), Optional.empty()).thenApply(Optional::of)
+                    : completedFuture(Optional.empty());
+            return start.thenCompose(from -> addIfMissing(bucket, target, rule, from));
+        });
     }
-    return cluster.bucketInfoAsync(bucket)
-        .thenCompose(source -> checkAllowed(source, wanted))
-        .thenCompose(allowed -> change(bucket, settings -> FollowRule.in(settings, target).isPresent() ? settings : wanted.addTo(settings)))
-        .thenCompose(source -> rule.kind() == Kind.MIRROR ? tried(source, wanted) : completedFuture(Optional.<Problem>empty()))
-        .thenCompose(problem -> status(bucket, target).thenApply(status -> with(status, problem)));
-}
+
+    private CompletableFuture<FollowerStatus> addIfMissing(
+            String bucket, String target, Rule rule, Optional<String> from) {
+        FollowRule wanted;
+        try {
+            wanted = new FollowRule(
+                    target, rule.kind(), clusterMillis.getAsLong(), from, rule.paused(), 0, rule.options());
+        } catch (IllegalArgumentException | IndexOutOfBoundsException malformed) {
+            return refuse("the options of the webhook are malformed: " + malformed.getMessage());
+        }
+        return cluster.bucketInfoAsync(bucket)
+                .thenCompose(source -> checkAllowed(source, wanted))
+                .thenCompose(allowed -> change(
+                        bucket,
+                        settings -> FollowRule.in(settings, target).isPresent() ? settings : wanted.addTo(settings)))
+                .thenCompose(source ->
+                        rule.kind() == Kind.MIRROR ? tried(source, wanted) : completedFuture(Optional.<Problem>empty()))
+                .thenCompose(problem -> status(bucket, target).thenApply(status -> with(status, problem)));
+    }
 
     @Override
     public CompletableFuture<FollowerStatus> pauseAsync(String bucket, String target) {

@@ -1,6 +1,5 @@
 package io.keplerfs.json;
 
-import io.keplerfs.admin.Mirrors;
 import static io.keplerfs.base.wire.Codec.BOOLEAN;
 import static io.keplerfs.base.wire.Codec.DOUBLE;
 import static io.keplerfs.base.wire.Codec.INT;
@@ -13,6 +12,7 @@ import io.keplerfs.admin.EventFilter;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.FollowerStatus.FailedKey;
 import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.admin.Mirrors;
 import io.keplerfs.base.wire.Codec;
 import java.time.Duration;
 import java.util.List;
@@ -30,9 +30,9 @@ public final class MirrorJson {
 
     /** The backup of a configuration stores this too. */
     public static final Codec<Mirrors.Rule> RULE = object(json -> new Mirrors.Rule(
-        json.field("kind", Mirrors.Rule::kind, Codec.word(FollowerStatus.Kind.class)),
-        json.field("paused", Mirrors.Rule::paused, BOOLEAN),
-        json.field("options", Mirrors.Rule::options, Codec.SORTED_PAIRS)));
+            json.field("kind", Mirrors.Rule::kind, Codec.word(FollowerStatus.Kind.class)),
+            json.field("paused", Mirrors.Rule::paused, BOOLEAN),
+            json.field("options", Mirrors.Rule::options, Codec.SORTED_PAIRS)));
 
     private static final Codec<EventFilter> FILTER = object(json -> new EventFilter(
             json.fieldUnless("", "id", EventFilter::id, TEXT),

@@ -1,7 +1,5 @@
 package io.keplerfs.costs;
 
-import io.keplerfs.admin.FollowerStatus;
-import java.util.Map;
 import static io.keplerfs.costs.FilledNode.PUT;
 import static io.keplerfs.costs.FilledNode.SMALL;
 import static io.keplerfs.costs.PublicCall.call;
@@ -40,6 +38,7 @@ import io.keplerfs.admin.ClusterUpgrade;
 import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.DataKeys;
 import io.keplerfs.admin.EventFilter;
+import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.admin.Quota;
@@ -54,6 +53,7 @@ import java.lang.reflect.Modifier;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -399,7 +399,8 @@ final class JavaCalls {
                                 .accessKeys()
                                 .importKey(node.newName(), "the-secret-of-some-key", AccessKeyOptions.named("some"))),
                 call("AccessKeys.list", node -> node.admin.accessKeys().list()).ofAll(),
-call("AccessKeys.export", node -> node.admin.accessKeys().export()).ofAll(),
+                call("AccessKeys.export", node -> node.admin.accessKeys().export())
+                        .ofAll(),
                 call("AccessKeys.listPage", node -> node.admin.accessKeys().listPage(PAGE)),
                 call("AccessKeys.get", node -> node.admin.accessKeys().get(node.s3.keyId())),
                 call(
@@ -458,7 +459,14 @@ call("AccessKeys.export", node -> node.admin.accessKeys().export()).ofAll(),
                     }
                     return () -> node.admin.mirrors().addWebhook(busy, "offsite", List.of(EventFilter.ALL));
                 }),
-call("Mirrors.importRule", node -> node.admin.mirrors().importRule("history", "offsite", new Mirrors.Rule(FollowerStatus.Kind.MIRROR, false, Map.of()))),
+                call(
+                        "Mirrors.importRule",
+                        node -> node.admin
+                                .mirrors()
+                                .importRule(
+                                        "history",
+                                        "offsite",
+                                        new Mirrors.Rule(FollowerStatus.Kind.MIRROR, false, Map.of()))),
                 call("Mirrors.pause", node -> node.admin.mirrors().pause("history", "offsite")),
                 call("Mirrors.resume", node -> node.admin.mirrors().resume("history", "offsite")),
                 call("Mirrors.restart", node -> node.admin.mirrors().restart("history", "offsite", Mirrors.Start.ALL)),

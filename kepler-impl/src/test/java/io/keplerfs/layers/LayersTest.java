@@ -94,7 +94,7 @@ class LayersTest {
             entry("files.expiry", "LifecycleRounds RuleSource"),
             entry("files.lookup", "SalvagedVersion SalvagedVersionReader"),
             entry("follow.config", "ClusterConfig SavedConfig"),
-entry("follow.imports", "ImportRun"),
+            entry("follow.imports", "ImportRun"),
             entry("follow.targets", "FollowClock TargetLink TargetsFile"),
             entry("gateway.http.call", "GatewayAccess GatewayOptions HealthCheck"),
             entry(
@@ -151,7 +151,8 @@ entry("follow.imports", "ImportRun"),
                         "client",
                         "lock",
                         "folder",
-                        "restore", "access",
+                        "restore",
+                        "access",
                         "cluster.register",
                         "base.encryption"));
         layers.put("gateway.web", with(base, "cluster.monitor"));

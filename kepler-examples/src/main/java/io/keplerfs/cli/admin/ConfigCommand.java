@@ -1,33 +1,35 @@
 package io.keplerfs.cli.admin;
 
-import io.keplerfs.cli.console.Amounts;
+import com.google.gson.JsonObject;
+import io.keplerfs.admin.ConfigBackup;
+import io.keplerfs.admin.ConfigBackup.Action;
+import io.keplerfs.admin.ConfigBackup.Difference;
 import io.keplerfs.cli.commands.BucketsCommand;
 import io.keplerfs.cli.commands.ClusterCommand;
-import picocli.CommandLine.Command;
-import io.keplerfs.admin.ConfigBackup;
 import io.keplerfs.cli.commands.ConfirmationFlag;
+import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.ExitCode;
-import java.nio.file.Files;
-import java.util.function.Function;
-import java.io.IOException;
-import com.google.gson.JsonObject;
 import io.keplerfs.cli.console.JsonShapes;
+import io.keplerfs.cli.console.Visible;
+import io.keplerfs.text.TextFile;
+import io.keplerfs.text.Words;
+import io.keplerfs.values.Target;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import java.nio.file.Path;
-import java.util.Set;
-import io.keplerfs.values.Target;
-import io.keplerfs.text.TextFile;
-import io.keplerfs.cli.console.Visible;
-import io.keplerfs.text.Words;
-import io.keplerfs.admin.ConfigBackup.Action;
-import io.keplerfs.admin.ConfigBackup.Difference;
 
 /** Backs up the configuration of a cluster, and applies such a backup: {@code kepler config}. */
-@Command(name = "config",
-        description = "Backs up buckets with their settings, quotas, access keys, mirrors and webhooks, and applies that backup.",
+@Command(
+        name = "config",
+        description =
+                "Backs up buckets with their settings, quotas, access keys, mirrors and webhooks, and applies that backup.",
         footer = {
             "",
             "Both actions need CLUSTER_SECRET, or without a secret the machine of a node. An access key is not enough.",
@@ -42,20 +44,32 @@ public final class ConfigCommand extends ClusterCommand {
         @Parameters(index = "0", paramLabel = "FILE", description = "The backup of the configuration, on this machine.")
         private Path path = Path.of("");
 
-        @Option(names = "--passphrase-file", required = true, paramLabel = "FILE", description = "A file with one line of at least 16 characters, with which the backup is encrypted.")
+        @Option(
+                names = "--passphrase-file",
+                required = true,
+                paramLabel = "FILE",
+                description = "A file with one line of at least 16 characters, with which the backup is encrypted.")
         private Path passphraseFile = Path.of("");
 
         /** No message repeats the argument, which may be the passphrase itself. */
         String passphrase() throws IOException {
-            require(Files.isReadable(passphraseFile) && !Files.isDirectory(passphraseFile), "--passphrase-file names no file that this user can read");
+            require(
+                    Files.isReadable(passphraseFile) && !Files.isDirectory(passphraseFile),
+                    "--passphrase-file names no file that this user can read");
             List<String> lines;
             try {
-                lines = TextFile.read(passphraseFile).lines().map(Words::trim).filter(line -> !line.isEmpty()).toList();
+                lines = TextFile.read(passphraseFile)
+                        .lines()
+                        .map(Words::trim)
+                        .filter(line -> !line.isEmpty())
+                        .toList();
             } catch (IOException unreadable) {
                 throw new IllegalArgumentException("--passphrase-file: " + unreadable.getMessage(), unreadable);
             }
             List<String> meant = lines.size() > 1 ? TextFile.withoutComments(lines) : lines;
-            require(meant.size() == 1, "--passphrase-file needs a file with one line, and this one has " + meant.size());
+            require(
+                    meant.size() == 1,
+                    "--passphrase-file needs a file with one line, and this one has " + meant.size());
             return meant.get(0);
         }
     }
@@ -64,26 +78,40 @@ public final class ConfigCommand extends ClusterCommand {
         @Option(names = "--dry-run", description = "Only show the differences.")
         private boolean dryRun;
 
-        @Option(names = {"-y", "--yes"}, description = "Do not ask on a terminal.")
+        @Option(
+                names = {"-y", "--yes"},
+                description = "Do not ask on a terminal.")
         private boolean yes;
 
-        @Option(names = "--restore", description = "First restore each lost bucket from its mirror, and adopt that backup. The mirror of the old cluster stops.")
+        @Option(
+                names = "--restore",
+                description =
+                        "First restore each lost bucket from its mirror, and adopt that backup. The mirror of the old cluster stops.")
         private boolean restore;
 
-        @Option(names = "--without-files", description = "Set up buckets that had a mirror although their files are not restored.")
+        @Option(
+                names = "--without-files",
+                description = "Set up buckets that had a mirror although their files are not restored.")
         private boolean withoutFiles;
 
-        @Option(names = "--bring-back", description = "Also add the buckets, access keys, mirrors and webhooks that were removed from this cluster.")
+        @Option(
+                names = "--bring-back",
+                description =
+                        "Also add the buckets, access keys, mirrors and webhooks that were removed from this cluster.")
         private boolean bringBack;
 
         ConfigBackup.ApplyOptions options(Function<String, Target> targets) {
             require(!restore || !withoutFiles, "give --restore or --without-files, but not both");
-            ConfigBackup.ApplyOptions options = ConfigBackup.ApplyOptions.defaults().withBringBack(bringBack);
+            ConfigBackup.ApplyOptions options =
+                    ConfigBackup.ApplyOptions.defaults().withBringBack(bringBack);
             return restore ? options.withRestore(targets) : withoutFiles ? options.withoutFiles() : options;
         }
     }
 
-    @Command(name = "export", description = "Writes the configuration to an encrypted file. It replaces only an export of the same cluster.")
+    @Command(
+            name = "export",
+            description =
+                    "Writes the configuration to an encrypted file. It replaces only an export of the same cluster.")
     int export(@Mixin SealedFile file) throws IOException {
         String passphrase = file.passphrase();
         return connected(cluster -> {
@@ -96,8 +124,12 @@ public final class ConfigCommand extends ClusterCommand {
         });
     }
 
-    @Command(name = "apply", description = "Shows the differences, and then adds what the cluster lacks. It deletes and replaces nothing.")
-    int apply(@Mixin SealedFile file, @Mixin ApplyFlags flags, @Mixin MirrorCopyActions.TargetsFlag targets) throws IOException {
+    @Command(
+            name = "apply",
+            description =
+                    "Shows the differences, and then adds what the cluster lacks. It deletes and replaces nothing.")
+    int apply(@Mixin SealedFile file, @Mixin ApplyFlags flags, @Mixin MirrorCopyActions.TargetsFlag targets)
+            throws IOException {
         ConfigBackup.ApplyOptions options = flags.options(name -> targets.find(name, environment()));
         ConfigBackup backup = ConfigBackup.read(file.path, file.passphrase());
         output().note("The file is as of " + backup.createdAt() + ", and has " + contentOf(backup));
@@ -106,19 +138,24 @@ public final class ConfigCommand extends ClusterCommand {
             planned.forEach(this::print);
             if (flags.dryRun) {
                 return summarize(planned, true);
-            } else if (count(planned, Action.ADD) > 0 && !flags.yes && environment().terminal() && !ConfirmationFlag.ask("Apply these changes?", environment())) {
+            } else if (count(planned, Action.ADD) > 0
+                    && !flags.yes
+                    && environment().terminal()
+                    && !ConfirmationFlag.ask("Apply these changes?", environment())) {
                 output().note("Nothing was changed.");
                 return ExitCode.FAILED.code();
             }
             Set<Difference> shown = Set.copyOf(planned);
-            return summarize(backup.apply(cluster, options, difference -> {
-                if (difference.action() == Action.ADD) {
-                    output().changes().add("added " + difference.subject());
-                }
-                if (!shown.contains(difference)) {
-                    print(difference);
-                }
-            }), false);
+            return summarize(
+                    backup.apply(cluster, options, difference -> {
+                        if (difference.action() == Action.ADD) {
+                            output().changes().add("added " + difference.subject());
+                        }
+                        if (!shown.contains(difference)) {
+                            print(difference);
+                        }
+                    }),
+                    false);
         });
     }
 
@@ -127,7 +164,9 @@ public final class ConfigCommand extends ClusterCommand {
         JsonObject json = BucketsCommand.named("action", action);
         json.addProperty("subject", difference.subject());
         json.addProperty("detail", difference.detail());
-        output().result(() -> action + " " + Visible.name(difference.subject() + ": " + difference.detail()), () -> json);
+        output().result(
+                        () -> action + " " + Visible.name(difference.subject() + ": " + difference.detail()),
+                        () -> json);
     }
 
     /** Returns the exit code. */
@@ -137,8 +176,11 @@ public final class ConfigCommand extends ClusterCommand {
         for (Action action : Action.values()) {
             json.addProperty(JsonShapes.word(action), count(all, action));
         }
-        output().result(() -> count(all, Action.ADD) + (isDryRun ? " to add, " : " added, ") + count(all, Action.KEEP) + " kept, "
-                + count(all, Action.WAIT) + " waiting, " + count(all, Action.FAIL) + " failed", () -> json);
+        output().result(
+                        () -> count(all, Action.ADD) + (isDryRun ? " to add, " : " added, ") + count(all, Action.KEEP)
+                                + " kept, " + count(all, Action.WAIT) + " waiting, " + count(all, Action.FAIL)
+                                + " failed",
+                        () -> json);
         if (all.stream().noneMatch(Difference::needsALook)) {
             return ExitCode.OK.code();
         }
@@ -151,6 +193,7 @@ public final class ConfigCommand extends ClusterCommand {
     }
 
     private static String contentOf(ConfigBackup backup) {
-        return Amounts.of(backup.buckets().size(), "bucket", "buckets") + " and " + Amounts.of(backup.accessKeyIds().size(), "access key", "access keys");
+        return Amounts.of(backup.buckets().size(), "bucket", "buckets") + " and "
+                + Amounts.of(backup.accessKeyIds().size(), "access key", "access keys");
     }
 }

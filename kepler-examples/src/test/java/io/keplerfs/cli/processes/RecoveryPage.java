@@ -110,7 +110,8 @@ final class RecoveryPage implements AutoCloseable {
         return shell(home, line, Map.of());
     }
 
-    static String shell(Path home, String line, Map<String, String> variables) throws IOException, InterruptedException {
+    static String shell(Path home, String line, Map<String, String> variables)
+            throws IOException, InterruptedException {
         String command = line.replaceFirst("^kepler ", "exec \"\\$@\" ");
         List<String> words = new ArrayList<>(List.of("sh", "-c", command, "sh"));
         words.addAll(Daemon.keplerCommand());

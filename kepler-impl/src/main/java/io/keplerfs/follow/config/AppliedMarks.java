@@ -1,15 +1,16 @@
 package io.keplerfs.follow.config;
 
-import java.util.HashSet;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
-import java.util.Optional;
 import io.keplerfs.base.notes.ReservedNotes;
-import io.keplerfs.restore.RestoreDestination;
-import java.util.Set;
 import io.keplerfs.follow.feed.SystemBucket;
+import io.keplerfs.restore.RestoreDestination;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+
 /**
  * Tells which parts of a configuration a cluster has had, so that an apply does not undo a removal, such as that of a leaked key.
  * The cluster of the export has had all of them. Any other cluster gets an empty file in its system bucket for each part.
@@ -19,7 +20,10 @@ record AppliedMarks(KeplerCluster cluster, boolean isOrigin, Set<String> marks) 
 
     static AppliedMarks read(KeplerCluster cluster, ClusterConfig config) throws KeplerException {
         Set<String> marks = new HashSet<>();
-        Optional<ListOptions> next = new RestoreDestination(cluster, SystemBucket.NAME).find().filter(ReservedNotes::isSystem).map(system -> ListOptions.prefix(PREFIX));
+        Optional<ListOptions> next = new RestoreDestination(cluster, SystemBucket.NAME)
+                .find()
+                .filter(ReservedNotes::isSystem)
+                .map(system -> ListOptions.prefix(PREFIX));
         while (next.isPresent()) {
             ListPage page = cluster.bucket(SystemBucket.NAME).listPage(next.get());
             page.files().forEach(file -> marks.add(file.key()));

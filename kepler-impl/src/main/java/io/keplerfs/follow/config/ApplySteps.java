@@ -1,17 +1,15 @@
 package io.keplerfs.follow.config;
 
-import java.util.ArrayList;
-import java.util.function.Consumer;
 import io.keplerfs.ForbiddenException;
-import java.io.IOException;
 import io.keplerfs.InvalidRequestException;
-import java.util.List;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
-import io.keplerfs.follow.config.ClusterConfig.BucketConfig;
-import io.keplerfs.follow.config.ClusterConfig.Follower;
 import io.keplerfs.admin.ConfigBackup.Action;
 import io.keplerfs.admin.ConfigBackup.Difference;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
 
 /** Runs and records the steps of one apply. Every write passes here, so a dry run shares all other code. One thread uses it. */
 final class ApplySteps {
@@ -48,7 +46,10 @@ final class ApplySteps {
                 write.run();
             }
             return true;
-        } catch (InvalidRequestException | PreconditionFailedException | NotFoundException | ForbiddenException refused) {
+        } catch (InvalidRequestException
+                | PreconditionFailedException
+                | NotFoundException
+                | ForbiddenException refused) {
             fail(subject, refused);
             return false;
         }

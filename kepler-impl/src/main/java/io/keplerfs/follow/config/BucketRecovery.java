@@ -1,42 +1,44 @@
 package io.keplerfs.follow.config;
 
-import io.keplerfs.base.notes.FollowRule;
-import java.util.concurrent.ArrayBlockingQueue;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
-import java.util.Comparator;
-import java.io.IOException;
-import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
-import io.keplerfs.admin.MirrorCopy;
-import java.util.Objects;
-import java.util.Optional;
 import io.keplerfs.PreconditionFailedException;
-import java.util.Queue;
+import io.keplerfs.admin.ConfigBackup.Action;
+import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.base.notes.FollowRule;
+import io.keplerfs.follow.config.ClusterConfig.Follower;
+import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.values.Target;
-import io.keplerfs.follow.config.ClusterConfig.BucketConfig;
-import io.keplerfs.follow.config.ClusterConfig.Follower;
-import io.keplerfs.admin.ConfigBackup.Action;
-import io.keplerfs.admin.ConfigBackup.Difference;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ArrayBlockingQueue;
 
 /** Restores a lost bucket from one of its mirrors, and adopts its copies. It never forces an adoption, so no copy is given up. */
-record BucketRecovery(KeplerCluster cluster, SavedConfig.CopyOpener copies, Map<String, Target> targets, ApplySteps steps) {
+record BucketRecovery(
+        KeplerCluster cluster, SavedConfig.CopyOpener copies, Map<String, Target> targets, ApplySteps steps) {
 
     /** 'kepler mirror restore' names the rest. */
     private static final int MAX_NAMED_FILES = 100;
 
     /** A paused mirror may be far behind, and a mirror without deletes would bring deleted files back. */
-    private static final Comparator<Follower> BEST_FIRST = Comparator.comparing((Follower mirror) -> mirror.rule().paused()).thenComparing(mirror -> !mirror.sendsDeletes());
+    private static final Comparator<Follower> BEST_FIRST = Comparator.comparing(
+                    (Follower mirror) -> mirror.rule().paused())
+            .thenComparing(mirror -> !mirror.sendsDeletes());
 
     /** Returns the settings of the bucket afterwards. Empty if the bucket may still lack files. */
     Optional<BucketSettings> run(String bucket, List<Follower> mirrors) throws IOException {
-        List<String> names = mirrors.stream().sorted(BEST_FIRST).map(Follower::target).toList();
+        List<String> names =
+                mirrors.stream().sorted(BEST_FIRST).map(Follower::target).toList();
         Optional<BucketInfo> found = new RestoreDestination(cluster, bucket).find();
         Map<String, BucketInfo> owners = new LinkedHashMap<>();
         boolean hasAdopted = false;
@@ -45,17 +47,23 @@ record BucketRecovery(KeplerCluster cluster, SavedConfig.CopyOpener copies, Map<
                 copy.owner().filter(owner -> owner.name().equals(bucket)).ifPresent(owner -> owners.put(target, owner));
                 return true;
             });
-            hasAdopted |= !hasAnswered && found.flatMap(info -> FollowRule.in(info.settings(), target)).isPresent();
+            hasAdopted |= !hasAnswered
+                    && found.flatMap(info -> FollowRule.in(info.settings(), target))
+                            .isPresent();
         }
         // After an adoption the bucket is ahead of its copies, and another restore would bring deleted files back.
-        hasAdopted |= owners.values().removeIf(owner -> found.map(BucketInfo::createdAt).equals(Optional.of(owner.createdAt())));
+        hasAdopted |= owners.values()
+                .removeIf(owner -> found.map(BucketInfo::createdAt).equals(Optional.of(owner.createdAt())));
         Optional<BucketSettings> expected = found.map(BucketInfo::settings);
         if (!hasAdopted) {
             String source = names.get(0);
             BucketInfo owner = owners.remove(source);
             if (owner == null) {
-                steps.report(Action.WAIT, "bucket " + bucket, "no backup of it was found at " + source
-                        + ". Correct the target, or run 'kepler mirror restore' and 'kepler mirror adopt' with another one, or use --without-files");
+                steps.report(
+                        Action.WAIT,
+                        "bucket " + bucket,
+                        "no backup of it was found at " + source
+                                + ". Correct the target, or run 'kepler mirror restore' and 'kepler mirror adopt' with another one, or use --without-files");
                 return Optional.empty();
             } else if (!restore(bucket, source) || !adopt(bucket, source)) {
                 return Optional.empty();
@@ -73,30 +81,51 @@ record BucketRecovery(KeplerCluster cluster, SavedConfig.CopyOpener copies, Map<
             return cluster.bucketInfo(owner.name()).settings();
         }
         RestorePlan plan = new RestoreDestination(cluster, owner.name())
-                .plan(new RestorePlan.Backup(RestorePlan.Tool.MIRROR_RESTORE, owner.name(), Optional.of(owner.settings()), false, false), false);
+                .plan(
+                        new RestorePlan.Backup(
+                                RestorePlan.Tool.MIRROR_RESTORE,
+                                owner.name(),
+                                Optional.of(owner.settings()),
+                                false,
+                                false),
+                        false);
         return plan.afterFiles(plan.present());
     }
 
     private boolean restore(String bucket, String target) throws IOException {
-        return atTarget(bucket, target, copy -> steps.add("files of " + bucket, "from " + target + ", with the settings of that backup", () -> {
-            Queue<MirrorCopy.Finding> bad = new ArrayBlockingQueue<>(MAX_NAMED_FILES);
-            copy.restore(MirrorCopy.RestoreOptions.defaults(), finding -> {
-                // A file that was written at the new site is no loss.
-                if (finding.outcome().needsALook() && finding.outcome() != MirrorCopy.Outcome.KEPT) {
-                    bad.offer(finding);
-                }
-            });
-            bad.forEach(one -> steps.report(Action.FAIL, one.ofBackup() ? "backup of " + bucket : "file " + bucket + "/" + one.key(), one.detail()));
-            if (!bad.isEmpty()) {
-                throw new PreconditionFailedException("the restore is incomplete, so the bucket gets no quota, mirror or webhook yet. See 'kepler mirror restore "
-                        + target + " " + bucket + "'. To give up what is missing, run 'kepler mirror adopt " + bucket + " " + target + " --force'");
-            }
-        }));
+        return atTarget(
+                bucket,
+                target,
+                copy -> steps.add("files of " + bucket, "from " + target + ", with the settings of that backup", () -> {
+                    Queue<MirrorCopy.Finding> bad = new ArrayBlockingQueue<>(MAX_NAMED_FILES);
+                    copy.restore(MirrorCopy.RestoreOptions.defaults(), finding -> {
+                        // A file that was written at the new site is no loss.
+                        if (finding.outcome().needsALook() && finding.outcome() != MirrorCopy.Outcome.KEPT) {
+                            bad.offer(finding);
+                        }
+                    });
+                    bad.forEach(one -> steps.report(
+                            Action.FAIL,
+                            one.ofBackup() ? "backup of " + bucket : "file " + bucket + "/" + one.key(),
+                            one.detail()));
+                    if (!bad.isEmpty()) {
+                        throw new PreconditionFailedException(
+                                "the restore is incomplete, so the bucket gets no quota, mirror or webhook yet. See 'kepler mirror restore "
+                                        + target + " " + bucket
+                                        + "'. To give up what is missing, run 'kepler mirror adopt " + bucket + " "
+                                        + target + " --force'");
+                    }
+                }));
     }
 
     private boolean adopt(String bucket, String target) throws IOException {
-        return atTarget(bucket, target, copy -> steps.add("claim of " + bucket + " at " + target,
-                "this cluster adopts the backup. If the old cluster still runs, its mirror stops", () -> copy.adopt(false, counted -> {})));
+        return atTarget(
+                bucket,
+                target,
+                copy -> steps.add(
+                        "claim of " + bucket + " at " + target,
+                        "this cluster adopts the backup. If the old cluster still runs, its mirror stops",
+                        () -> copy.adopt(false, counted -> {})));
     }
 
     private interface CopyCall {

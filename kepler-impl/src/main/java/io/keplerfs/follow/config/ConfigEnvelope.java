@@ -1,21 +1,23 @@
 package io.keplerfs.follow.config;
 
-import javax.crypto.AEADBadTagException;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.keplerfs.InvalidRequestException;
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
+import java.text.Normalizer;
 import java.util.Arrays;
 import java.util.Base64;
-import java.nio.ByteBuffer;
-import java.util.zip.CRC32C;
-import javax.crypto.Cipher;
-import javax.crypto.spec.GCMParameterSpec;
-import java.security.GeneralSecurityException;
-import io.keplerfs.InvalidRequestException;
-import java.text.Normalizer;
-import javax.crypto.spec.PBEKeySpec;
-import java.util.regex.Pattern;
 import java.util.random.RandomGenerator;
+import java.util.regex.Pattern;
+import java.util.zip.CRC32C;
+import javax.crypto.AEADBadTagException;
+import javax.crypto.Cipher;
 import javax.crypto.SecretKeyFactory;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.PBEKeySpec;
 import javax.crypto.spec.SecretKeySpec;
-import static java.nio.charset.StandardCharsets.UTF_8;
+
 /**
  * Encrypts a text with a passphrase. The result is Base64 between two marker lines, which survives editors and mail.
  *
@@ -46,17 +48,22 @@ final class ConfigEnvelope {
 
     private ConfigEnvelope() {}
 
-    static String seal(String text, String passphrase, int iterations, RandomGenerator random) throws InvalidRequestException {
+    static String seal(String text, String passphrase, int iterations, RandomGenerator random)
+            throws InvalidRequestException {
         if (passphrase.strip().length() < MIN_PASSPHRASE_CHARACTERS) {
-            throw new InvalidRequestException("the passphrase needs at least " + MIN_PASSPHRASE_CHARACTERS + " characters, because it protects all access keys");
+            throw new InvalidRequestException("the passphrase needs at least " + MIN_PASSPHRASE_CHARACTERS
+                    + " characters, because it protects all access keys");
         }
         byte[] header = new byte[HEADER_BYTES];
         random.nextBytes(header);
         ByteBuffer.wrap(header).put(FORMAT).putInt(iterations);
         byte[] encrypted = crypt(Cipher.ENCRYPT_MODE, header, passphrase, text.getBytes(UTF_8));
-        ByteBuffer all = ByteBuffer.allocate(HEADER_BYTES + encrypted.length + Integer.BYTES).put(header).put(encrypted);
+        ByteBuffer all = ByteBuffer.allocate(HEADER_BYTES + encrypted.length + Integer.BYTES)
+                .put(header)
+                .put(encrypted);
         all.putInt(checksum(all.array()));
-        return BEGIN + "\n" + Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(all.array()) + "\n" + END + "\n";
+        return BEGIN + "\n" + Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(all.array()) + "\n" + END
+                + "\n";
     }
 
     static String open(String sealed, String passphrase) throws InvalidRequestException {
@@ -65,9 +72,16 @@ final class ConfigEnvelope {
         if (end < HEADER_BYTES + TAG_BYTES || ByteBuffer.wrap(all).getInt(end) != checksum(all)) {
             throw damaged("its checksum does not match");
         } else if (all[0] != FORMAT) {
-            throw new InvalidRequestException("the file has format " + Byte.toUnsignedInt(all[0]) + ", and this release reads format " + FORMAT + ". Use a later release");
+            throw new InvalidRequestException("the file has format " + Byte.toUnsignedInt(all[0])
+                    + ", and this release reads format " + FORMAT + ". Use a later release");
         }
-        return new String(crypt(Cipher.DECRYPT_MODE, Arrays.copyOf(all, HEADER_BYTES), passphrase, Arrays.copyOfRange(all, HEADER_BYTES, end)), UTF_8);
+        return new String(
+                crypt(
+                        Cipher.DECRYPT_MODE,
+                        Arrays.copyOf(all, HEADER_BYTES),
+                        passphrase,
+                        Arrays.copyOfRange(all, HEADER_BYTES, end)),
+                UTF_8);
     }
 
     private static byte[] decode(String sealed) throws InvalidRequestException {
@@ -75,14 +89,16 @@ final class ConfigEnvelope {
         int begin = text.indexOf(visible(BEGIN));
         int end = text.indexOf(visible(END), begin + visible(BEGIN).length());
         if (begin < 0) {
-            throw new InvalidRequestException("the file lacks the line " + BEGIN + ". Name a file that 'kepler config export' has written");
+            throw new InvalidRequestException(
+                    "the file lacks the line " + BEGIN + ". Name a file that 'kepler config export' has written");
         } else if (text.lastIndexOf(visible(BEGIN)) != begin) {
             throw new InvalidRequestException("the file has several configurations. Keep one of them");
         } else if (end < 0) {
             throw damaged("its end is missing");
         }
         try {
-            return Base64.getDecoder().decode(text.substring(begin + visible(BEGIN).length(), end));
+            return Base64.getDecoder()
+                    .decode(text.substring(begin + visible(BEGIN).length(), end));
         } catch (IllegalArgumentException notBase64) {
             throw damaged("characters were added or lost");
         }
@@ -98,7 +114,8 @@ final class ConfigEnvelope {
         return (int) crc.getValue();
     }
 
-    private static byte[] crypt(int mode, byte[] header, String passphrase, byte[] input) throws InvalidRequestException {
+    private static byte[] crypt(int mode, byte[] header, String passphrase, byte[] input)
+            throws InvalidRequestException {
         int iterations = ByteBuffer.wrap(header).getInt(1);
         if (iterations < 1 || iterations > MAX_ITERATIONS) {
             throw damaged("it asks for " + iterations + " iterations");
@@ -107,13 +124,19 @@ final class ConfigEnvelope {
         char[] letters = Normalizer.normalize(passphrase, Normalizer.Form.NFC).toCharArray();
         try {
             byte[] key = SecretKeyFactory.getInstance("PBKDF2WithHmacSHA256")
-                    .generateSecret(new PBEKeySpec(letters, Arrays.copyOfRange(header, SALT_OFFSET, NONCE_OFFSET), iterations, 256)).getEncoded();
+                    .generateSecret(new PBEKeySpec(
+                            letters, Arrays.copyOfRange(header, SALT_OFFSET, NONCE_OFFSET), iterations, 256))
+                    .getEncoded();
             Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
-            cipher.init(mode, new SecretKeySpec(key, "AES"), new GCMParameterSpec(TAG_BYTES * Byte.SIZE, header, NONCE_OFFSET, HEADER_BYTES - NONCE_OFFSET));
+            cipher.init(
+                    mode,
+                    new SecretKeySpec(key, "AES"),
+                    new GCMParameterSpec(TAG_BYTES * Byte.SIZE, header, NONCE_OFFSET, HEADER_BYTES - NONCE_OFFSET));
             cipher.updateAAD(header);
             return cipher.doFinal(input);
         } catch (AEADBadTagException otherKey) {
-            throw new InvalidRequestException("the passphrase is wrong, or the file was forged. Give the passphrase of the export", otherKey);
+            throw new InvalidRequestException(
+                    "the passphrase is wrong, or the file was forged. Give the passphrase of the export", otherKey);
         } catch (GeneralSecurityException notThisJvm) {
             throw new IllegalStateException("this JVM lacks PBKDF2 or AES-256-GCM", notThisJvm);
         }

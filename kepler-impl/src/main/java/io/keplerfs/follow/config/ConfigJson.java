@@ -1,21 +1,20 @@
 package io.keplerfs.follow.config;
 
-import io.keplerfs.access.AccessJson;
-import io.keplerfs.admin.AccessKeys;
-import io.keplerfs.BucketInfo;
-import io.keplerfs.BucketSettings;
-import io.keplerfs.base.wire.Codec;
-import io.keplerfs.json.MirrorJson;
-import io.keplerfs.json.NotesJson;
-import java.util.UUID;
-import io.keplerfs.json.UsageJson;
 import static io.keplerfs.base.wire.Codec.TEXT;
 import static io.keplerfs.base.wire.Codec.TIME;
 import static io.keplerfs.base.wire.Codec.object;
+
+import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.access.AccessJson;
+import io.keplerfs.admin.AccessKeys;
+import io.keplerfs.base.wire.Codec;
 import io.keplerfs.follow.config.ClusterConfig.BucketConfig;
 import io.keplerfs.follow.config.ClusterConfig.Follower;
-import io.keplerfs.admin.ConfigBackup.Action;
-import io.keplerfs.admin.ConfigBackup.Difference;
+import io.keplerfs.json.MirrorJson;
+import io.keplerfs.json.NotesJson;
+import io.keplerfs.json.UsageJson;
+import java.util.UUID;
 
 /** The JSON inside a {@link ConfigEnvelope}. It is a stored format: see docs/internals/formats.md. */
 final class ConfigJson {
@@ -23,14 +22,19 @@ final class ConfigJson {
             json.field("target", Follower::target, TEXT), json.field("rule", Follower::rule, MirrorJson.RULE)));
 
     private static final Codec<BucketConfig> BUCKET = object(json -> new BucketConfig(
-            new BucketInfo(json.field("name", BucketConfig::name, TEXT),
+            new BucketInfo(
+                    json.field("name", BucketConfig::name, TEXT),
                     json.field("createdAt", bucket -> bucket.info().createdAt(), TIME),
-                    json.field("settings", bucket -> bucket.info().settings(), Codec.<BucketSettings>ofTree(NotesJson::of, NotesJson::settings))),
+                    json.field(
+                            "settings",
+                            bucket -> bucket.info().settings(),
+                            Codec.<BucketSettings>ofTree(NotesJson::of, NotesJson::settings))),
             json.field("quota", BucketConfig::quota, UsageJson.QUOTA),
             json.field("followers", BucketConfig::followers, FOLLOWER.list())));
 
     private static final Codec<AccessKeys.Created> KEY = object(json -> new AccessKeys.Created(
-            json.field("key", AccessKeys.Created::key, AccessJson.KEY), json.field("secret", AccessKeys.Created::secret, TEXT)));
+            json.field("key", AccessKeys.Created::key, AccessJson.KEY),
+            json.field("secret", AccessKeys.Created::secret, TEXT)));
 
     static final Codec<ClusterConfig> CONFIG = object(json -> new ClusterConfig(
             json.field("cluster", ClusterConfig::clusterId, TEXT.map(UUID::toString, UUID::fromString)),

@@ -1,28 +1,26 @@
 package io.keplerfs.follow.config;
 
-import io.keplerfs.admin.ConfigBackup;
-import java.util.function.Consumer;
-import io.keplerfs.text.FileKinds;
-import java.nio.file.Files;
-import java.io.IOException;
-import io.keplerfs.restore.InnerCopy;
-import java.io.InputStream;
-import java.time.Instant;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
-import java.util.List;
-import java.util.Objects;
-import java.nio.file.Path;
 import io.keplerfs.PreconditionFailedException;
-import java.util.random.RandomGenerator;
+import io.keplerfs.admin.ConfigBackup;
+import io.keplerfs.admin.ConfigBackup.Difference;
+import io.keplerfs.follow.config.ClusterConfig.BucketConfig;
+import io.keplerfs.restore.InnerCopy;
+import io.keplerfs.text.FileKinds;
+import io.keplerfs.text.TextFile;
+import io.keplerfs.values.Target;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import io.keplerfs.values.Target;
-import io.keplerfs.text.TextFile;
-import io.keplerfs.follow.config.ClusterConfig.BucketConfig;
-import io.keplerfs.follow.config.ClusterConfig.Follower;
-import io.keplerfs.admin.ConfigBackup.Action;
-import io.keplerfs.admin.ConfigBackup.Difference;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
 
 /** Keeps a configuration in a local file, and starts the runs that apply it. */
 public record SavedConfig(ClusterConfig config, CopyOpener copies, RandomGenerator random) implements ConfigBackup {
@@ -37,13 +35,16 @@ public record SavedConfig(ClusterConfig config, CopyOpener copies, RandomGenerat
 
     public static ClusterConfig load(Path file, String passphrase) throws IOException {
         if (Files.isDirectory(file) || Files.size(file) > MAX_BYTES) {
-            throw new InvalidRequestException(file + " is a directory, or too large. Name a file that 'kepler config export' has written");
+            throw new InvalidRequestException(
+                    file + " is a directory, or too large. Name a file that 'kepler config export' has written");
         }
         try (InputStream in = Files.newInputStream(file)) {
             byte[] bytes = in.readNBytes(MAX_BYTES);
             // UTF-16 without a byte order mark has a NUL beside each letter.
             String text = new String(bytes, TextFile.charsetOf(bytes)).replace("\0", "");
-            return ConfigJson.CONFIG.parse(ConfigEnvelope.open(text, passphrase)).orElseThrow(() -> ConfigEnvelope.damaged("its content is no configuration"));
+            return ConfigJson.CONFIG
+                    .parse(ConfigEnvelope.open(text, passphrase))
+                    .orElseThrow(() -> ConfigEnvelope.damaged("its content is no configuration"));
         } catch (InvalidRequestException refused) {
             throw new InvalidRequestException(file + ": " + refused.getMessage(), refused);
         }
@@ -54,7 +55,8 @@ public record SavedConfig(ClusterConfig config, CopyOpener copies, RandomGenerat
         String text = "KeplerFS configuration of " + createdAt() + ". 'kepler config apply' reads it.\n"
                 + ConfigEnvelope.seal(ConfigJson.CONFIG.text(config), passphrase, ConfigEnvelope.ITERATIONS, random);
         if (text.length() > MAX_BYTES) {
-            throw new InvalidRequestException("the configuration has more than " + MAX_BYTES + " bytes. Remove long notes from buckets");
+            throw new InvalidRequestException(
+                    "the configuration has more than " + MAX_BYTES + " bytes. Remove long notes from buckets");
         }
         Path place = Files.exists(file) ? replaceable(file, passphrase) : file.toAbsolutePath();
         Path directory = Objects.requireNonNull(place.getParent()).toRealPath();
@@ -79,7 +81,8 @@ public record SavedConfig(ClusterConfig config, CopyOpener copies, RandomGenerat
                 throw new PreconditionFailedException(file + " has the configuration of another cluster" + advice);
             }
         } catch (InvalidRequestException unreadable) {
-            PreconditionFailedException refusal = new PreconditionFailedException(file + " is no configuration that this passphrase opens" + advice);
+            PreconditionFailedException refusal =
+                    new PreconditionFailedException(file + " is no configuration that this passphrase opens" + advice);
             refusal.addSuppressed(unreadable);
             throw refusal;
         }
@@ -107,7 +110,8 @@ public record SavedConfig(ClusterConfig config, CopyOpener copies, RandomGenerat
     }
 
     @Override
-    public List<Difference> apply(KeplerCluster cluster, ApplyOptions options, Consumer<Difference> listener) throws IOException {
+    public List<Difference> apply(KeplerCluster cluster, ApplyOptions options, Consumer<Difference> listener)
+            throws IOException {
         return ConfigApply.run(config, cluster, options, copies, new ApplySteps(false, listener));
     }
 

@@ -1,24 +1,22 @@
 package io.keplerfs.follow.config;
 
-import java.util.ArrayList;
-import io.keplerfs.base.rules.BucketRules;
-import io.keplerfs.BucketSettings;
-import io.keplerfs.text.ExpiryNote;
-import java.util.HashMap;
 import com.google.gson.JsonParseException;
-import java.util.List;
-import java.util.Locale;
-import io.keplerfs.base.policy.MalformedPolicyException;
-import io.keplerfs.text.MalformedXmlException;
-import java.util.Map;
-import io.keplerfs.restore.RestorePlan;
-import io.keplerfs.text.S3Notes;
-import java.util.Set;
-import java.util.TreeMap;
-import io.keplerfs.follow.config.ClusterConfig.BucketConfig;
-import io.keplerfs.follow.config.ClusterConfig.Follower;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.admin.ConfigBackup.Action;
 import io.keplerfs.admin.ConfigBackup.Difference;
+import io.keplerfs.base.policy.MalformedPolicyException;
+import io.keplerfs.base.rules.BucketRules;
+import io.keplerfs.restore.RestorePlan;
+import io.keplerfs.text.ExpiryNote;
+import io.keplerfs.text.MalformedXmlException;
+import io.keplerfs.text.S3Notes;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 
 /**
  * Decides which saved settings an existing bucket gets. The bucket may have the later decision, so no value is replaced. It has no I/O.
@@ -31,18 +29,24 @@ record SettingsMerge(String bucket, BucketSettings saved, boolean isUnused) {
     private static final Set<String> OF_CREATION = Set.of(S3Notes.OWNER, RestorePlan.REGION, ExpiryNote.RULES);
 
     /** The settings of S3 that never open or expire a file. */
-    private static final Set<String> HARMLESS = Set.of(S3Notes.ENCRYPTION, S3Notes.BLOCK, S3Notes.LOCK, RestorePlan.REGION, "s3.tagging");
+    private static final Set<String> HARMLESS =
+            Set.of(S3Notes.ENCRYPTION, S3Notes.BLOCK, S3Notes.LOCK, RestorePlan.REGION, "s3.tagging");
 
     BucketSettings into(BucketSettings present) {
         boolean isOff = present.versioning() == BucketSettings.Versioning.OFF;
-        boolean isBlank = isUnused && isOff && OF_CREATION.containsAll(RestorePlan.portable(present).notes().keySet());
+        boolean isBlank = isUnused
+                && isOff
+                && OF_CREATION.containsAll(RestorePlan.portable(present).notes().keySet());
         Map<String, String> notes = new HashMap<>(present.notes());
         saved.notes().forEach((name, value) -> {
             if (isBlank || isHarmless(name)) {
                 notes.putIfAbsent(name, value);
             }
         });
-        return new BucketSettings(isOff || saved.versioning() == BucketSettings.Versioning.ON ? saved.versioning() : present.versioning(), present.holds() || saved.holds(), notes);
+        return new BucketSettings(
+                isOff || saved.versioning() == BucketSettings.Versioning.ON ? saved.versioning() : present.versioning(),
+                present.holds() || saved.holds(),
+                notes);
     }
 
     private boolean isHarmless(String note) {
@@ -65,7 +69,9 @@ record SettingsMerge(String bucket, BucketSettings saved, boolean isUnused) {
         byName(saved).forEach((name, value) -> {
             String subject = name + " of " + bucket;
             if (!value.equals(after.get(name))) {
-                String why = before.containsKey(name) ? "the bucket has another value" : "the bucket is in use, and this could open or expire files";
+                String why = before.containsKey(name)
+                        ? "the bucket has another value"
+                        : "the bucket is in use, and this could open or expire files";
                 differences.add(new Difference(Action.KEEP, subject, why + ". The file has: " + value));
             } else if (!value.equals(before.get(name))) {
                 differences.add(new Difference(Action.ADD, subject, value));

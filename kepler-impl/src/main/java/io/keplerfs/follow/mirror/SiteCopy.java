@@ -1,7 +1,6 @@
 package io.keplerfs.follow.mirror;
 
 import io.keplerfs.Bucket;
-import java.time.Instant;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.FileInfo;
@@ -205,7 +204,9 @@ public final class SiteCopy implements InnerCopy {
 
     @Override
     public Optional<BucketInfo> owner() throws IOException {
-        return walk(none -> {}, walk -> walk.insist(() -> claimAt(site))).map(claim -> new BucketInfo(claim.bucket(), Instant.ofEpochMilli(claim.createdMillis()), claim.settings()));
+        return walk(none -> {}, walk -> walk.insist(() -> claimAt(site)))
+                .map(claim ->
+                        new BucketInfo(claim.bucket(), Instant.ofEpochMilli(claim.createdMillis()), claim.settings()));
     }
 
     @Override

@@ -1,18 +1,16 @@
 package io.keplerfs.node.salvage;
 
-import io.keplerfs.follow.config.ClusterConfig;
-import io.keplerfs.admin.ConfigBackup;
-import io.keplerfs.restore.InnerCopy;
-import java.time.Instant;
-import io.keplerfs.follow.config.SavedConfig;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.BucketImport;
+import io.keplerfs.admin.ConfigBackup;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.Salvage;
 import io.keplerfs.admin.SalvageProvider;
 import io.keplerfs.backend.disk.DirectoryReset;
 import io.keplerfs.backend.disk.SetAsideDiscard;
 import io.keplerfs.follow.Sites;
+import io.keplerfs.follow.config.ClusterConfig;
+import io.keplerfs.follow.config.SavedConfig;
 import io.keplerfs.follow.imports.ImportRun;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.follow.targets.TargetLink;
@@ -21,11 +19,13 @@ import io.keplerfs.node.host.MachineClock;
 import io.keplerfs.node.host.NodeThreads;
 import io.keplerfs.node.host.OptionalLibrary;
 import io.keplerfs.node.host.RequiredLibraries;
+import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.text.Excerpt;
 import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -114,6 +114,7 @@ public final class DirectorySalvageProvider implements SalvageProvider {
     }
 
     private ConfigBackup backupOf(ClusterConfig config) {
-        return new SavedConfig(config, (cluster, bucket, target) -> (InnerCopy) openCopy(cluster, bucket, target), new SecureRandom());
+        return new SavedConfig(
+                config, (cluster, bucket, target) -> (InnerCopy) openCopy(cluster, bucket, target), new SecureRandom());
     }
 }

@@ -78,7 +78,7 @@ class RightsOfRoutesTest {
                     "/v1/mirrors/{bucket}/{target}/resume",
                     "/v1/mirrors/{bucket}/{target}/restart",
                     "/v1/mirrors/{bucket}/{target}/webhook",
-"/v1/mirrors/{bucket}/{target}/rule",
+                    "/v1/mirrors/{bucket}/{target}/rule",
                     "/v1/repair/throttle",
                     "/v1/repair/{work}/start",
                     "/v1/repair/{work}/pause",

@@ -1,7 +1,5 @@
 package io.keplerfs.node.host;
 
-import io.keplerfs.admin.FollowerStatus;
-import java.util.Map;
 import com.google.common.reflect.TypeToken;
 import io.keplerfs.Bucket;
 import io.keplerfs.Conflicts;
@@ -22,6 +20,7 @@ import io.keplerfs.Versions;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.EventFilter;
+import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.admin.Quota;
@@ -37,6 +36,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;

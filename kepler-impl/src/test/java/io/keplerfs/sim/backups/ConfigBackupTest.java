@@ -1,48 +1,49 @@
 package io.keplerfs.sim.backups;
 
-import io.keplerfs.admin.AccessKeyOptions;
-import java.util.concurrent.atomic.AtomicInteger;
-import io.keplerfs.BucketSettings;
-import io.keplerfs.follow.config.ClusterConfig;
-import java.util.concurrent.CompletableFuture;
-import java.time.Duration;
-import io.keplerfs.base.notes.FollowRule;
-import java.io.IOException;
-import java.time.Instant;
-import io.keplerfs.KeplerCluster;
-import io.keplerfs.follow.mirror.KeplerSite;
-import java.util.List;
-import io.keplerfs.follow.mirror.ManualMirror;
-import java.util.Map;
-import io.keplerfs.admin.MirrorCopy;
-import io.keplerfs.admin.MirrorOptions;
-import com.google.common.util.concurrent.MoreExecutors;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.keplerfs.admin.Quota;
-import java.util.Random;
-import io.keplerfs.restore.RestorePlan;
-import io.keplerfs.admin.Right;
-import io.keplerfs.admin.Rights;
-import io.keplerfs.text.S3Notes;
-import io.keplerfs.follow.config.SavedConfig;
-import io.keplerfs.sim.plans.SeedRuns;
-import io.keplerfs.sim.Seeds;
-import io.keplerfs.follow.mirror.SiteCopy;
-import io.keplerfs.follow.feed.SystemBucket;
-import org.junit.jupiter.api.Tag;
-import io.keplerfs.values.Target;
-import io.keplerfs.follow.targets.TargetLink;
-import org.junit.jupiter.api.Test;
-import io.keplerfs.UnavailableException;
-import io.keplerfs.admin.User;
-import org.junit.jupiter.params.provider.ValueSource;
-import io.keplerfs.sim.whole.World;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.util.concurrent.MoreExecutors;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.ConfigBackup.Action;
 import io.keplerfs.admin.ConfigBackup.ApplyOptions;
 import io.keplerfs.admin.ConfigBackup.Difference;
-import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.admin.Quota;
+import io.keplerfs.admin.Right;
+import io.keplerfs.admin.Rights;
+import io.keplerfs.admin.User;
+import io.keplerfs.base.notes.FollowRule;
+import io.keplerfs.follow.config.ClusterConfig;
+import io.keplerfs.follow.config.SavedConfig;
+import io.keplerfs.follow.feed.SystemBucket;
+import io.keplerfs.follow.mirror.KeplerSite;
+import io.keplerfs.follow.mirror.ManualMirror;
+import io.keplerfs.follow.mirror.SiteCopy;
+import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.restore.RestorePlan;
+import io.keplerfs.sim.Seeds;
+import io.keplerfs.sim.plans.SeedRuns;
+import io.keplerfs.sim.whole.World;
+import io.keplerfs.text.S3Notes;
+import io.keplerfs.values.Target;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Loses a cluster in virtual time, and brings it back from its configuration and its mirror. */
 @Tag("long")
@@ -56,23 +57,27 @@ class ConfigBackupTest {
     @Test
     @Tag("seeds")
     void interruptedAppliesBringEverythingBackAndARepetitionChangesNothing() {
-        Seeds.each(Seeds.count(5), seed -> tell(seed, story -> {
-            SavedConfig saved = story.export(story.old);
-            if (story.world.random.nextBoolean()) {
-                story.fresh.createBucket("photos");
-                story.fresh.createBucket("plain");
-            }
-            int attempts = 0;
-            for (int calls = 1; !story.appliesWithin(saved, calls); calls += 1 + story.world.random.nextInt(4)) {
-                assertThat(++attempts).isLessThan(300);
-            }
-            assertThat(attempts).isPositive();
-            story.assertHas(saved);
-            story.fresh.bucket("photos").delete("a");
-            assertThat(story.apply(saved, RESTORE)).isEmpty();
-            assertThat(story.apply(saved, PLAIN)).isEmpty();
-            assertThat(story.fresh.bucket("photos").find("a")).isEmpty();
-        }));
+        Seeds.each(
+                Seeds.count(5),
+                seed -> tell(seed, story -> {
+                    SavedConfig saved = story.export(story.old);
+                    if (story.world.random.nextBoolean()) {
+                        story.fresh.createBucket("photos");
+                        story.fresh.createBucket("plain");
+                    }
+                    int attempts = 0;
+                    for (int calls = 1;
+                            !story.appliesWithin(saved, calls);
+                            calls += 1 + story.world.random.nextInt(4)) {
+                        assertThat(++attempts).isLessThan(300);
+                    }
+                    assertThat(attempts).isPositive();
+                    story.assertHas(saved);
+                    story.fresh.bucket("photos").delete("a");
+                    assertThat(story.apply(saved, RESTORE)).isEmpty();
+                    assertThat(story.apply(saved, PLAIN)).isEmpty();
+                    assertThat(story.fresh.bucket("photos").find("a")).isEmpty();
+                }));
     }
 
     @Test
@@ -92,7 +97,10 @@ class ConfigBackupTest {
         tell(2, story -> {
             SavedConfig saved = story.export(story.old);
             assertThat(subjects(story.apply(saved, PLAIN), Action.WAIT)).containsExactly("bucket photos");
-            assertThat(story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults(), any -> {}).isClean()).isTrue();
+            assertThat(story.copy(story.fresh)
+                            .restore(MirrorCopy.RestoreOptions.defaults(), any -> {})
+                            .isClean())
+                    .isTrue();
             story.apply(saved, PLAIN);
             story.assertHas(saved);
         });
@@ -103,9 +111,11 @@ class ConfigBackupTest {
         tell(3, story -> {
             story.offsite.bucket("photos").delete("b");
             SavedConfig saved = story.export(story.old);
-            assertThat(subjects(story.apply(saved, RESTORE), Action.FAIL)).containsExactly("file photos/b", "files of photos");
+            assertThat(subjects(story.apply(saved, RESTORE), Action.FAIL))
+                    .containsExactly("file photos/b", "files of photos");
             assertThat(story.fresh.admin().accessKeys().list()).hasSize(3);
-            assertThat(story.copy(story.fresh).owner().orElseThrow().createdAt()).isEqualTo(story.old.bucketInfo("photos").createdAt());
+            assertThat(story.copy(story.fresh).owner().orElseThrow().createdAt())
+                    .isEqualTo(story.old.bucketInfo("photos").createdAt());
             story.copy(story.fresh).adopt(true, any -> {});
             assertThat(subjects(story.apply(saved, RESTORE), Action.ADD)).contains("mirror of photos to offsite");
         });
@@ -126,14 +136,20 @@ class ConfigBackupTest {
     @Test
     void aBucketInUseOnlyGainsProtection() {
         tell(5, story -> {
-            BucketSettings strict = new BucketSettings(Versioning.ON, true, Map.of(S3Notes.POLICY, policy("Deny", "used"))).withEncryption();
-            story.old.createBucket("used", strict.withExpiry("", Duration.ofDays(1)).withNote(S3Notes.ACL, "READ:*all").withNote("team", "old"));
+            BucketSettings strict = new BucketSettings(
+                            Versioning.ON, true, Map.of(S3Notes.POLICY, policy("Deny", "used")))
+                    .withEncryption();
+            story.old.createBucket(
+                    "used",
+                    strict.withExpiry("", Duration.ofDays(1))
+                            .withNote(S3Notes.ACL, "READ:*all")
+                            .withNote("team", "old"));
             story.old.createBucket("versions", BucketSettings.DEFAULTS.withVersioning(Versioning.SUSPENDED));
             story.fresh.createBucket("versions", BucketSettings.DEFAULTS.withVersioning(Versioning.ON));
             story.fresh.createBucket("used", BucketSettings.DEFAULTS.withNote("team", "new"));
             story.fresh.bucket("used").put("private", new byte[1]);
             assertThat(subjects(story.apply(story.export(story.old), RESTORE), Action.KEEP))
-                .containsExactly("ACL of used", "expiry of used", "note team of used", "versioning of versions");
+                    .containsExactly("ACL of used", "expiry of used", "note team of used", "versioning of versions");
             assertThat(story.fresh.bucketInfo("used").settings()).isEqualTo(strict.withNote("team", "new"));
         });
     }
@@ -146,14 +162,21 @@ class ConfigBackupTest {
             KeplerCluster cluster = atTheOldSite ? story.old : story.fresh;
             saved.apply(cluster, RESTORE, any -> {});
             cluster.admin().accessKeys().remove("key-0");
-            cluster.admin().accessKeys().change("key-1", AccessKeyOptions.unchanged().withRights(Rights.NONE));
+            cluster.admin()
+                    .accessKeys()
+                    .change("key-1", AccessKeyOptions.unchanged().withRights(Rights.NONE));
             cluster.admin().quotas().set("photos", Quota.NONE.withFiles(9));
             cluster.changeBucket("photos", settings -> FollowRule.removeFrom(settings, "offsite"));
             cluster.deleteBucket("plain");
-            assertThat(saved.apply(cluster, RESTORE, any -> {})).hasSize(5).allMatch(one -> one.action() == Action.KEEP);
+            assertThat(saved.apply(cluster, RESTORE, any -> {}))
+                    .hasSize(5)
+                    .allMatch(one -> one.action() == Action.KEEP);
             assertThat(subjects(saved.apply(cluster, PLAIN.withBringBack(true), any -> {}), Action.ADD))
-                .containsExactly("mirror of photos to offsite", "bucket plain", "access key key-0");
-            assertThat(FollowRule.in(cluster.bucketInfo("photos").settings(), "offsite").orElseThrow().paused()).isTrue();
+                    .containsExactly("mirror of photos to offsite", "bucket plain", "access key key-0");
+            assertThat(FollowRule.in(cluster.bucketInfo("photos").settings(), "offsite")
+                            .orElseThrow()
+                            .paused())
+                    .isTrue();
         });
     }
 
@@ -170,11 +193,16 @@ class ConfigBackupTest {
     }
 
     private static String policy(String effect, String bucket) {
-        return "{\"Version\":\"2012-10-17\",\"Statement\":[{\"Effect\":\"" + effect + "\",\"Principal\":\"*\",\"Action\":\"s3:GetObject\",\"Resource\":\"arn:aws:s3:::" + bucket + "/*\"}]}";
+        return "{\"Version\":\"2012-10-17\",\"Statement\":[{\"Effect\":\"" + effect
+                + "\",\"Principal\":\"*\",\"Action\":\"s3:GetObject\",\"Resource\":\"arn:aws:s3:::" + bucket
+                + "/*\"}]}";
     }
 
     private static List<String> subjects(List<Difference> all, Action action) {
-        return all.stream().filter(one -> one.action() == action).map(Difference::subject).toList();
+        return all.stream()
+                .filter(one -> one.action() == action)
+                .map(Difference::subject)
+                .toList();
     }
 
     private interface Script {
@@ -220,7 +248,12 @@ class ConfigBackupTest {
             giveTargets(fresh);
             offsite.createBucket("photos", BucketSettings.DEFAULTS.withVersioning(Versioning.ON));
             configure();
-            mirror = ManualMirror.start(old, "photos", new KeplerSite(offsite, "photos"), link(), BackupClusters.keysOf(oldNodes.nodes.get(0)));
+            mirror = ManualMirror.start(
+                    old,
+                    "photos",
+                    new KeplerSite(offsite, "photos"),
+                    link(),
+                    BackupClusters.keysOf(oldNodes.nodes.get(0)));
             mirror.send(FILES);
         }
 
@@ -239,29 +272,52 @@ class ConfigBackupTest {
             }
             // The bucket is above its quota, so the quota must come after the files.
             old.admin().quotas().set("photos", Quota.NONE.withFiles(1));
-            old.admin().mirrors().add("photos", "offsite", MirrorOptions.defaults().withHistory(world.random.nextBoolean()));
-            FollowRule hook = FollowRule.webhook("hook", 1, "of the old cluster", Map.of("0.events", "s3:ObjectCreated:*", "0.s3", "0 QueueConfiguration arn:aws:sqs:::hook"));
+            old.admin()
+                    .mirrors()
+                    .add("photos", "offsite", MirrorOptions.defaults().withHistory(world.random.nextBoolean()));
+            FollowRule hook = FollowRule.webhook(
+                    "hook",
+                    1,
+                    "of the old cluster",
+                    Map.of("0.events", "s3:ObjectCreated:*", "0.s3", "0 QueueConfiguration arn:aws:sqs:::hook"));
             old.changeBucket("photos", (world.random.nextBoolean() ? hook.pause() : hook)::addTo);
             for (int i = 2; i >= 0; i--) {
                 clusters.pause(Duration.ofMillis(5));
-                old.admin().accessKeys().importKey("key-" + i, "the-secret-of-key-" + i, AccessKeyOptions.named("number " + i)
-                    .withRights(Rights.NONE.with(Right.values()[world.random.nextInt(4)], "*"))
-                    .withDisabled(world.random.nextBoolean())
-                    .withExpiresAt(world.random.nextBoolean() ? AccessKeyOptions.NEVER : Instant.parse("2001-01-01T00:00:00Z"))
-                    .withUser(User.of("key-" + world.random.nextInt(3))));
+                old.admin()
+                        .accessKeys()
+                        .importKey(
+                                "key-" + i,
+                                "the-secret-of-key-" + i,
+                                AccessKeyOptions.named("number " + i)
+                                        .withRights(Rights.NONE.with(
+                                                List.of(Right.values()).get(world.random.nextInt(4)), "*"))
+                                        .withDisabled(world.random.nextBoolean())
+                                        .withExpiresAt(
+                                                world.random.nextBoolean()
+                                                        ? AccessKeyOptions.NEVER
+                                                        : Instant.parse("2001-01-01T00:00:00Z"))
+                                        .withUser(User.of("key-" + world.random.nextInt(3))));
             }
         }
 
         private BucketSettings drawSettings(String bucket) {
-            Versioning versioning = Versioning.values()[world.random.nextInt(3)];
-            BucketSettings settings = new BucketSettings(versioning, versioning == Versioning.ON && world.random.nextBoolean(), Map.of("not in listings", "x".repeat(3000)));
+            Versioning versioning = List.of(Versioning.values()).get(world.random.nextInt(3));
+            BucketSettings settings = new BucketSettings(
+                    versioning,
+                    versioning == Versioning.ON && world.random.nextBoolean(),
+                    Map.of("not in listings", "x".repeat(3000)));
             settings = world.random.nextBoolean() ? settings.withEncryption() : settings;
             settings = world.random.nextBoolean() ? settings.withExpiry("tmp/", Duration.ofDays(1)) : settings;
             return world.random.nextBoolean() ? settings.withNote(S3Notes.POLICY, policy("Allow", bucket)) : settings;
         }
 
         private TargetLink link() {
-            return new TargetLink(OFFSITE, clusters, Thread::new, count -> MoreExecutors.newDirectExecutorService(), new Random(world.random.nextLong()));
+            return new TargetLink(
+                    OFFSITE,
+                    clusters,
+                    Thread::new,
+                    count -> MoreExecutors.newDirectExecutorService(),
+                    new Random(world.random.nextLong()));
         }
 
         SiteCopy copy(KeplerCluster cluster) {
@@ -269,7 +325,8 @@ class ConfigBackupTest {
         }
 
         SavedConfig export(KeplerCluster cluster) throws IOException {
-            return new SavedConfig(ClusterConfig.of(cluster, clusters.wall()), (into, bucket, target) -> copy(into), new Random(1));
+            return new SavedConfig(
+                    ClusterConfig.of(cluster, clusters.wall()), (into, bucket, target) -> copy(into), new Random(1));
         }
 
         List<Difference> apply(SavedConfig saved, ApplyOptions options) throws IOException {
@@ -278,14 +335,15 @@ class ConfigBackupTest {
 
         boolean appliesWithin(SavedConfig saved, int calls) throws IOException {
             AtomicInteger left = new AtomicInteger(calls);
-            KeplerCluster failing = world.threads.blocking(freshNodes.nodes.get(0).cluster(), call -> {
-                if (left.decrementAndGet() >= 0) {
-                    return call.call();
-                } else if (left.get() == -1 && world.random.nextBoolean()) {
-                    CompletableFuture<?> unused = call.call();
-                }
-                return CompletableFuture.failedFuture(new UnavailableException("the connection is lost"));
-            });
+            KeplerCluster failing =
+                    world.threads.blocking(freshNodes.nodes.get(0).cluster(), call -> {
+                        if (left.decrementAndGet() >= 0) {
+                            return call.call();
+                        } else if (left.get() == -1 && world.random.nextBoolean()) {
+                            CompletableFuture<?> unused = call.call();
+                        }
+                        return CompletableFuture.failedFuture(new UnavailableException("the connection is lost"));
+                    });
             try {
                 return saved.apply(failing, RESTORE, any -> {}).stream().noneMatch(Difference::needsALook);
             } catch (UnavailableException lost) {
@@ -294,9 +352,14 @@ class ConfigBackupTest {
         }
 
         void assertHas(SavedConfig saved) throws IOException {
-            assertThat(export(fresh).config()).usingRecursiveComparison().ignoringCollectionOrder().ignoringFieldsMatchingRegexes("clusterId", ".*createdAt").isEqualTo(saved.config());
+            assertThat(export(fresh).config())
+                    .usingRecursiveComparison()
+                    .ignoringCollectionOrder()
+                    .ignoringFieldsMatchingRegexes("clusterId", ".*createdAt")
+                    .isEqualTo(saved.config());
             for (String bucket : List.of("photos", "plain")) {
-                assertThat(RestorePlan.portable(fresh.bucketInfo(bucket).settings())).isEqualTo(RestorePlan.portable(old.bucketInfo(bucket).settings()));
+                assertThat(RestorePlan.portable(fresh.bucketInfo(bucket).settings()))
+                        .isEqualTo(RestorePlan.portable(old.bucketInfo(bucket).settings()));
             }
             for (String key : FILES) {
                 assertThat(fresh.bucket("photos").get(key)).isEqualTo(key.getBytes(UTF_8));

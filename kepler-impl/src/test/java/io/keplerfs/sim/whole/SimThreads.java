@@ -1,6 +1,5 @@
 package io.keplerfs.sim.whole;
 
-import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.Bucket;
 import io.keplerfs.Conflicts;
 import io.keplerfs.FileSnapshot;
@@ -11,6 +10,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
+import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.DataKeys;
@@ -62,7 +62,8 @@ public final class SimThreads implements AutoCloseable {
             ClusterAdmin.class,
             Mirrors.class,
             DataKeys.class,
-            Quotas.class, AccessKeys.class,
+            Quotas.class,
+            AccessKeys.class,
             ClusterViews.class);
 
     private final Semaphore turnOfLoop = new Semaphore(0);

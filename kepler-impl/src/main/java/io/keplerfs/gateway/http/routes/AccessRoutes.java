@@ -1,10 +1,9 @@
 package io.keplerfs.gateway.http.routes;
 
-import io.keplerfs.gateway.web.message.Problem;
-import io.keplerfs.access.StoredKey;
 import com.google.gson.JsonObject;
 import io.keplerfs.KeplerException;
 import io.keplerfs.access.AccessJson;
+import io.keplerfs.access.StoredKey;
 import io.keplerfs.admin.AccessKey;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeyPage;
@@ -16,6 +15,7 @@ import io.keplerfs.gateway.http.call.Exchange;
 import io.keplerfs.gateway.http.call.GatewayAccess;
 import io.keplerfs.gateway.http.call.GatewayContext;
 import io.keplerfs.gateway.http.call.RequestTarget;
+import io.keplerfs.gateway.web.message.Problem;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.gateway.web.message.Reply;
 import io.keplerfs.gateway.web.message.RequestText;
@@ -65,8 +65,9 @@ final class AccessRoutes {
     void export(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();
         if (StoredKey.isId(exchange.caller.id())) {
-            throw new RefusedRequestException(Problem.forbidden("only the root key may read the secrets of access keys, and key "
-                    + exchange.caller.id() + " is not it. Set CLUSTER_SECRET_FILE in place of KEPLER_KEY"));
+            throw new RefusedRequestException(
+                    Problem.forbidden("only the root key may read the secrets of access keys, and key "
+                            + exchange.caller.id() + " is not it. Set CLUSTER_SECRET_FILE in place of KEPLER_KEY"));
         }
         exchange.answer(keys(exchange).exportAsync(), AccessJson.SECRETS);
     }

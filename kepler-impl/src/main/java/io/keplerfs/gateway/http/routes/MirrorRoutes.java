@@ -72,9 +72,12 @@ final class MirrorRoutes {
     void importRule(Exchange exchange, RequestTarget path, JsonObject body) throws RefusedRequestException {
         path.query().allowOnly();
         AccessJson.allowOnly(body, "kind", "paused", "options");
-        Mirrors.Rule rule = MirrorJson.RULE.parse(body.toString())
-            .filter(read -> body.get("paused") instanceof JsonPrimitive paused && paused.isBoolean())
-            .orElseThrow(() -> RefusedRequestException.invalid("the body needs kind (mirror or webhook), paused (true or false) and options (an object of texts)"));
+        Mirrors.Rule rule = MirrorJson.RULE
+                .parse(body.toString())
+                .filter(read -> body.get("paused") instanceof JsonPrimitive paused && paused.isBoolean())
+                .orElseThrow(
+                        () -> RefusedRequestException.invalid(
+                                "the body needs kind (mirror or webhook), paused (true or false) and options (an object of texts)"));
         exchange.answer(mirrors(exchange).importRuleAsync(path.bucket(), path.key(), rule), MirrorJson.FOLLOWER);
     }
 
