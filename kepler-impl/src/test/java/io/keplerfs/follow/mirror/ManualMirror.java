@@ -4,9 +4,11 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.follow.feed.SystemBucket;
+import io.keplerfs.follow.targets.KeyRefusedException;
 import io.keplerfs.follow.targets.TargetLink;
 import java.io.IOException;
 import java.util.Collection;
+import java.util.List;
 
 /** Runs the production mirror of one bucket, with its index and its MACs. A test of any package takes the place of the follower. */
 public final class ManualMirror {
@@ -39,12 +41,22 @@ public final class ManualMirror {
         return started;
     }
 
-    /** Sends the settings of the bucket and the present state of these keys. */
-    public void send(Collection<String> keys) throws IOException {
+    /** Sends one key, which becomes a failed key if the mirror cannot copy it. */
+    public void sendOrGiveUp(String key) throws IOException {
+        try {
+            send(List.of(key));
+        } catch (KeyRefusedException failed) {
+            mirror.afterChanges(true, true);
+        }
+    }
+
+    /** Sends the settings of the bucket and the present state of these keys. Returns the bytes that it has sent. */
+    public long send(Collection<String> keys) throws IOException {
         position.completeMillis = link.clock().clusterMillis();
         mirror.tick(cluster.bucketInfo(bucket));
-        TwoSites.deliver(mirror, keys.toArray(String[]::new));
+        long bytes = TwoSites.deliver(mirror, keys.toArray(String[]::new));
         position.isAtStart = false;
         mirror.afterChanges(true, false);
+        return bytes;
     }
 }

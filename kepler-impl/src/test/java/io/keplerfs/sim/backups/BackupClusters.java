@@ -13,6 +13,7 @@ import io.keplerfs.sim.whole.World;
 import io.keplerfs.spi.EncryptionKeyProvider;
 import java.io.IOException;
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -42,11 +43,22 @@ final class BackupClusters implements FollowClock, SimThreads.Gate, AutoCloseabl
 
     /** Starts nodes, and waits until they are one cluster. */
     World newCluster(int size, boolean hasKeys) {
+        return newCluster(size, hasKeys, skew);
+    }
+
+    /** Starts a node whose wall clock is corrected afterwards, so that the time of its cluster stays behind. */
+    World newClusterBehind(Duration lag) {
+        World cluster = newCluster(1, true, skew.minus(lag));
+        cluster.nodes.get(0).setSkew(skew);
+        return cluster;
+    }
+
+    private World newCluster(int size, boolean hasKeys, Duration firstSkew) {
         World cluster = world.elsewhere();
         for (int i = 0; i < size; i++) {
             WholeNode node = cluster.newNode(i == 0);
             node.hasKeys = hasKeys;
-            node.setSkew(skew);
+            node.setSkew(firstSkew);
             node.start();
             nodes.add(node);
         }
@@ -95,7 +107,17 @@ final class BackupClusters implements FollowClock, SimThreads.Gate, AutoCloseabl
 
     /** A view of the first node of a world, whose blocking calls wait in virtual time. */
     KeplerCluster connect(World cluster) {
-        return world.threads.blocking(cluster.nodes.get(0).cluster(), this);
+        return world.threads.carried(cluster.nodes.get(0).cluster(), new SimThreads.Carrier() {
+            @Override
+            public CompletableFuture<?> send(Object target, Method method, Object[] arguments) throws Exception {
+                return pass(() -> world.threads.ended((CompletableFuture<?>) method.invoke(target, arguments)));
+            }
+
+            @Override
+            public boolean sendsAppends() {
+                return true;
+            }
+        });
     }
 
     @Override

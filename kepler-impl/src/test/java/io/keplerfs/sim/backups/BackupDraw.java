@@ -1,11 +1,13 @@
 package io.keplerfs.sim.backups;
 
+import com.google.common.collect.Sets;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.base.rules.ObjectOwnership;
 import io.keplerfs.text.S3Notes;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -25,7 +27,27 @@ record BackupDraw(
         Keys keys,
         Damage damage,
         boolean isPast,
-        boolean appliesSettings) {
+        boolean appliesSettings,
+        Set<Twist> twists) {
+    /** A story has any number of these. */
+    enum Twist {
+        /** Files are also appended to, patched and renamed. */
+        CHANGES_IN_PLACE,
+        /** The bucket has a lock, a reservation, a draft and the claims of moves. The backup has them too, as that of an old mirror does. */
+        KEYS_OF_A_FILE_SYSTEM,
+        /** Some files are SSE-S3 objects from a time without a key file. */
+        UNPROTECTED_DATA_KEYS,
+        /** The check is a drill into the bucket that an earlier drill has filled before the damage. */
+        REPEATED_DRILL,
+        /** The source is full during the check. */
+        FULL_QUOTA,
+        /** The check gets the bucket through a wrapper of the application. */
+        WRAPPED_BUCKET
+    }
+
+    boolean has(Twist twist) {
+        return twists.contains(twist);
+    }
 
     enum Tool {
         MIRROR_RESTORE,
@@ -139,7 +161,8 @@ record BackupDraw(
                 // An S3 server has the real clock, by which the rounds are too close together.
                 tool == Tool.RESTORE
                         || (tool == Tool.MIRROR_RESTORE && target != TargetKind.S3 && random.nextInt(3) == 0),
-                tool != Tool.IMPORT && random.nextInt(5) == 0);
+                tool != Tool.IMPORT && random.nextInt(5) == 0,
+                Stream.of(Twist.values()).filter(twist -> random.nextBoolean()).collect(Sets.toImmutableEnumSet()));
     }
 
     private static BucketSettings settings(SplittableRandom random, boolean needsVersions) {
@@ -182,6 +205,7 @@ record BackupDraw(
 
     /** The choices by which a test counts what its seeds have reached. */
     List<Enum<?>> choices() {
-        return List.of(tool, target, encryption, destination, keys, damage);
+        return Stream.<Enum<?>>concat(Stream.of(tool, target, encryption, destination, keys, damage), twists.stream())
+                .toList();
     }
 }

@@ -5,9 +5,11 @@ import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Hold;
+import io.keplerfs.Notes;
 import io.keplerfs.sim.backups.BackupDraw.Destination;
 import io.keplerfs.sim.backups.BackupDraw.Keys;
 import io.keplerfs.sim.backups.BackupDraw.Tool;
+import io.keplerfs.sim.backups.BackupDraw.Twist;
 import io.keplerfs.sim.backups.BackupStory.Observed;
 import io.keplerfs.sim.backups.BackupStory.Report;
 import io.keplerfs.sim.backups.BucketState.Version;
@@ -17,6 +19,8 @@ import io.keplerfs.sim.plans.Simulation;
 import io.keplerfs.sim.whole.Workload;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.text.ExpiryNote;
+import io.keplerfs.text.MoveNote;
+import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.text.S3Notes;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +31,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Checks the six laws of backups. Each step tells one {@link BackupStory}, whose tool writes into the cluster of the plan. A fault may
+ * Checks the laws of backups. Each step tells one {@link BackupStory}, whose tool writes into the cluster of the plan. A fault may
  * make the tool fail, and it then runs again. A report of success is always judged.
  *
  * <ol>
@@ -38,6 +42,10 @@ import java.util.concurrent.CompletableFuture;
  *   <li>Nothing becomes less protected.
  *   <li>Repeating changes nothing.
  *   <li>One bad file costs one file.
+ *   <li>Tools compose. {@link ToolSequence} checks that.
+ *   <li>A busy file is backed up like any other. {@link BusyBackup} checks that.
+ *   <li>Cost follows the new bytes. {@link LogCost} checks that.
+ *   <li>Only the users' files are restored.
  * </ol>
  *
  * <p>{@link BackupLawsTest} also tells the stories that {@linkplain BackupDraw#fitsAnyPlan fit no plan}, without faults.
@@ -129,6 +137,7 @@ public final class BackupLaws implements Workload {
             checkPrediction();
             checkTarget();
             checkRepetition();
+            checkOwnKeys();
             seen.wanted().histories().keySet().forEach(this::checkFile);
             require(6, report.named().isEmpty() || !report.isClean(), "it names bad files and ends well");
             require(
@@ -180,7 +189,16 @@ public final class BackupLaws implements Workload {
                     settings.notes(), note -> !note.equals(ExpiryNote.ROUND) && !note.equals("kepler.expired"));
         }
 
+        private void checkOwnKeys() {
+            require(10, after.ownKeys().equals(seen.before().ownKeys()), "it has restored " + after.ownKeys());
+            require(
+                    10,
+                    seen.mentioned().stream().noneMatch(ReservedKeys::isReserved),
+                    "it reports " + seen.mentioned());
+        }
+
         private void checkPrediction() {
+            require(2, seen.unproven().isEmpty(), "a report passes copies that it has not checked: " + seen.unproven());
             seen.check().ifPresent(check -> {
                 require(
                         2,
@@ -188,7 +206,12 @@ public final class BackupLaws implements Workload {
                         "the check passes, and the restore says " + report.text());
                 require(
                         2,
-                        check.isClean() || !seen.damaged().isEmpty() || draw.keys() == Keys.LOST,
+                        check.isClean()
+                                || !seen.damaged().isEmpty()
+                                || draw.keys() == Keys.LOST
+                                || (draw.has(Twist.FULL_QUOTA)
+                                        && draw.has(Twist.WRAPPED_BUCKET)
+                                        && check.text().contains("quota")),
                         "the check fails without a cause: " + check.text());
             });
         }
@@ -204,6 +227,31 @@ public final class BackupLaws implements Workload {
                                             3,
                                             readersAtSource(key).containsAll(copies.readers(copy)),
                                             copies.readers(copy) + " can read " + key + " at the target"))));
+            seen.copies()
+                    .ifPresent(copies -> seen.latest().histories().keySet().forEach(key -> checkCopies(copies, key)));
+        }
+
+        /** The source refuses everybody a version that it no longer has. */
+        private void checkCopies(BucketState copies, String key) {
+            for (Version copy : copies.history(key)) {
+                List<Version> originals = seen.latest().history(key).stream()
+                        .filter(version -> version.stored().equals(copy.stored())
+                                || version.content().equals(copy.content()))
+                        .toList();
+                List<String> allowed = originals.stream()
+                        .flatMap(version -> seen.latest().readers(version).stream())
+                        .toList();
+                require(
+                        3,
+                        allowed.containsAll(copies.readers(copy)),
+                        copies.readers(copy) + " can read a version of " + key + " at the target");
+                boolean mustEncrypt = copies.settings().encryptionKey().isPresent()
+                        || originals.stream().anyMatch(Version::isEncrypted);
+                require(
+                        4,
+                        copy.isMarker() || copy.isEncrypted() || !mustEncrypt,
+                        "the disk of the target reveals " + key);
+            }
         }
 
         private Set<String> readersAtSource(String key) {
@@ -255,6 +303,11 @@ public final class BackupLaws implements Workload {
                     if (isWritten && !wanted.get(at).isMarker()) {
                         checkReaders(key, wanted.get(at), restored.get(at));
                         checkProtection(key, wanted.get(at), restored.get(at));
+                        Notes notes = restored.get(at).file().notes();
+                        require(
+                                10,
+                                !notes.pairs().containsKey(MoveNote.NAME) && !MoveNote.isTagOfClaim(notes.tag()),
+                                key + " has the claim of a move");
                     }
                 }
             }

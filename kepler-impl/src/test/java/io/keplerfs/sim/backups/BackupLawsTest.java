@@ -3,7 +3,9 @@ package io.keplerfs.sim.backups;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.common.base.Enums;
 import com.google.common.base.Throwables;
+import com.google.common.collect.Lists;
 import io.keplerfs.follow.s3.LoopbackS3Server;
 import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.Seeds;
@@ -45,10 +47,22 @@ class BackupLawsTest {
     /** The stories of a test share one S3 server. */
     private static final AtomicInteger BUCKETS = new AtomicInteger(1000);
 
+    private enum Story {
+        ONE_TOOL,
+        SEQUENCE,
+        BUSY,
+        COST;
+
+        /** Each seed tells the story of one tool, and this one. */
+        static Story besides(long seed) {
+            return seed % 10 == 5 ? COST : seed % 2 == 0 ? SEQUENCE : BUSY;
+        }
+    }
+
     @Test
     @Tag("promise")
     @Tag("seeds")
-    void allFourToolsObeyTheSixLaws(@TempDir Path home) {
+    void allFourToolsObeyTheTenLaws(@TempDir Path home) {
         runSeeds("kepler", 30, home);
     }
 
@@ -96,7 +110,10 @@ class BackupLawsTest {
                 server,
                 home,
                 s3 -> Seeds.range(Seeds.count(seeds))
-                        .mapToObj(seed -> run(seed, s3, server.equals("minio"), counts).stream()
+                        .mapToObj(seed -> Stream.of(Story.ONE_TOOL, Story.besides(seed))
+                                .flatMap(story ->
+                                        run(story, seed, s3, server.equals("minio") ? List.of("S3") : List.of(), counts)
+                                                .stream())
                                 .map(violation -> "-Dseed=" + seed + " " + violation))
                         .flatMap(violations -> violations.limit(3))
                         .toList());
@@ -104,17 +121,43 @@ class BackupLawsTest {
         assertThat(String.join("\n", failures)).isEmpty();
     }
 
+    /** @param draw the name of a story, or the choices that the story of one tool must have */
     @ParameterizedTest
     @CsvSource({
-        "CREATED_BUCKET_KEEPS_NO_SETTINGS, 1",
-        "VERIFY_READS_NO_BYTES, 2",
-        "RESTORE_REOPENS_FILES, 3",
-        "RESTORE_SETS_NO_RETENTION, 4",
-        "IMPORT_FORGETS_ITS_MARK, 5",
-        "REFUSALS_STOP_THE_RESTORE, 6"
+        "RESTORE_DROPS_THE_SALTS, 1, MIRROR_RESTORE CHANGES_IN_PLACE ALWAYS STAY NONE",
+        "CREATED_BUCKET_KEEPS_NO_SETTINGS, 1, MIRROR_RESTORE JUST_CREATED",
+        "DRILL_TRUSTS_EQUAL_FILES, 2, MIRROR_RESTORE REPEATED_DRILL BYTE_OF_CONTENT",
+        "RESTORE_HIDES_UNREAD_COPIES, 2, MIRROR_RESTORE STAY",
+        "FULL_QUOTA_SKIPS_THE_MAC, 2, MIRROR_RESTORE FULL_QUOTA WRAPPED_BUCKET ALWAYS STAY",
+        "VERIFY_SKIPS_BUSY_FILES, 2, BUSY",
+        "DRY_RUN_WRITES, 2, SEQUENCE",
+        "VERIFY_READS_NO_BYTES, 2, MIRROR_RESTORE BYTE_OF_CONTENT",
+        "REPLACED_COPY_STAYS_PUBLIC, 3, KEPLER_WITHOUT_KEYS",
+        "RESTORE_REOPENS_FILES, 3, RESTORE",
+        "BUCKET_KEEPS_AN_UNPROTECTED_KEY, 4, REBUILD UNPROTECTED_DATA_KEYS ENCRYPTS NEVER STAY",
+        "TARGET_KEEPS_AN_UNPROTECTED_KEY, 4, UNPROTECTED_DATA_KEYS KEPLER_WITH_OTHER_KEYS NEVER",
+        "RESTORE_SETS_NO_RETENTION, 4, HAS_DEFAULT_RETENTION",
+        "IMPORT_FORGETS_ITS_MARK, 5, IMPORT",
+        "REFUSALS_STOP_THE_RESTORE, 6, MIRROR_RESTORE REFUSED_FOLDER",
+        "REBUILT_FILE_COUNTS_AS_NEW, 7, SEQUENCE",
+        "REBUILD_NOTES_NO_DATE, 7, SEQUENCE",
+        "RESTORED_FILE_COUNTS_AS_NEW, 7, SEQUENCE",
+        "RESTORED_VERSION_COUNTS_AS_NEW, 7, SEQUENCE",
+        "CLUSTER_TIME_IS_TAKEN_FOR_RIGHT, 7, SEQUENCE",
+        "REBUILD_KEEPS_AN_OLDER_RESTORE, 7, SEQUENCE",
+        "ADOPT_IGNORES_NEWER_COPIES, 7, SEQUENCE",
+        "KEY_SELECTS_A_PREFIX, 7, SEQUENCE",
+        "BUSY_COPY_IS_READ_BY_NAME, 8, BUSY",
+        "SHORT_LIVED_FILE_IS_MISSED, 8, BUSY",
+        "UNREADABLE_FILE_STAYS, 8, BUSY",
+        "OVERWRITE_LOSES_TO_APPENDS, 8, BUSY",
+        "MIRROR_SENDS_WHOLE_LOGS, 9, COST",
+        "LOCKS_ARE_RESTORED, 10, MIRROR_RESTORE KEYS_OF_A_FILE_SYSTEM",
+        "DRAFTS_ARE_RESTORED, 10, REBUILD KEYS_OF_A_FILE_SYSTEM",
+        "CLAIMS_ARE_RESTORED, 10, RESTORE KEYS_OF_A_FILE_SYSTEM MISSING STAY"
     })
     @Tag("recorded")
-    void eachLawFindsAPlantedBug(String bug, int law, @TempDir Path home) {
+    void eachDrawFindsAPlantedBug(String bug, int law, String draw, @TempDir Path home) {
         RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
         String directory = home.toString();
         Patch.named(bug)
@@ -123,8 +166,15 @@ class BackupLawsTest {
                 .run(() -> with("kepler", Path.of(directory), s3 -> {
                     seeds.hunt(
                             SEEDS_TO_FIND_A_BUG,
-                            seed -> run(seed, s3, false, new TreeMap<>()).stream()
-                                    .filter(violation -> violation.startsWith("law " + law))
+                            seed -> run(
+                                            Enums.getIfPresent(Story.class, draw)
+                                                    .or(Story.ONE_TOOL),
+                                            seed,
+                                            s3,
+                                            List.of(draw.split(" ")),
+                                            new TreeMap<>())
+                                    .stream()
+                                    .filter(violation -> violation.startsWith("law " + law + ":"))
                                     .toList());
                     return true;
                 }));
@@ -139,27 +189,52 @@ class BackupLawsTest {
     }
 
     /** Tells one story without faults, and returns the violations. */
-    private static List<String> run(long seed, LoopbackS3Server s3, boolean needsS3, Map<String, Long> counts) {
+    private static List<String> run(
+            Story kind, long seed, LoopbackS3Server s3, List<String> choices, Map<String, Long> counts) {
         World world = new World(seed);
-        BackupDraw draw = BackupDraw.of(world.random, any -> !needsS3 || any.target() == BackupDraw.TargetKind.S3);
+
         String bucket = "laws-" + BUCKETS.incrementAndGet();
         SeedRuns.quietly(() -> {
             try (world.threads) {
                 CompletableFuture<List<String>> story = world.threads.start(
                         world.outside(),
-                        () -> BackupLaws.violations(
-                                draw, new BackupStory(world, draw, bucket, Optional.of(s3), Optional.empty()).tell()));
+                        () -> kind == Story.ONE_TOOL
+                                ? tellOfOneTool(world, bucket, s3, choices)
+                                : tell(kind, world, bucket, s3, choices));
                 world.loop.runUntil(story::isDone, Duration.ofHours(1));
                 assertThat(story).as("the story of seed %d", seed).isDone();
-                story.exceptionally(failure ->
-                                List.of("the story has failed: " + Throwables.getStackTraceAsString(failure)))
+                story.exceptionally(
+                                failure -> List.of(kind + " has failed: " + Throwables.getStackTraceAsString(failure)))
                         .join()
                         .forEach(world::violation);
             }
         });
         world.counts.forEach((what, count) -> counts.merge(what, count, Long::sum));
-        return world.violations.stream()
+        return List.copyOf(world.violations);
+    }
+
+    private static List<String> tellOfOneTool(World world, String bucket, LoopbackS3Server s3, List<String> choices)
+            throws IOException {
+        BackupDraw draw = BackupDraw.of(
+                world.random, any -> Lists.transform(any.choices(), Enum::name).containsAll(choices));
+        return BackupLaws.violations(
+                        draw, new BackupStory(world, draw, bucket, Optional.of(s3), Optional.empty()).tell())
+                .stream()
                 .map(violation -> violation + "\n    in " + draw)
                 .toList();
+    }
+
+    private static List<String> tell(Story kind, World world, String bucket, LoopbackS3Server s3, List<String> choices)
+            throws IOException {
+        boolean hasS3 = choices.contains("S3") || world.random.nextInt(4) == 0;
+        try (MirroredBucket scene =
+                new MirroredBucket(world, bucket, Optional.of(s3).filter(any -> hasS3))) {
+            switch (kind) {
+                case SEQUENCE -> new ToolSequence(scene).tell();
+                case BUSY -> new BusyBackup(scene).tell();
+                default -> new LogCost(scene).tell();
+            }
+            return scene.violations;
+        }
     }
 }

@@ -17,10 +17,12 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.BucketImport;
 import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.admin.Quota;
 import io.keplerfs.admin.Salvage;
-import io.keplerfs.files.EmbeddedCluster;
+import io.keplerfs.base.encryption.FileKey;
+import io.keplerfs.base.encryption.Keystream;
+import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.files.lookup.SalvagedVersion;
-import io.keplerfs.files.lookup.SalvagedVersionReader;
 import io.keplerfs.folder.FileResult;
 import io.keplerfs.folder.FolderOptions;
 import io.keplerfs.folder.PastFolder;
@@ -32,6 +34,7 @@ import io.keplerfs.follow.mirror.SiteCopy;
 import io.keplerfs.follow.s3.LoopbackS3Server;
 import io.keplerfs.follow.s3.S3Site;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.node.salvage.SimulatedSalvage;
 import io.keplerfs.sim.backups.BackupDraw.Damage;
 import io.keplerfs.sim.backups.BackupDraw.Destination;
@@ -39,21 +42,23 @@ import io.keplerfs.sim.backups.BackupDraw.Encryption;
 import io.keplerfs.sim.backups.BackupDraw.Keys;
 import io.keplerfs.sim.backups.BackupDraw.TargetKind;
 import io.keplerfs.sim.backups.BackupDraw.Tool;
+import io.keplerfs.sim.backups.BackupDraw.Twist;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.sim.workloads.BlockingClient;
-import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.text.EncryptionRule;
+import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.Target;
+import io.keplerfs.values.VersionId;
 import io.keplerfs.work.BulkRun;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
@@ -92,6 +97,8 @@ final class BackupStory {
     private final SecretKey keyOfTarget;
     private final Set<String> written = new TreeSet<>();
     private final Set<String> damaged = new TreeSet<>();
+    private final Set<String> unproven = new ConcurrentSkipListSet<>();
+    private final Set<String> mentioned = new ConcurrentSkipListSet<>();
     private Instant between = Instant.EPOCH;
 
     /**
@@ -111,6 +118,8 @@ final class BackupStory {
      * @param copies the bucket at a KeplerFS target
      * @param publicAtS3 the copies that an S3 target gives to anybody
      * @param check of {@code verify --bytes} or of a dry run, if that is meant to predict this restore
+     * @param unproven the copies that a report has passed without their MAC, or without their bytes and without saying so
+     * @param mentioned each key that a tool has reported in any way
      */
     record Observed(
             BucketState wanted,
@@ -119,6 +128,8 @@ final class BackupStory {
             Set<String> publicAtS3,
             Set<String> damaged,
             Optional<Report> check,
+            Set<String> unproven,
+            Set<String> mentioned,
             BucketState before,
             Run first,
             Run second) {}
@@ -215,16 +226,25 @@ final class BackupStory {
         }
 
         List<SecretKey> keyFile = changeKeys(target, mirror);
+        if (checksWithADrill()) {
+            drill(site, link);
+        }
         Site found = damage(site, wanted);
         String into = draw.tool() == Tool.RESTORE && draw.destination() != Destination.THE_SOURCE ? name + "-b" : name;
         if (faulty.isEmpty() && draw.keys() != Keys.NONE_AT_THE_DESTINATION) {
             clusters.setKeys(home, keyFile);
         }
         BucketState before = atHome(destination -> prepare(destination, into), any -> true);
-        Optional<Report> check = check(found, link, into);
+        Optional<Report> check = check(
+                found,
+                link,
+                into,
+                key -> latest.current(key)
+                        .filter(BucketState.Version::isEncrypted)
+                        .isPresent());
         BlockingClient.Call<Report> tool = destination -> report(
                 switch (draw.tool()) {
-                    case MIRROR_RESTORE -> mirrorRestore(destination, found, link);
+                    case MIRROR_RESTORE -> mirrorRestore(destination, name, found, link);
                     case RESTORE -> restore(into, FolderOptions.defaults());
                     case REBUILD -> rebuild(destination);
                     case IMPORT -> importInto(destination, link);
@@ -238,7 +258,17 @@ final class BackupStory {
             second = stateAtHome(into);
         }
         return new Observed(
-                wanted, latest, copies, publicAtS3(), damaged, check, before, first, new Run(again, second));
+                wanted,
+                latest,
+                copies,
+                publicAtS3(),
+                damaged,
+                check,
+                unproven,
+                mentioned,
+                before,
+                first,
+                new Run(again, second));
     }
 
     private <T> T atHome(BlockingClient.Call<T> command, Predicate<T> claimsSuccess) throws IOException {
@@ -285,11 +315,77 @@ final class BackupStory {
             }
             write(key);
         }
+        if (draw.has(Twist.KEYS_OF_A_FILE_SYSTEM)) {
+            writeKeysOfAFileSystem();
+        }
         // With the files that the workers have begun, these keep any later file from starting before a stop.
         for (int i = 0; draw.damage() == Damage.REFUSED_FOLDER && i < 2 * BulkRun.MOST_REFUSALS_IN_A_ROW + 2; i++) {
             source.bucket(name).put("audit/" + i, content(20));
             written.add("audit/" + i);
             damaged.add("audit/" + i);
+        }
+    }
+
+    private void writeKeysOfAFileSystem() throws IOException {
+        Bucket bucket = source.bucket(name);
+        PutOptions lease = PutOptions.defaults()
+                .withMetadata(Map.of("lease-token", "0", "lease-ttl-millis", "15000", "lease-owner", "writer"));
+        for (String key : List.of(ReservedKeys.lockOf("b"), ReservedKeys.reservationOf("new"))) {
+            written.add(bucket.put(key, new byte[0], lease).key());
+        }
+        written.add(bucket.put(ReservedKeys.DRAFTS + "1", content(20)).key());
+        // One move has claimed its source, and another one has made its copy.
+        VersionId id = VersionId.notBefore(clusters.clusterMillis(), random.nextLong());
+        write("moving");
+        MoveClaim claim = new MoveClaim(
+                true, "moving", bucket.find("moving").orElseThrow().version(), "elsewhere", VersionId.NONE, id);
+        bucket.annotate("moving", Optional.empty(), claim::addTo);
+        write("moved");
+        MoveClaim done = new MoveClaim(
+                true,
+                "gone",
+                id,
+                "moved",
+                VersionId.NONE,
+                bucket.find("moved").orElseThrow().version());
+        bucket.annotate("moved", Optional.empty(), done::addTo);
+    }
+
+    /** Appends to a file, patches it, or rotates it as a log. */
+    private void changeInPlace(String key, PutOptions options) throws IOException {
+        Bucket bucket = source.bucket(name);
+        FileInfo file = bucket.append(key, content(random.nextBoolean() ? 20 : WholeNode.CHUNK), options);
+        switch (random.nextInt(3)) {
+            case 0 -> {
+                PartUpload patch = bucket.beginParts(key, options);
+                patch.put(1, content(5));
+                patch.join(2, Piece.of(file).withRange(5, file.sizeBytes() - 5), PutOptions.defaults());
+                patch.complete(patch.parts().stream().map(PartInfo::choice).toList(), options);
+            }
+            case 1 -> written.add(bucket.move(key, key + ".1").key());
+            default -> {}
+        }
+        bucket.append(key, content(20), options);
+    }
+
+    /** Writes what the S3 endpoint of a node without a key file stores for SSE-S3. */
+    private void writeUnprotected(String key, PutOptions options) throws IOException {
+        WrappingKeys none = new WrappingKeys(Optional.empty(), random.split());
+        FileKey open = new FileKey(
+                none.current(new EncryptionRule(EncryptionRule.DEFAULT_KEY, false))
+                        .orElseThrow(),
+                none.newDataKey());
+        PutOptions stored = options.withNotes(open.addTo(options.notes())).withStoredBytes();
+        if (random.nextBoolean()) {
+            source.bucket(name).put(key, Keystream.of(open.key(), "").apply(content(100)), stored);
+        } else {
+            PartUpload upload = source.bucket(name)
+                    .beginParts(key, stored.withNotes(stored.notes().with(S3Notes.MULTIPART, "")));
+            upload.complete(
+                    List.of(
+                            upload.put(1, content(100)).choice(),
+                            upload.put(2, content(100)).choice()),
+                    PutOptions.defaults());
         }
     }
 
@@ -323,7 +419,11 @@ final class BackupStory {
                 .withMetadata("number", "" + random.nextInt(100))
                 .withNotes(notes);
         int kind = random.nextInt(draw.damage() == Damage.BYTE_OF_PARTS ? 2 : 5);
-        if (kind < 2) {
+        if (draw.has(Twist.UNPROTECTED_DATA_KEYS) && random.nextInt(3) == 0) {
+            writeUnprotected(key, options);
+        } else if (draw.has(Twist.CHANGES_IN_PLACE) && random.nextInt(3) == 0) {
+            changeInPlace(key, options);
+        } else if (kind < 2) {
             PartUpload upload = bucket.beginParts(key, options);
             upload.put(1, content(100));
             Optional<FileInfo> other = kind == 0 ? Optional.empty() : bucket.find(KEYS.get(0));
@@ -429,15 +529,39 @@ final class BackupStory {
         return open;
     }
 
-    private Optional<Report> check(Site site, TargetLink link, String into) {
+    private Optional<Report> check(Site site, TargetLink link, String into, Predicate<String> hasMac)
+            throws IOException {
         if (draw.tool() == Tool.RESTORE) {
             return Optional.of(report(restore(into, FolderOptions.defaults().withDryRun())));
+        } else if (checksWithADrill()) {
+            return Optional.of(drill(site, link));
         } else if (draw.tool() != Tool.MIRROR_RESTORE || draw.isPast() || draw.keys() == Keys.NONE_AT_THE_DESTINATION) {
             return Optional.empty();
         }
-        return Optional.of(report((named, text) -> new SiteCopy(source, name, site, link)
-                .verify(true, finding -> record(finding, named, text))
+        if (draw.has(Twist.FULL_QUOTA)) {
+            source.admin().quotas().set(name, Quota.NONE.withBytes(1).withFiles(1));
+            source.admin().quotas().count(name);
+            clusters.pause(Duration.ofSeconds(3));
+        }
+        KeplerCluster cluster = draw.has(Twist.WRAPPED_BUCKET) ? refusing(KeplerCluster.class, source) : source;
+        return Optional.of(report((named, text) -> new SiteCopy(cluster, name, site, link)
+                .verify(true, finding -> {
+                    if (finding.lacksMac() && hasMac.test(finding.key())) {
+                        unproven.add(finding.key());
+                    }
+                    record(finding, named, text);
+                })
                 .isClean()));
+    }
+
+    private boolean checksWithADrill() {
+        return draw.has(Twist.REPEATED_DRILL)
+                && draw.tool() == Tool.MIRROR_RESTORE
+                && draw.keys() != Keys.NONE_AT_THE_DESTINATION;
+    }
+
+    private Report drill(Site site, TargetLink link) {
+        return report(mirrorRestore(source, name + "-drill", site, link));
     }
 
     private static Report report(Call call) {
@@ -450,20 +574,31 @@ final class BackupStory {
         }
     }
 
-    private static void record(MirrorCopy.Finding finding, Set<String> named, StringBuilder text) {
+    private void record(MirrorCopy.Finding finding, Set<String> named, StringBuilder text) {
+        mentioned.add(finding.key());
         if (finding.outcome().needsALook()) {
             named.add(finding.key());
             text.append(finding);
         }
     }
 
-    private Call mirrorRestore(KeplerCluster destination, Site site, TargetLink link) {
+    private Call mirrorRestore(KeplerCluster destination, String into, Site site, TargetLink link) {
         MirrorCopy.RestoreOptions current =
                 MirrorCopy.RestoreOptions.defaults().withApplySettings(draw.appliesSettings());
         MirrorCopy.RestoreOptions options = draw.isPast() ? current.withTime(between) : current;
         return (named, text) -> {
-            MirrorCopy.Report report = new SiteCopy(destination, name, site, link)
-                    .restore(options, finding -> record(finding, named, text));
+            Set<String> read = new ConcurrentSkipListSet<>();
+            Site watched = WatchedSite.of(site, (call, key) -> {
+                if (call.equals(WatchedSite.READ)) {
+                    read.add(key);
+                }
+            });
+            MirrorCopy.Report report = new SiteCopy(destination, into, watched, link).restore(options, finding -> {
+                if (finding.sizeBytes() > 0 && !read.contains(finding.key()) && !finding.isUnread()) {
+                    unproven.add(finding.key());
+                }
+                record(finding, named, text);
+            });
             text.append(report.differingSettings());
             return report.isClean();
         };
@@ -473,6 +608,7 @@ final class BackupStory {
         FolderOptions options = draw.appliesSettings() ? given.withApplySettings() : given;
         return (named, text) -> {
             PastFolder.of(source, name, "", between).restoreInto(into, options.withResults(result -> {
+                mentioned.add(result.name());
                 if (result.action() == FileResult.Action.FAILED) {
                     named.add(result.name());
                     text.append(result);
@@ -484,22 +620,7 @@ final class BackupStory {
 
     private Call rebuild(KeplerCluster destination) {
         clusters.pause(Duration.ofSeconds(1));
-        WholeNode node = sourceNodes.nodes.get(0);
-        List<Iterable<SalvagedVersion>> files = new ArrayList<>();
-        for (String key : written) {
-            RegisterKey register = world.threads
-                    .ended(((EmbeddedCluster) node.cluster()).registerOf(name, key))
-                    .join();
-            SalvagedVersionReader value = SalvagedVersionReader.of(
-                    new RegisterKey(name, 0, key),
-                    node.onDisk(tables -> tables.register(register).value()));
-            if (!value.isDeleted()) {
-                files.add(value.versions(
-                        chunk -> Optional.ofNullable(damaged.contains(key) ? null : node.diskContent.files.get(chunk))
-                                .map(ByteBuffer::wrap),
-                        world::violation));
-            }
-        }
+        List<Iterable<SalvagedVersion>> files = DiskImage.of(world, sourceNodes.nodes.get(0), name, written, damaged);
         return (named, text) -> {
             SimulatedSalvage.restore(
                     source.bucketInfo(name),
@@ -508,6 +629,7 @@ final class BackupStory {
                     draw.appliesSettings(),
                     clusters::wall,
                     result -> {
+                        mentioned.add(result.file().key());
                         if (result.outcome() != Salvage.Outcome.RESTORED
                                 && result.outcome() != Salvage.Outcome.ALREADY_PRESENT) {
                             named.add(result.file().key());

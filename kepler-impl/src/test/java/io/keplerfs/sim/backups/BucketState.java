@@ -12,6 +12,7 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.restore.RestorePlan;
+import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,8 +28,9 @@ import java.util.TreeSet;
  * What a user can observe of a bucket at one moment.
  *
  * @param histories the versions and delete markers of each key, the newest first
+ * @param ownKeys what a file system keeps for itself
  */
-record BucketState(BucketSettings settings, Map<String, List<Version>> histories) {
+record BucketState(BucketSettings settings, Map<String, List<Version>> histories, Set<String> ownKeys) {
     static final String ANONYMOUS = "anonymous";
 
     /** @param stored the bytes that a node without a key file can read */
@@ -38,8 +40,13 @@ record BucketState(BucketSettings settings, Map<String, List<Version>> histories
             return isMarker ? List.of() : List.of(content, file.contentType(), file.metadata());
         }
 
+        /** A data key without the name of a key hides nothing. */
         boolean isEncrypted() {
-            return !stored.equals(content);
+            return !stored.equals(content)
+                    && !file.notes()
+                            .pairs()
+                            .getOrDefault(S3Notes.ENCRYPTION, "")
+                            .startsWith("S3  ");
         }
     }
 
@@ -61,7 +68,7 @@ record BucketState(BucketSettings settings, Map<String, List<Version>> histories
         try {
             settings = settingsOf(cluster, name);
         } catch (NotFoundException missing) {
-            return new BucketState(BucketSettings.DEFAULTS, Map.of());
+            return new BucketState(BucketSettings.DEFAULTS, Map.of(), Set.of());
         }
         Bucket bucket = cluster.bucket(name);
         Map<String, List<Version>> histories = new TreeMap<>();
@@ -75,7 +82,12 @@ record BucketState(BucketSettings settings, Map<String, List<Version>> histories
                     .computeIfAbsent(file.key(), first -> new ArrayList<>())
                     .add(new Version(file, version.marker(), content, stored));
         }
-        return new BucketState(settings, histories);
+        Set<String> ownKeys = new TreeSet<>();
+        bucket.versions()
+                .list(ReservedKeys.DIRECTORY + "/")
+                .forEach(version -> ownKeys.add(version.file().key()));
+        histories.keySet().removeAll(ownKeys);
+        return new BucketState(settings, histories, ownKeys);
     }
 
     private static String read(Bucket bucket, FileInfo file, GetOptions options) throws IOException {
