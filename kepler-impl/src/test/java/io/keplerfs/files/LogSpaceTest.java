@@ -20,10 +20,9 @@ class LogSpaceTest {
     /** The first 160 versions are inline files. */
     private static final int FIRST_VERSIONS_BYTES = 4 << 20;
 
-    /** Each version of an encrypted log also has its own wrapped key and salt, which are longer than a line. */
     @ParameterizedTest
-    @CsvSource({"false, false, 5", "false, true, 5", "true, false, 5", "true, true, 8"})
-    void aLogTakesAFewTimesItsSizeAlthoughNothingIsCollected(boolean versioned, boolean encrypted, int times) {
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void aLogTakesAtMostFiveTimesItsSizeAlthoughNothingIsCollected(boolean versioned, boolean encrypted) {
         VirtualLog log = new VirtualLog(1, FormatLevel.NEWEST, versioned, encrypted);
         long size = 0;
         for (int line = 1; line <= Integer.getInteger("log.minutes", 4) * 600; line++) {
@@ -32,7 +31,7 @@ class LogSpaceTest {
             if (line % 100 == 0) {
                 assertThat(diskBytes(log.cluster))
                         .as("after line %d", line)
-                        .isLessThan(times * size + (versioned ? FIRST_VERSIONS_BYTES : 0));
+                        .isLessThan(5 * size + (versioned ? FIRST_VERSIONS_BYTES : 0));
             }
         }
         System.out.printf(

@@ -201,7 +201,9 @@ class SetAsideStoriesTest {
         "4, true, true",
         "4, true, false",
         "5, true, true",
-        "5, true, false"
+        "5, true, false",
+        "6, true, true",
+        "6, true, false"
     })
     void aBusyLogIsComparedAtEachLevelAndThroughItsEncryption(int level, boolean encrypts, boolean isMissed) {
         beginAt(level);

@@ -26,7 +26,8 @@ class AppendSimulationTest {
     /** A full inline tail makes a short chunk. Three of those are merged, and four chunks need an index chunk. */
     private static final SimLimits LOW = new SimLimits(
             new Thresholds(Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE, 3),
-            32, 64,
+            32,
+            64,
             Duration.ofDays(100));
 
     @ParameterizedTest

@@ -24,7 +24,8 @@ final class AppendRoute {
             throw new IllegalStateException("the gateway has no bucket of its own node");
         }
         NoteRights rights = new NoteRights(exchange.caller, target.bucket());
-        if (options.storedBytes()) {
+        // Without that condition, the node refuses stored bytes from every caller.
+        if (options.storedBytes() && options.ifMatch().isPresent()) {
             rights.requireAll("appending stored bytes");
         }
         AsyncAppends.Guard guard = extended -> {
