@@ -21,7 +21,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Plan {
     static final List<Release> OLD_RELEASES = List.of(
-            Release.FIRST, new Release("ded580ac", 1, 2), new Release("9536aa84", 1, 3), new Release("c786ab62", 1, 4));
+            Release.FIRST,
+            new Release("ded580ac", 1, 2),
+            new Release("9536aa84", 1, 3),
+            new Release("c786ab62", 1, 4),
+            new Release("161394af", 1, 5));
 
     final long seed;
     final Set<Feature> features = EnumSet.noneOf(Feature.class);

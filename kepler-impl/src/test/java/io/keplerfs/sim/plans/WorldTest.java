@@ -102,7 +102,7 @@ class WorldTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2, 3})
+    @ValueSource(ints = {0, 1, 2, 3, 4})
     @Tag("gate")
     @Tag("seeds")
     @Tag("recorded")
