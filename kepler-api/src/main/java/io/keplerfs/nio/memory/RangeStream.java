@@ -59,4 +59,9 @@ public final class RangeStream extends InputStream {
     public synchronized void reset() {
         position = marked;
     }
+
+    @Override
+    public String toString() {
+        return "InputStream[" + (end - position) + " bytes left]";
+    }
 }
