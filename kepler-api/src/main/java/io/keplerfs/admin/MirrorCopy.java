@@ -49,6 +49,21 @@ public interface MirrorCopy extends AutoCloseable {
     }
 
     /**
+     * Makes a bucket that holds the copies of a mirror the live one. It gets the encryption, policy and rules of the original, and the
+     * mirror of the first site stops. It needs no contact with that site. See docs/operating/second-site.md.
+     *
+     * <p>Each file counts as {@link Outcome#EQUAL}. If the report is not clean and the call was not forced, repeat it to complete it.
+     *
+     * @param cluster the second site, embedded or remote
+     * @param force whether to go on if copies are missing or outdated, or if the cluster cannot decrypt them
+     * @throws io.keplerfs.PreconditionFailedException if there are such copies, or if no mirror has written to the bucket. Nothing was changed
+     */
+    static Report promote(KeplerCluster cluster, String bucket, boolean force, Consumer<Finding> listener)
+            throws IOException {
+        return SalvageProvider.find().promote(cluster, bucket, force, listener);
+    }
+
+    /**
      * Compares each file with its copy, and changes nothing. A mirror that runs gets a few seconds to bring a change.
      *
      * @param readBytes whether each copy is also read, and checked as a restore would: against the SHA-256 of its original, and if it

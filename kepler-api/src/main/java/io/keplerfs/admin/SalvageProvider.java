@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.ServiceLoader;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /**
@@ -50,6 +51,13 @@ public interface SalvageProvider {
 
     /** See {@link MirrorCopy#open}. */
     default MirrorCopy openCopy(KeplerCluster cluster, String bucket, Target target) throws IOException {
+        throw new UnsupportedOperationException(getClass().getName() + " knows no mirrors");
+    }
+
+    /** See {@link MirrorCopy#promote}. */
+    default MirrorCopy.Report promote(
+            KeplerCluster cluster, String bucket, boolean force, Consumer<MirrorCopy.Finding> listener)
+            throws IOException {
         throw new UnsupportedOperationException(getClass().getName() + " knows no mirrors");
     }
 

@@ -3,12 +3,17 @@ package io.keplerfs.follow;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.follow.mirror.KeplerSite;
+import io.keplerfs.follow.mirror.MirrorPromotion;
 import io.keplerfs.follow.mirror.Site;
 import io.keplerfs.follow.mirror.SiteCopy;
 import io.keplerfs.follow.s3.S3Site;
+import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.values.Target;
 import java.io.IOException;
+import java.util.concurrent.ExecutorService;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
 
 /** Chooses the site for each kind of target. */
 public final class Sites {
@@ -24,6 +29,18 @@ public final class Sites {
             case WEBHOOK ->
                 throw new IllegalArgumentException("target '" + target.name() + "' is a webhook, which holds no files");
         };
+    }
+
+    /** See {@link MirrorCopy#promote}. The site is a bucket of this cluster. */
+    public static MirrorCopy.Report promote(
+            KeplerCluster cluster,
+            String bucket,
+            boolean force,
+            FollowClock clock,
+            IntFunction<ExecutorService> workers,
+            Consumer<MirrorCopy.Finding> listener)
+            throws IOException {
+        return new MirrorPromotion(cluster, bucket, clock, workers, listener).run(force);
     }
 
     /** The result closes the link. */

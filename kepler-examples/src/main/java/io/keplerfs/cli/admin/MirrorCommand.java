@@ -37,7 +37,9 @@ import picocli.CommandLine.Parameters;
             "  kepler mirror verify photos offsite    compare each file with its copy",
             "  kepler mirror restore offsite photos   fetch the files, into a new bucket or one that exists",
             "                                         photos/KEY or photos/FOLDER/ fetches only that",
-            "  kepler mirror adopt photos offsite     after a restore: let this bucket write to the copy"
+            "  kepler mirror adopt photos offsite     after a restore: let this bucket write to the copy",
+            "",
+            "To continue at a KeplerFS target, run 'kepler mirror promote photos' there."
         })
 public final class MirrorCommand extends FollowerCommand {
     /** A target that refuses the mirror does so within this time. */
@@ -102,6 +104,23 @@ public final class MirrorCommand extends FollowerCommand {
             throws IOException {
         return exitCodeOf(cluster ->
                 copies.restore(cluster, path, targets.find(target, environment()), targets, flags, output()));
+    }
+
+    @Command(
+            name = "promote",
+            description = "At a KeplerFS target: makes the copy the live bucket, with the settings of the original.")
+    int promote(
+            @Parameters(
+                            converter = Conversions.BucketName.class,
+                            paramLabel = "BUCKET",
+                            description = "The bucket of this cluster.")
+                    String bucket,
+            @Option(
+                            names = "--force",
+                            description = "Go on even if copies are missing, outdated or cannot be decrypted.")
+                    boolean force)
+            throws IOException {
+        return exitCodeOf(cluster -> copies.promote(cluster, bucket, force, output()));
     }
 
     @Override

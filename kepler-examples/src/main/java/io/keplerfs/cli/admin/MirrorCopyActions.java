@@ -150,6 +150,25 @@ final class MirrorCopyActions {
         }
     }
 
+    int promote(KeplerCluster cluster, String bucket, boolean force, Output output) throws IOException {
+        MirrorCopy.Report report = MirrorCopy.promote(cluster, bucket, force, finding -> print(finding, output));
+        boolean isLive = force || report.isClean();
+        JsonObject json = new JsonObject();
+        json.addProperty("bucket", bucket);
+        json.addProperty("promoted", isLive);
+        output.result(
+                () -> bucket
+                        + (isLive
+                                ? " is promoted, and applications can use it"
+                                : " is not promoted yet. Remove the causes above, and run this command again"),
+                () -> asJson(report, json));
+        showSettings(report, false, output);
+        report.completeAt()
+                .ifPresent(time -> output.note(
+                        "It has the changes of the first site up to " + time.truncatedTo(ChronoUnit.SECONDS)));
+        return (report.isClean() ? ExitCode.OK : ExitCode.FAILED).code();
+    }
+
     int verify(KeplerCluster cluster, String bucket, Target target, boolean bytes, Output output) throws IOException {
         try (MirrorCopy copy = open(cluster, bucket, target)) {
             return show(copy.verify(bytes, finding -> print(finding, output)), bucket, target, output);
@@ -210,11 +229,13 @@ final class MirrorCopyActions {
             output.note(
                     "This was a dry run, so nothing was changed. It has not read the content of the copies that it would restore.");
         } else if (report.isClean() && path.key().isEmpty()) {
-            output.note("The restore has finished. If " + bucket
-                    + " replaces a lost bucket, new writes are not backed up"
-                    + " until you run 'kepler mirror adopt " + bucket + " " + target + targets.repeated()
-                    + "' and 'kepler mirror add " + bucket
-                    + " " + target + "'. A backup has no access keys, quotas or webhooks, so create those again.");
+            output.note(
+                    "The restore has finished. If " + bucket
+                            + " replaces a lost bucket, new writes are not backed up"
+                            + " until you run 'kepler mirror adopt " + bucket + " " + target + targets.repeated()
+                            + "' and 'kepler mirror add " + bucket
+                            + " " + target
+                            + "'. A backup has no access keys, quotas or webhooks, so create those again, or run 'kepler config apply'.");
         } else if (report.counts().keySet().stream()
                 .anyMatch(outcome ->
                         outcome.needsALook() && outcome != MirrorCopy.Outcome.KEPT && report.count(outcome) > 0)) {

@@ -22,6 +22,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -61,15 +62,21 @@ public final class FileWalk extends BulkRun {
         R submitTo(FileWalk walk) throws IOException;
     }
 
-    private FileWalk(TargetLink link, int workers, Consumer<MirrorCopy.Finding> listener) {
-        super(workers, link.newWorkers(workers), link.clock()::pauseCall, FileWalk::pauseAfter);
-        this.clock = link.clock();
+    private FileWalk(FollowClock clock, ExecutorService pool, int workers, Consumer<MirrorCopy.Finding> listener) {
+        super(workers, pool, clock::pauseCall, FileWalk::pauseAfter);
+        this.clock = clock;
         this.listener = listener;
     }
 
     public static <R> R execute(TargetLink link, int workers, Consumer<MirrorCopy.Finding> listener, Plan<R> plan)
             throws IOException {
-        FileWalk walk = new FileWalk(link, workers, listener);
+        return execute(link.clock(), link.newWorkers(workers), workers, listener, plan);
+    }
+
+    static <R> R execute(
+            FollowClock clock, ExecutorService pool, int workers, Consumer<MirrorCopy.Finding> listener, Plan<R> plan)
+            throws IOException {
+        FileWalk walk = new FileWalk(clock, pool, workers, listener);
         return walk.runToEnd(() -> plan.submitTo(walk));
     }
 

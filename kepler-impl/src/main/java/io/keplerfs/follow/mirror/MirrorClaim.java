@@ -139,8 +139,8 @@ record MirrorClaim(
         if (claim.isPresent()) {
             throw new OperatorNeededException("the bucket " + source.name() + " is itself the mirror of "
                     + claim.get().owner()
-                    + ", so it cannot be a source. If it has taken over for good, delete its file "
-                    + SiteKeys.CLAIM);
+                    + ", so it cannot be a source. If it has taken over for good, run 'kepler mirror promote "
+                    + source.name() + "'");
         }
     }
 }

@@ -4,6 +4,7 @@ import com.google.common.collect.Comparators;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.follow.mirror.index.KeySelection;
+import io.keplerfs.restore.UserFiles;
 import io.keplerfs.text.Excerpt;
 import java.io.IOException;
 import java.time.Instant;
@@ -89,6 +90,9 @@ record SelectedCopies(Site site, FileWalk walk, KeySelection selection) {
 
         @Override
         public void visit(Site.Listed version) {
+            if (!UserFiles.includes(version.key(), version.sizeBytes())) {
+                return;
+            }
             if (version.arrivedAt().isAfter(time)) {
                 nextCopy = version.marker() ? nextCopy : Comparators.min(nextCopy, version.arrivedAt());
             } else if (!version.key().equals(decidedKey)) {

@@ -30,6 +30,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadFactory;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /** Opens data directories for {@link Salvage}, and the copies of mirrors. {@link java.util.ServiceLoader} finds this class. */
@@ -82,6 +85,21 @@ public final class DirectorySalvageProvider implements SalvageProvider {
         try (TargetLink link = linkTo(options.source(), "import")) {
             return new ImportRun(options, cluster, bucket, link).run();
         }
+    }
+
+    @Override
+    public MirrorCopy.Report promote(
+            KeplerCluster cluster, String bucket, boolean force, Consumer<MirrorCopy.Finding> listener)
+            throws IOException {
+        RequiredLibraries.check();
+        ThreadFactory threads = new NodeThreads("mirror").of("copy");
+        return Sites.promote(
+                cluster,
+                bucket,
+                force,
+                new MachineClock(System::currentTimeMillis),
+                count -> Executors.newFixedThreadPool(count, threads),
+                listener);
     }
 
     private static TargetLink linkTo(Target target, String label) {
