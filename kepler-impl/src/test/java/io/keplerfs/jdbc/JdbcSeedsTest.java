@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** Runs the suite on H2, and adds the rules that are the same for every database. */
 @Tag("long")
-@Tag("gate")
+@Tag("promise")
 class JdbcSeedsTest extends SeedTableSuite {
     @Override
     String url() {
