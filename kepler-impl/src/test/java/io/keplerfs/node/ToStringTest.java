@@ -22,6 +22,7 @@ import io.keplerfs.Released;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.BucketImport;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.ConfigBackup;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.NodeAdmin;
@@ -206,6 +207,7 @@ class ToStringTest {
         KeplerOutbox.createTable(database);
         add(open(KeplerOutbox.start(database, cluster)), JdbcSeeds.of(database, "shop"));
         add(open(MirrorCopy.open(cluster, "plain", Target.kepler("site", url, "root", SECRET))));
+        add(ConfigBackup.of(cluster), ConfigBackup.ApplyOptions.defaults());
     }
 
     @SuppressWarnings("deprecation") // applications still use the builder
