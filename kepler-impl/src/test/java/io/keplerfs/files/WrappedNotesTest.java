@@ -12,6 +12,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.inner.CurrentNotes;
 import io.keplerfs.sim.pool.Tenant;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -23,6 +24,16 @@ class WrappedNotesTest {
     private FileInfo put(Notes notes) {
         return cluster.await(
                 tenant.putAsync("log", new byte[1], PutOptions.defaults().withNotes(notes)));
+    }
+
+    @Test
+    void aChangeThatAnotherWriterMayHaveBuiltOnIsNotRepeated() {
+        cluster.await(cluster.node(1).cluster.changeBucketAsync(VirtualCluster.BUCKET, settings -> settings.withVersioning(BucketSettings.Versioning.ON)));
+        FileInfo seen = put(Notes.NONE.with("count", "0"));
+        put(Notes.NONE.with("count", "2"));
+        Notes next = Notes.NONE.with("count", "1");
+
+        assertThat(cluster.await(CurrentNotes.replaceAsync(tenant, seen, next, false)).notes()).isEqualTo(next);
     }
 
     @ParameterizedTest
