@@ -115,9 +115,11 @@ public final class CurrentNotes {
         List<String> changed = inheritedChanges(seen, notes);
         Map<String, String> found = later.notes().pairs();
         return !changed.isEmpty()
-                && changed.stream().allMatch(name -> found.containsKey(name)
-                        ? Objects.equals(found.get(name), seen.notes().pairs().get(name))
-                        : notes.pairs().containsKey(name));
+                && changed.stream()
+                        .allMatch(name -> found.containsKey(name)
+                                ? Objects.equals(
+                                        found.get(name), seen.notes().pairs().get(name))
+                                : notes.pairs().containsKey(name));
     }
 
     /** Whether a later version or the target of a move would have to show the change. */

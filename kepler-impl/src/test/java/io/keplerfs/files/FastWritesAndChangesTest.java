@@ -169,24 +169,38 @@ class FastWritesAndChangesTest {
     }
 
     /** A patch and a move read the file first. They would be refused if they got the version before the fast put. */
-    @Test
-    void aFastPutOfANodeThatWaitsToJoinAppearsOnlyWhenReadersCanFindItsChunks() {
+    /** Node 4 knows the view, and waits behind the join of node 3. */
+    private void startWaitingNode(MessageKind... held) {
         cluster = new VirtualCluster(2);
         putOld();
-        cluster.network.gate = (from, to, kind) -> Stream.of(
-                        MessageKind.SYNC_PULL, MessageKind.PIN, MessageKind.CHUNK_PUT)
-                .anyMatch(held -> held.code() == kind);
+        cluster.network.gate = (from, to, kind) -> Stream.of(held).anyMatch(one -> one.code() == kind);
         VirtualCluster.Node first = cluster.startNode();
         cluster.until(() -> first.views.ownership().isPresent() && !first.views.isOutside());
         VirtualCluster.Node waiting = cluster.startNode();
         cluster.pass(Duration.ofSeconds(3));
         waiting.views.peerIsAhead(cluster.node(1).id(), Long.MAX_VALUE);
         cluster.until(waiting.views::isOutside);
+    }
+
+    @Test
+    void aFastPutOfANodeThatWaitsToJoinAppearsAtOnceIfAllMembersAnswer() {
+        startWaitingNode(MessageKind.SYNC_PULL);
+
+        cluster.await(cluster.putLater(4, KEY, VirtualCluster.content(1), FAST));
+
+        assertThat(cluster.get(4, KEY)).isEqualTo(VirtualCluster.content(1));
+    }
+
+    @Test
+    void aFastPutOfANodeThatWaitsToJoinAppearsOnlyWhenReadersCanFindItsChunks() {
+        startWaitingNode(MessageKind.SYNC_PULL, MessageKind.PIN, MessageKind.CHUNK_PUT);
+        cluster.network.cut(cluster.node(4).id(), cluster.node(3).id());
 
         cluster.await(cluster.putLater(4, KEY, VirtualCluster.content(1), FAST));
         cluster.pass(Duration.ofMillis(200));
 
         assertThat(cluster.get(1, KEY)).isEqualTo(bytes("old "));
+        cluster.network.heal();
         cluster.network.gate = (from, to, kind) -> false;
         cluster.pass(Duration.ofSeconds(30));
         assertThat(cluster.get(1, KEY)).isEqualTo(VirtualCluster.content(1));

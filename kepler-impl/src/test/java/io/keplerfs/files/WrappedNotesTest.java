@@ -28,12 +28,17 @@ class WrappedNotesTest {
 
     @Test
     void aChangeThatAnotherWriterMayHaveBuiltOnIsNotRepeated() {
-        cluster.await(cluster.node(1).cluster.changeBucketAsync(VirtualCluster.BUCKET, settings -> settings.withVersioning(BucketSettings.Versioning.ON)));
+        cluster.await(cluster.node(1)
+                .cluster
+                .changeBucketAsync(
+                        VirtualCluster.BUCKET, settings -> settings.withVersioning(BucketSettings.Versioning.ON)));
         FileInfo seen = put(Notes.NONE.with("count", "0"));
         put(Notes.NONE.with("count", "2"));
         Notes next = Notes.NONE.with("count", "1");
 
-        assertThat(cluster.await(CurrentNotes.replaceAsync(tenant, seen, next, false)).notes()).isEqualTo(next);
+        assertThat(cluster.await(CurrentNotes.replaceAsync(tenant, seen, next, false))
+                        .notes())
+                .isEqualTo(next);
     }
 
     @ParameterizedTest

@@ -43,6 +43,9 @@ record FastWriteReupload(
     /** The other nodes of a former cluster have become members by then, and may have brought a missing index chunk or page. */
     private static final Duration LOST_FOR = Duration.ofMinutes(2);
 
+    /** All writes share one wait for the join, so that their number does not matter. */
+    private static final VersionId JOIN = VersionId.NONE;
+
     private static final Logger log = LoggerFactory.getLogger(FastWriteReupload.class);
 
     FastWriteReupload(NodeContext node, HybridClock clock, PendingWriteIndex index) {
@@ -68,14 +71,17 @@ record FastWriteReupload(
      * never join, so the wait ends when the queue has had time to send the chunks.
      */
     boolean awaitsJoin(RegisterValue value) {
-        return node.views().isOutside()
-                && node.views()
+        if (!node.views().isOutside()) {
+            lostSinceNanos.remove(JOIN);
+            return false;
+        }
+        return node.views()
                         .ownership()
                         .filter(known ->
                                 known.newest().departed().contains(node.rpc().self()))
                         .isEmpty()
                 && Manifest.ifChunked(value).isPresent()
-                && !staysLost(value.id());
+                && !staysLost(JOIN);
     }
 
     /** The ballots under which the value may be delivered. */
@@ -118,7 +124,7 @@ record FastWriteReupload(
      * A write with a lost index chunk is delivered too, so that its file is reported as missing and can be deleted. If that chunk returns,
      * the audit pins the chunks that it lists. The write waits once for all its index chunks, and once for all pages of versions.
      *
-     * @param waiting the upload that lacks an index chunk, or the write that lacks a page or waits for a join
+     * @param waiting the upload that lacks an index chunk, or the write that lacks a page, or {@link #JOIN}
      */
     boolean staysLost(VersionId waiting) {
         long now = node.loop().nanoTime();

@@ -199,6 +199,15 @@ public final class FastWrites {
         return uploads;
     }
 
+    /** Whether a fast put with chunks should be a quorum put, because its delivery would wait for a join although all members answer. */
+    public boolean sendsChunksFirst() {
+        return node.views().isOutside()
+                && node.views()
+                        .ownership()
+                        .filter(known -> known.allMembers().stream().allMatch(node.rpc()::reachable))
+                        .isPresent();
+    }
+
     FastWriteAgeCheck ageCheck() {
         return membershipCheck;
     }

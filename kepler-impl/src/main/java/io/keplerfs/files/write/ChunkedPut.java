@@ -174,7 +174,8 @@ public record ChunkedPut(
     private CompletableFuture<PutTarget> reachOwners(PutTarget put, Manifest manifest, Upload upload) {
         if (!put.isFast()) {
             return upload.followOwners(manifest).thenApply(stored -> put);
-        } else if (!committer.mustReachOwners(Durability.FAST)) {
+        } else if (!committer.mustReachOwners(Durability.FAST)
+                && !committer.fastWrites().sendsChunksFirst()) {
             return completedFuture(put);
         }
         PutOptions quorum = put.options().withDurability(Durability.QUORUM);
