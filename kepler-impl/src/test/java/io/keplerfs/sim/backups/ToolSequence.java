@@ -110,6 +110,20 @@ final class ToolSequence {
             requireExpected(scene.clusters.connect(home).bucket(scene.name));
             ofHome.add(now(expected));
         }
+        restoreIntoAClusterFarBehind();
+    }
+
+    /** There, the id of a new write is older than its bucket and its copy, as that of a rebuilt file is. */
+    private void restoreIntoAClusterFarBehind() throws IOException {
+        KeplerCluster late = scene.clusters.connect(scene.clusters.newClusterBehind(Duration.ofHours(1)));
+        late.createBucket(scene.name);
+        String key = KEYS.get(0);
+        VersionId written = late.bucket(scene.name).put(key, scene.content(20)).version();
+        scene.restore(late, scene.name, scene.site, PLAIN.withKey(key));
+        scene.require(
+                7,
+                late.bucket(scene.name).find(key).orElseThrow().version().equals(written),
+                "a restore has replaced a newer write");
     }
 
     private boolean isPossible(Step step) {
