@@ -389,6 +389,19 @@ class RepeatedRequestsTest {
 
     /** The first attempt stands for a delivery that has reached one owner, and that nobody continues. */
     @Test
+    void aPutThatIsRepeatedAtOnceLeavesALaterOneAtLevelOne() {
+        VirtualCluster two = new VirtualCluster(2, FormatLevel.ONE);
+        PutOptions first = PutOptions.defaults().withVersion(VersionId.notBefore(two.millis(), 7));
+        two.await(two.putLater(1, "file", new byte[] {1}, first));
+        two.put(1, "file", new byte[] {2});
+        two.pass(Duration.ofMillis(100));
+
+        two.until(two.putLater(2, "file", new byte[] {1}, first)::isDone);
+
+        assertThat(two.get(1, "file")).containsExactly(2);
+    }
+
+    @Test
     void aFastPutThatOnlyOneOwnerRemembersIsKept() {
         NodeId first = cluster.node(1).id();
         NodeId third = cluster.node(3).id();
