@@ -1,5 +1,6 @@
 package io.keplerfs.follow;
 
+import java.util.function.BooleanSupplier;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.FollowerStatus;
@@ -12,13 +13,13 @@ import io.keplerfs.follow.webhook.WebhookDelivery;
 import java.io.IOException;
 
 /** Chooses the delivery for each kind of rule. A node has one. Thread-safe. */
-record Deliveries(SourceNode node) implements Delivery.Factory {
+record Deliveries(SourceNode node, BooleanSupplier hasLevelSix) implements Delivery.Factory {
     @Override
     public Delivery open(KeplerCluster cluster, BucketInfo source, FollowRule rule, TargetLink link)
             throws IOException {
         if (rule.kind() == FollowerStatus.Kind.WEBHOOK) {
             return new WebhookDelivery(cluster, source, rule, link);
         }
-        return new MirrorDelivery(cluster, source, rule.mirrorOptions(), Sites.open(link, source.name()), link, node);
+        return new MirrorDelivery(cluster, source, rule.mirrorOptions(), Sites.open(link, source.name(), hasLevelSix), link, node);
     }
 }

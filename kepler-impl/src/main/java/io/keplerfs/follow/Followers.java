@@ -26,7 +26,7 @@ public final class Followers implements AutoCloseable {
                         environment.random().nextLong(),
                         environment.forcedEpoch(),
                         () -> environment.level().get().has(FormatLevel.THREE),
-                        environment.keys())));
+                        environment.keys()), () -> environment.level().get().has(FormatLevel.SIX)));
     }
 
     public Followers(FollowEnvironment environment, Collection<Target> targets, Delivery.Factory deliveries) {

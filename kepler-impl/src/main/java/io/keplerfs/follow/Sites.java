@@ -1,5 +1,6 @@
 package io.keplerfs.follow;
 
+import java.util.function.BooleanSupplier;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.follow.mirror.KeplerSite;
@@ -19,13 +20,16 @@ import java.util.function.IntFunction;
 public final class Sites {
     private Sites() {}
 
-    /** Opens the site of a bucket of this cluster. It sends no request yet. */
-    static Site open(TargetLink link, String source) throws IOException {
+    /** For a caller that writes no copies. */
+static Site open(TargetLink link, String source) throws IOException { return open(link, source, () -> false); }
+
+/** Opens the site of a bucket of this cluster. It sends no request yet. */
+    static Site open(TargetLink link, String source, BooleanSupplier hasLevelSix) throws IOException {
         Target target = link.target();
         String bucket = target.bucket().orElse(source);
         return switch (target.kind()) {
-            case KEPLER -> KeplerSite.connect(link, bucket);
-            case S3 -> new S3Site(link, bucket);
+            case KEPLER -> KeplerSite.connect(link, bucket, hasLevelSix);
+            case S3 -> new S3Site(link, bucket, hasLevelSix);
             case WEBHOOK ->
                 throw new IllegalArgumentException("target '" + target.name() + "' is a webhook, which holds no files");
         };

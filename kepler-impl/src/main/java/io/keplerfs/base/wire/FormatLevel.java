@@ -81,6 +81,8 @@ public enum FormatLevel {
      *   <li>format 6 of {@code node.json}
      *   <li>content of kind 8 in a manifest: chunks and an inline tail
      *   <li>prefix versions in a history, and format 2 of a page of versions
+     *   <li>at the target of a mirror: tables of parts that name their object and are deleted with it, and the inactive ACL of a
+     *       noncurrent copy. A release of level 5 could not restore such a noncurrent copy
      * </ul>
      */
     SIX(6);

@@ -59,7 +59,7 @@ record CopyExtension(Bucket bucket, Site.Entry old, Site.Description description
 
     /** An append would mix the old description into the new one. So the new bytes are a file of their own until they are joined. */
     private void join(Piece kept, InputStream rest) throws IOException {
-        String name = Site.OWN_PREFIX + "tail-" + Hashing.sha256().hashString(old.key(), StandardCharsets.UTF_8);
+        String name = tailOf(old.key());
         FileInfo tail = bucket.put(name, rest, PutOptions.defaults());
         try {
             bucket.join(
@@ -70,8 +70,16 @@ record CopyExtension(Bucket bucket, Site.Entry old, Site.Description description
             try {
                 bucket.versions().delete(name, tail.version(), DeleteOptions.defaults());
             } catch (KeplerException heldOrDown) {
-                log.debug("{} stays at the target until the next tail replaces it", name, heldOrDown);
-            }
+                log.debug("the target keeps a version of {}", name, heldOrDown); }
+deleteTail(bucket, old.key());
         }
     }
+
+/** Makes a tail noncurrent that a retention or a crash has left, so that it expires with the old copies. */
+static void deleteTail(Bucket bucket, String key) {
+try { if (bucket.exists(tailOf(key))) { bucket.delete(tailOf(key)); } }
+catch (KeplerException refusedOrDown) { log.debug("{} stays at the target until its file grows again", tailOf(key), refusedOrDown); }
+}
+
+private static String tailOf(String key) { return Site.OWN_PREFIX + "tail-" + Hashing.sha256().hashString(key, StandardCharsets.UTF_8); }
 }

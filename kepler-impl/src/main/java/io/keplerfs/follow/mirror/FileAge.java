@@ -48,7 +48,11 @@ enum FileAge {
                     && state.time().plus(StateDate.USUAL_WRITE).isAfter(ofCopy);
             return mayOverlap && beginsWith(bucket, file, copy) ? UNKNOWN : OLDER;
         }
-        // A file that was set aside and rebuilt looks like a slow upload.
+        if (state.writer() == StateDate.Writer.REBUILD && state.time().isBefore(ofCopy.plus(StateDate.USUAL_WRITE))
+ && copy.sizeBytes() == file.sizeBytes() && (file.sizeBytes() == 0 || beginsWith(bucket, file, copy))) {
+// Only notes such as tags can differ, and they have no date.
+return UNKNOWN; }
+// A file that was set aside and rebuilt looks like a slow upload.
         Instant began = StateDate.beginningOf(file);
         return state.writer() == StateDate.Writer.USER
                         && began.isBefore(ofCopy)

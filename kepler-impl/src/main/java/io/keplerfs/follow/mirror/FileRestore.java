@@ -103,7 +103,7 @@ record FileRestore(
                     content.description().withNotes(plan.withRetention(notes, clock.wall())),
                     bytes,
                     file.map(Present::info).map(condition),
-                    put -> copy.origin()
+                    put -> copy.origin().filter(origin -> !isRollback(file, origin))
                             .map(origin -> put.withVersion(StateDate.idOfRestored(
                                     bucket.name(), key, origin.writtenAt(), clock.clusterMillis())))
                             .orElse(put));
@@ -114,7 +114,12 @@ record FileRestore(
                 .orElse(restored);
     }
 
-    /** A dry run creates no bucket, and a node checks keys only for a bucket that exists. */
+    /** Replacing a later state is a decision of the user. The file gets the present date, so that no other restore undoes it. */
+private boolean isRollback(Optional<Present> replaced, Origin copy) {
+return options.overwrites() && replaced.isPresent() && StateDate.of(replaced.get().info(), rebuiltBefore).time().isAfter(copy.writtenAt());
+}
+
+/** A dry run creates no bucket, and a node checks keys only for a bucket that exists. */
     private CopySeal.Verdict checkIfPossible(String key, Site.Entry copy, Site.Content content) throws IOException {
         try {
             return check(key, copy, content);
@@ -234,6 +239,8 @@ record FileRestore(
                     : Optional.empty();
         }
         Optional<String> why = whyItStays(copy, info, arrivedAt);
+Notes notes = RestoredGrants.withoutRevoked(info, copy, content, rebuiltBefore);
+if (why.isPresent() && !notes.equals(info.notes()) && !options.isDryRun()) { bucket.versions().replaceNotes(info, notes, false); }
         return why.flatMap(detail -> FileWalk.found(info.key(), MirrorCopy.Outcome.KEPT, detail));
     }
 
@@ -257,7 +264,7 @@ record FileRestore(
         Notes original = content.description().notes();
         boolean hasSameKey = Objects.equals(
                 original.pairs().get(S3Notes.ENCRYPTION), file.notes().pairs().get(S3Notes.ENCRYPTION));
-        Notes notes = grants.ofEqual(original, file.notes());
+        Notes notes = grants.ofEqual(original, RestoredGrants.withoutRevoked(file, copy, content, rebuiltBefore));
         if (isDrill) {
             CopyCheck.requireIntact(copy, content);
         }

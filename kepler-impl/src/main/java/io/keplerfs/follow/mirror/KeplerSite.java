@@ -1,5 +1,6 @@
 package io.keplerfs.follow.mirror;
 
+import java.util.function.BooleanSupplier;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.CorruptFileException;
@@ -61,18 +62,26 @@ public final class KeplerSite implements Site {
 
     private final KeplerCluster cluster;
     private final Bucket bucket;
+private final BooleanSupplier hasLevelSix;
 
     /** Whether the bucket encrypted when it was last seen. Empty until that matters. */
     private volatile Optional<Boolean> encrypts = Optional.empty();
 
-    /** The site closes the cluster. */
-    public KeplerSite(KeplerCluster cluster, String bucket) {
+    /** Writes the newest formats. The site closes the cluster. */
+public KeplerSite(KeplerCluster cluster, String bucket) { this(cluster, bucket, () -> true); }
+
+/** @param hasLevelSix whether the source has format level 6, which brings inactive ACLs */
+public KeplerSite(KeplerCluster cluster, String bucket, BooleanSupplier hasLevelSix) {
+this.hasLevelSix = hasLevelSix;
         this.cluster = cluster;
         this.bucket = cluster.bucket(bucket);
     }
 
     /** Sends no request yet. */
     public static KeplerSite connect(TargetLink link, String bucket) throws OperatorNeededException {
+return connect(link, bucket, () -> true); }
+
+public static KeplerSite connect(TargetLink link, String bucket, BooleanSupplier hasLevelSix) throws OperatorNeededException {
         Target target = link.target();
         // The client would quote such an address, and every reader of the bucket sees the problem of its mirror.
         if (target.urls().stream().anyMatch(url -> !url.getRawPath().matches("/?") || url.getRawQuery() != null)) {
@@ -82,8 +91,7 @@ public final class KeplerSite implements Site {
         try {
             return new KeplerSite(
                     TargetClient.connect(
-                            target, link::credentials, link.threads(), link.clock()::nanoTime, link.random()),
-                    bucket);
+                            target, link::credentials, link.threads(), link.clock()::nanoTime, link.random()), bucket, hasLevelSix);
         } catch (IllegalStateException | IllegalArgumentException | UncheckedIOException unusable) {
             // The file of authorities cannot be read.
             OperatorNeededException failure =
@@ -283,7 +291,7 @@ public final class KeplerSite implements Site {
         }
         putCopy(key, origin, content, copy, seen);
         if (seen.isPresent()) {
-            new ReplacedGrants(bucket, key).deactivateRecent();
+            grantsOf( key).deactivateRecent();
         }
     }
 
@@ -298,7 +306,7 @@ public final class KeplerSite implements Site {
         if (written.isEncrypted()) {
             encrypts = Optional.of(true);
             write(key, origin, content, spared, Optional.of(written.etag()));
-            new ReplacedGrants(bucket, key).deactivateRecent();
+            grantsOf( key).deactivateRecent();
         }
     }
 
@@ -364,7 +372,7 @@ public final class KeplerSite implements Site {
             // A put needs no old chunk. It fails too if the cause is not in the copying.
             return false;
         }
-        new ReplacedGrants(bucket, entry.key()).deactivateRecent();
+        grantsOf( entry.key()).deactivateRecent();
         return true;
     }
 
@@ -390,14 +398,17 @@ public final class KeplerSite implements Site {
                 | UnavailableException cannotCopy) {
             return OptionalLong.empty();
         }
-        new ReplacedGrants(bucket, entry.key()).deactivateRecent();
+        grantsOf( entry.key()).deactivateRecent();
         return OptionalLong.of(sentBytes);
     }
 
     @Override
     public void repair(Entry entry, Retry.Call<Description> original) throws KeplerException {
-        new ReplacedGrants(bucket, entry.key()).deactivateAll();
-    }
+        grantsOf( entry.key()).deactivateAll();
+if (entry.sizeBytes() > LEAST_SHARED_BYTES) { CopyExtension.deleteTail(bucket, entry.key()); }
+}
+
+private ReplacedGrants grantsOf(String key) { return new ReplacedGrants(bucket, key, hasLevelSix.getAsBoolean()); }
 
     @Override
     public void overwrite(String key, byte[] content) throws KeplerException {
@@ -422,7 +433,7 @@ public final class KeplerSite implements Site {
     @Override
     public void delete(String key, String seen) throws KeplerException {
         if (SiteKeys.ofFile(key).isPresent()) {
-            new ReplacedGrants(bucket, key).deactivateForDelete(seen);
+            grantsOf( key).deactivateForDelete(seen);
         }
         bucket.delete(key, DeleteOptions.ifMatch(seen));
     }

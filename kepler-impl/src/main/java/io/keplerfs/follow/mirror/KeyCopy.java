@@ -1,5 +1,9 @@
 package io.keplerfs.follow.mirror;
 
+import com.google.common.collect.Comparators;
+import io.keplerfs.restore.StateDate;
+import io.keplerfs.BucketInfo;
+import java.time.Instant;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
@@ -28,9 +32,7 @@ import java.util.OptionalLong;
  * </ol>
  */
 record KeyCopy(
-        Bucket source,
-        Site site,
-        KnownNames names,
+        Bucket source, BucketInfo sourceInfo, Site site, KnownNames names,
         Pacing pacing,
         ClaimGuard guard,
         TargetLink link,
@@ -52,8 +54,10 @@ record KeyCopy(
      * What a call has left at the site.
      *
      * @param origin of the copy. Empty if there is none that a mirror has written
+     * @param keepsOldBytes whether the last write is known to begin with bytes of the copy that it has replaced
      */
-    record Result(Optional<Origin> origin, long sentBytes) {}
+record Result(Optional<Origin> origin, long sentBytes, boolean keepsOldBytes) {
+Result(Optional<Origin> origin, long sentBytes) { this(origin, sentBytes, false); } }
 
     Result run(String key) throws IOException {
         Result result = new Result(Optional.empty(), 0);
@@ -72,7 +76,7 @@ record KeyCopy(
             }
             try {
                 Result written = write(key, copy, file, round == 1);
-                result = new Result(written.origin, result.sentBytes + written.sentBytes);
+                result = new Result(written.origin, result.sentBytes + written.sentBytes, written.keepsOldBytes);
             } catch (UnreadableException unreadable) {
                 if (round == MOST_ROUNDS) {
                     throw new KeyRefusedException(
@@ -91,7 +95,7 @@ record KeyCopy(
             if (file.isEmpty()) {
                 pacing.forget(key);
             } else if (hasChanged || copy.isPresent()) {
-                pacing.sent(file.get().info());
+                pacing.sent(PlainView.storedInfo(file.get()), result.keepsOldBytes);
             }
             if (!hasChanged || isLeftToFeed(file)) {
                 break;
@@ -173,7 +177,7 @@ record KeyCopy(
         }
         String name = SiteKeys.ofCopy(key);
         Origin origin = CopySeal.sealed(
-                new Origin(Fingerprint.of(info), sha256, info.modifiedAt(), guard.mark()), name, content, keys);
+                new Origin(Fingerprint.of(info), sha256, dateOf(info, copy), guard.mark()), name, content, keys);
         guard.requireRunning();
         names.add(name);
         if (mayReuse
@@ -183,20 +187,29 @@ record KeyCopy(
                 && site.redescribe(copy.get(), origin, content.description())) {
             return new Result(Optional.of(origin), 0);
         } else if (copy.isPresent()) {
-            OptionalLong sentBytes = mayReuse ? extend(copy.get(), origin, content) : OptionalLong.empty();
-            if (sentBytes.isPresent()) {
-                return new Result(Optional.of(origin), sentBytes.getAsLong());
-            }
+            // The pacing needs the answer for a plain file, and only that of an encrypted one costs a request.
+boolean asks = info.isEncrypted() ? mayReuse && copy.get().sizeBytes() >= site.leastSharedBytes() : Pacing.appliesTo(info);
+long sharedBytes = asks ? SharedPrefix.bytesOf(site, copy.get(), content) : 0;
+OptionalLong sentBytes = mayReuse ? extend(copy.get(), sharedBytes, origin, content) : OptionalLong.empty();
+            if (sentBytes.isEmpty()) {
             guard.requireRunning();
             site.put(name, origin, new Paced(content, link), copy.map(Site.Entry::etag));
-        } else {
-            site.putNew(name, origin, new Paced(content, link), () -> names.isApart(name));
         }
+return new Result(Optional.of(origin), sentBytes.orElse(info.sizeBytes()), sharedBytes > 0); }
+site.putNew(name, origin, new Paced(content, link), () -> names.isApart(name));
         return new Result(Optional.of(origin), info.sizeBytes());
     }
 
-    private OptionalLong extend(Site.Entry copy, Origin origin, Site.Content content) throws IOException {
-        long sharedBytes = copy.sizeBytes() < site.leastSharedBytes() ? 0 : SharedPrefix.bytesOf(site, copy, content);
+    /** A file that a tool has brought back keeps the date of its original, unless it replaces the copy of a later state. */
+private Instant dateOf(FileInfo file, Optional<Site.Entry> replaced) {
+Instant rebuiltBefore = StateDate.rebuiltBefore(sourceInfo, Instant.ofEpochMilli(link.clock().clusterMillis()), link.clock().wall());
+Instant ofState = StateDate.of(file, rebuiltBefore).time();
+Instant endOfWrite = ofState.plus(StateDate.USUAL_WRITE);
+Instant ofReplaced = replaced.flatMap(Site.Entry::origin).map(Origin::writtenAt).orElse(ofState);
+return endOfWrite.isBefore(file.modifiedAt()) && endOfWrite.isAfter(ofReplaced) ? Comparators.max(ofState, ofReplaced) : file.modifiedAt();
+}
+
+private OptionalLong extend(Site.Entry copy, long sharedBytes, Origin origin, Site.Content content) throws IOException {
         guard.requireRunning();
         return sharedBytes < site.leastSharedBytes()
                 ? OptionalLong.empty()

@@ -34,6 +34,7 @@ public final class MirrorDelivery implements Delivery {
     private static final Logger log = LoggerFactory.getLogger(MirrorDelivery.class);
 
     private final Bucket source;
+private final BucketInfo sourceInfo;
     private final Site site;
     private final TargetLink link;
     private final MirrorOptions options;
@@ -65,7 +66,8 @@ public final class MirrorDelivery implements Delivery {
             TargetLink link,
             SourceNode node) {
         this.source = cluster.bucket(source.name());
-        this.site = site;
+        this.sourceInfo = source;
+this.site = site;
         this.link = link;
         this.options = options;
         this.guard = new ClaimGuard(cluster, source, site, link, node);
@@ -183,7 +185,7 @@ public final class MirrorDelivery implements Delivery {
         String key = change.key();
         try {
             KeyCopy.Result result = new KeyCopy(
-                            source,
+                            source, sourceInfo,
                             site,
                             names(),
                             pacing(),

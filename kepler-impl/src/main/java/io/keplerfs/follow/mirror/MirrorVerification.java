@@ -25,6 +25,9 @@ final class MirrorVerification {
     /** A mirror that runs needs a moment for a change. So a difference counts only if it stays for so many seconds. */
     private static final int LOOKS = 5;
 
+/** A log that has waited may be large, and its copy begins only on request. */
+private static final int LOOKS_AFTER_REQUEST = 30;
+
     /** After so many differences that have stayed, waiting is of no use. */
     private static final int MOST_WAITS_IN_VAIN = 8;
 
@@ -113,13 +116,14 @@ final class MirrorVerification {
 
     private Optional<MirrorCopy.Finding> settle(String key, BackupProof proof) throws IOException {
         proof.see(key);
-        for (int look = 1; ; look++) {
+        boolean isRequested = false;
+for (int look = 1; ; look++) {
             Optional<FileSnapshot> file = PlainView.findFor(site, source, key);
             Optional<MirrorCopy.Finding> finding = compare(key, file);
             if (finding.isEmpty() || finding.get().outcome() == MirrorCopy.Outcome.EQUAL) {
                 return finding;
             }
-            boolean waits = look < LOOKS && waitsLeft.get() > 0;
+            boolean waits = look < (isRequested && waiting.mayRequest() ? LOOKS_AFTER_REQUEST : LOOKS) && waitsLeft.get() > 0;
             if (waits) {
                 walk.pause(Duration.ofSeconds(1));
             }
@@ -127,23 +131,24 @@ final class MirrorVerification {
                 return changing(key, proof, "it was written during the call");
             } else if (!waits) {
                 waitsLeft.updateAndGet(left -> Math.max(0, left - 1));
-                return mayBePaced(file, proof)
+                return mayBePaced(file, proof) && waiting.mayStillWait()
                         ? changing(key, proof, "the mirror has yet to send its last change")
                         : finding;
             } else if (look == 1 && mayBePaced(file, proof)) {
                 waiting.requestSending();
+isRequested = true;
             }
         }
     }
 
-    /** Whether the file has just changed, and the target has the earlier copy that the mirror has last sent. */
+    /** Whether the file has just grown, and the target has the earlier copy that the mirror has last sent. */
     private boolean mayBePaced(Optional<FileSnapshot> file, BackupProof proof) throws IOException {
         if (file.isEmpty() || !waiting.mayInclude(file.get().info())) {
             return false;
         }
         FileInfo info = file.get().info();
         Optional<Origin> copy =
-                site.stat(SiteKeys.ofCopy(info.key()), Optional.empty()).flatMap(Site.Entry::origin);
+                site.stat(SiteKeys.ofCopy(info.key()), Optional.empty()).filter(shorter -> shorter.sizeBytes() < info.sizeBytes()).flatMap(Site.Entry::origin);
         return copy.isPresent()
                 && copy.get().writtenAt().isBefore(info.modifiedAt())
                 && proof.doubt(info.key(), copy.get()).isEmpty();

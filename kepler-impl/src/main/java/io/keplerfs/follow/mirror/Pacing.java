@@ -1,5 +1,6 @@
 package io.keplerfs.follow.mirror;
 
+import java.time.Instant;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.FileInfo;
 import io.keplerfs.base.async.Times;
@@ -11,8 +12,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Decides how long a file that keeps changing waits for its next copy, because a target may keep each copy in full. Only a file whose
- * copy this node has just replaced waits at all. Thread-safe.
+ * Decides how long a file that keeps changing waits for its next copy, because a target may keep each copy in full. Only a log
+ * waits at all, which is a file whose last copies have each added bytes to the end of the one before. Thread-safe.
  *
  * <p>The interval between two copies grows with the bytes that the next copy repeats, and shrinks with its new bytes. The wait ends
  * early when the file is at rest, which means that it has paused twice as long as it recently did between two changes.
@@ -21,7 +22,13 @@ final class Pacing {
     /** It stays below {@link io.keplerfs.admin.FollowerStatus#LONG_LAG}, so a busy file raises no warning and no alert. */
     static final Duration LONGEST_WAIT = Duration.ofMinutes(4);
 
-    private static final Duration SHORTEST_REST = Duration.ofSeconds(5);
+    /** After so many copies in a row that only add bytes, a file counts as a log. */
+static final int GROWTHS_OF_A_LOG = 5;
+
+/** A file that has not changed for so long after its copy begins to count anew. */
+private static final Duration LONGEST_GAP = LONGEST_WAIT.multipliedBy(2);
+
+private static final Duration SHORTEST_REST = Duration.ofSeconds(5);
 
     /** So many repeated bytes add a second to the interval. A smaller file never waits. */
     private static final long BYTES_PER_SECOND = 1024;
@@ -32,6 +39,9 @@ final class Pacing {
     private static final class BusyFile {
         long sentAtNanos;
         long sentBytes;
+Instant sentAt = Instant.EPOCH;
+String sentDataKey = "";
+int growths;
         String sentFingerprint = "";
         String sentEtag = "";
         Set<String> sentGrants = Set.of();
@@ -43,7 +53,10 @@ final class Pacing {
 
         Duration earlierPause = Duration.ZERO;
 
-        void see(FileInfo file, long nowNanos) {
+        /** An append keeps the data key, and a put draws a new one. */
+boolean mayGrowInto(FileInfo file) { return file.sizeBytes() > sentBytes && sentDataKey.equals(dataKeyOf(file)); }
+
+void see(FileInfo file, long nowNanos) {
             if (!file.etag().equals(etag)) {
                 Duration since = Duration.ofNanos(nowNanos - changedAtNanos);
                 if (!etag.isEmpty() && since.compareTo(LONGEST_WAIT) < 0) {
@@ -69,13 +82,25 @@ final class Pacing {
         return file.sizeBytes() >= BYTES_PER_SECOND;
     }
 
-    /** Records that the site has got this version of a file that changes. */
-    synchronized void sent(FileInfo file) {
+    private static String dataKeyOf(FileInfo file) { return file.notes().pairs().getOrDefault(S3Notes.ENCRYPTION, ""); }
+
+/**
+ * Records that the site has got this version of a file that changes.
+ *
+ * @param keepsOldBytes whether it is known to begin with bytes of the copy before it. Of an encrypted file, the data key tells that
+ */
+synchronized void sent(FileInfo file, boolean keepsOldBytes) {
         BusyFile known = files.remove(file.key());
         if (!appliesTo(file)) {
             return;
         }
         BusyFile busy = known == null ? new BusyFile() : known;
+if (keepsOldBytes || (file.isEncrypted() && busy.mayGrowInto(file))) {
+boolean isInARow = file.modifiedAt().isBefore(busy.sentAt.plus(LONGEST_GAP));
+busy.growths = isInARow ? Math.min(busy.growths + 1, GROWTHS_OF_A_LOG) : 1;
+} else if (!file.etag().equals(busy.sentEtag)) { busy.growths = 0; }
+busy.sentAt = clock.wall();
+busy.sentDataKey = dataKeyOf(file);
         busy.see(file, clock.nanoTime());
         busy.earlierPause = busy.pause;
         busy.pause = Duration.ZERO;
@@ -104,7 +129,7 @@ final class Pacing {
     synchronized Duration delayOf(FileInfo file) {
         BusyFile busy = files.get(file.key());
         if (busy == null
-                || (busy.sentEtag.equals(file.etag()) && !busy.sentFingerprint.equals(Fingerprint.of(file)))
+                || !(busy.mayGrowInto(file) || busy.sentFingerprint.equals(Fingerprint.of(file)))
                 || !busy.sentGrants.equals(S3Notes.grantsIn(file.notes().pairs()))) {
             return Duration.ZERO;
         }
@@ -115,7 +140,8 @@ final class Pacing {
     }
 
     private Duration timeLeft(BusyFile busy, long sizeBytes) {
-        long repeatedBytes = Math.min(sizeBytes, busy.sentBytes);
+        if (busy.growths < GROWTHS_OF_A_LOG) { return Duration.ZERO; }
+long repeatedBytes = Math.min(sizeBytes, busy.sentBytes);
         long newBytes = sizeBytes - repeatedBytes;
         Duration interval = Times.min(LONGEST_WAIT, Duration.ofSeconds((repeatedBytes - newBytes) / BYTES_PER_SECOND));
         return Times.max(Duration.ZERO, interval.minusNanos(clock.nanoTime() - busy.sentAtNanos));

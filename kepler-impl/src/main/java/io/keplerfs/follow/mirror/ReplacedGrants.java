@@ -16,8 +16,10 @@ import java.util.Optional;
 /**
  * Deactivates the ACLs of the replaced and deleted copies of one key at a KeplerFS target. A mirror follows only the newest version of
  * a file, so it would never learn that the source has revoked the grants of an older one.
+ *
+ * @param hasLevelSix false leaves the ACLs in place, because a release of level 5 takes an inactive one for damage
  */
-record ReplacedGrants(Bucket bucket, String key) {
+record ReplacedGrants(Bucket bucket, String key, boolean hasLevelSix) {
     /** After a write, only the version before it is expected to have grants. */
     private static final int RECENT_VERSIONS = 4;
 
@@ -41,6 +43,7 @@ record ReplacedGrants(Bucket bucket, String key) {
      * @param leaving the etag of a version that counts as replaced even if it is the current one
      */
     private void deactivate(boolean readsAll, String leaving) throws KeplerException {
+if (!hasLevelSix) { return; }
         ListOptions options = ListOptions.prefix(key).withPageSize(RECENT_VERSIONS);
         Optional<VersionId> after = Optional.empty();
         boolean isCurrent = true;

@@ -1,5 +1,6 @@
 package io.keplerfs.follow.mirror;
 
+import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
@@ -20,6 +21,7 @@ final class WaitingFiles {
     private final Optional<FollowRule> running;
     private final FollowClock clock;
     private final AtomicLong requestAtNanos;
+private volatile boolean mayRequest = true;
 
     WaitingFiles(KeplerCluster cluster, String bucket, Optional<FollowRule> rule, FollowClock clock) {
         this.cluster = cluster;
@@ -49,7 +51,17 @@ final class WaitingFiles {
                             .map(rule -> rule.resume().addTo(settings))
                             .orElse(settings));
         } catch (ForbiddenException noOperator) {
-            // A verification needs no such permission. It reports the files as changing.
+            mayRequest = false;
         }
     }
+
+/** Whether a file may still wait for a good reason: the caller may not ask for it, and the mirror reports no trouble. */
+boolean mayStillWait() throws KeplerException {
+try {
+return !mayRequest && ClusterAdmin.of(cluster).mirrors().list().stream().anyMatch(status -> status.bucket().equals(bucket)
+ && status.target().equals(running.orElseThrow().target()) && status.state() == FollowerStatus.State.FOLLOWING && status.warning().isEmpty());
+} catch (ForbiddenException unknown) { return false; }
+}
+
+boolean mayRequest() { return mayRequest; }
 }

@@ -32,7 +32,8 @@ import java.util.Optional;
  * JSON: {"type": text, "metadata": {name: text}, "notes": as in the HTTP API, "parts": [[number, size, tag]]}
  * </pre>
  *
- * <p>An object with parts in its JSON is a <i>table</i>. Its last field, "of", is the SHA-256 of the name of the described object.
+ * <p>An object with parts in its JSON is a <i>table</i>. From format level 6 on, its last field, "of", is the SHA-256 of the name of
+ * the described object.
  */
 record DescriptionHeader(S3Sender sender) {
     static final String NAME = "x-amz-meta-kepler-file";
@@ -88,13 +89,13 @@ record DescriptionHeader(S3Sender sender) {
     }
 
     /** Returns the value of the header for the object with this name, after it has written the object that a long description needs. */
-    String store(String name, Description description) throws IOException {
+    String store(String name, Description description, boolean hasLevelSix) throws IOException {
         byte[] json = JSON.text(description).getBytes(UTF_8);
         String inline = FORMAT + Base64.getUrlEncoder().withoutPadding().encodeToString(json);
         if (inline.length() <= MAX_LENGTH) {
             return inline;
         }
-        return BY_HASH + keep(tableOf(name, description));
+        return BY_HASH + keep(hasLevelSix ? tableOf(name, description) : json);
     }
 
     /** Stores the description with this hash again if it is missing or damaged. Older tables do not name their object. */

@@ -75,18 +75,22 @@ public final class S3Site implements Site {
     /** False once the server has shown that it cannot copy a range. */
     private volatile boolean copiesParts = true;
 
-    /** Sends no request yet. The caller closes the link. */
+    /** Writes the newest formats. Sends no request yet. The caller closes the link. */
     public S3Site(TargetLink link, String bucket) {
-        this(link, bucket, PART_BYTES, PAGE_KEYS, STALL);
-    }
+        this(link, bucket, () -> true); }
 
-    S3Site(TargetLink link, String bucket, long partBytes, int pageKeys, Duration stall) {
+/** @param hasLevelSix whether the source has format level 6, which brings tables that name their object */
+public S3Site(TargetLink link, String bucket, BooleanSupplier hasLevelSix) { this(link, bucket, PART_BYTES, PAGE_KEYS, STALL, hasLevelSix); }
+
+    S3Site(TargetLink link, String bucket, long partBytes, int pageKeys, Duration stall) { this(link, bucket, partBytes, pageKeys, stall, () -> true); }
+
+private S3Site(TargetLink link, String bucket, long partBytes, int pageKeys, Duration stall, BooleanSupplier hasLevelSix) {
         S3Address address = S3Address.of(link.target().url(), bucket);
         this.site = "bucket " + bucket + " of target " + link.target();
         this.isAws = address.isAws();
         this.sender = new S3Sender(link, address, site, stall);
         this.listing = new SiteListing(sender, pageKeys, isAws);
-        this.uploads = new ObjectUpload(sender, bucket, partBytes);
+        this.uploads = new ObjectUpload(sender, bucket, partBytes, hasLevelSix);
         this.clashes = new FolderClashes(sender, listing, link.clock());
         this.names = new ProviderNames(sender, listing);
     }

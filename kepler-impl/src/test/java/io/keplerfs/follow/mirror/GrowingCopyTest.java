@@ -1,5 +1,7 @@
 package io.keplerfs.follow.mirror;
 
+import io.keplerfs.Notes;
+import java.time.Instant;
 import static io.keplerfs.follow.mirror.TwoSites.deliver;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -198,4 +200,25 @@ class GrowingCopyTest {
 
         assertRestores(key);
     }
+
+/** These samples never change. A release of level 5 finds only a current table. */
+@ParameterizedTest
+@ValueSource(booleans = {false, true})
+void aTableNamesItsObjectAndLeavesWithItFromLevelSixOn(boolean hasLevelSix) throws IOException {
+String tag = "t".repeat(1200);
+String sample = "{\"type\":\"text/plain\",\"metadata\":{},\"notes\":{},\"parts\":[[1,1,\"" + tag + "\"]]"
+ + (hasLevelSix ? ",\"of\":\"3b9c358f36f0a31b6ad3e14f309c7cf198ac9246e8316f9ce543d5b19ac02b80\"}" : "}");
+Site.Description file = new Site.Description("text/plain", Map.of(), Notes.NONE, List.of(new Site.Part(1, 1, tag)));
+Site.Content content = new BytesContent(new byte[1], file);
+server.createBucket(two.copies.name());
+site = new S3Site(link, two.copies.name(), () -> hasLevelSix);
+
+site.put("file", new Origin(Fingerprint.of(file), CheckedStream.sha256(content), Instant.EPOCH, new MirrorMark("c".repeat(16), 1)), content, Optional.empty());
+
+assertThat(site.fetch(ownObjects().get(0), Optional.empty(), 2000).orElseThrow()).asString().isEqualTo(sample);
+Site.Entry copy = site.statPinned("file").orElseThrow();
+site.delete("file", copy.etag());
+assertThat(ownObjects()).hasSize(hasLevelSix ? 0 : 1);
+assertThat(site.open(copy).description()).isEqualTo(file);
+}
 }

@@ -414,7 +414,7 @@ class MirrorDeliveryTest {
     }
 
     @Test
-    void aVerificationAsksARunningMirrorForAFileThatWaitsAndRaisesNoAlarm() throws IOException {
+    void aVerificationAsksARunningMirrorForAFileThatWaitsAndReportsItIfItDoesNotCome() throws IOException {
         String name = two.source.name();
         two.mirror("log");
         two.source.append("log", new byte[2000]);
@@ -424,7 +424,7 @@ class MirrorDeliveryTest {
             two.cluster.changeBucket(name, given::addTo);
             two.copyOf(name).verify(true, two.findings::add);
 
-            assertThat(two.keys(given.paused() ? MirrorCopy.Outcome.DIFFERENT : MirrorCopy.Outcome.CHANGING))
+            assertThat(two.keys(MirrorCopy.Outcome.DIFFERENT))
                     .containsExactly("log");
             assertThat(FollowRule.in(two.cluster.bucketInfo(name).settings(), "offsite"))
                     .contains(given.paused() ? given : given.resume());

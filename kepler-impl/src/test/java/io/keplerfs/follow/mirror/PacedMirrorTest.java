@@ -1,5 +1,7 @@
 package io.keplerfs.follow.mirror;
 
+import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.BucketSettings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.Bucket;
@@ -73,7 +75,7 @@ class PacedMirrorTest {
                         cluster, bucket, rule.mirrorOptions(), new KeplerSite(cluster, "copy"), link, start));
     }
 
-    /** Returns when the log has two copies, and a change waits. */
+    /** Returns when the file counts as a log, and a change waits. */
     private void begin(int logBytes) {
         call(() -> cluster().createBucket("copy", TwoSites.VERSIONED));
         call(() ->
@@ -81,8 +83,8 @@ class PacedMirrorTest {
         append(logBytes, 0);
         follow();
         pass(20);
-        append(100, 3);
-        assertThat(unsentBytes()).as("the first change does not wait").isZero();
+        for (int growth = 0; growth < Pacing.GROWTHS_OF_A_LOG; growth++) { append(100, 3);
+assertThat(unsentBytes()).as("the first changes do not wait").isZero(); }
         append(100, 2);
         assertThat(unsentBytes()).isEqualTo(100);
     }
@@ -137,7 +139,7 @@ class PacedMirrorTest {
         assertThat(status().bytes()).isEqualTo(log.length);
         assertThat(call(() -> copies().versions().listPage(ListOptions.prefix("log"), Optional.empty()))
                         .versions())
-                .hasSizeLessThanOrEqualTo(5);
+                .hasSizeLessThanOrEqualTo(Pacing.GROWTHS_OF_A_LOG + 4);
     }
 
     @Test
@@ -182,4 +184,35 @@ class PacedMirrorTest {
         assertThat(call(() -> IndexCheck.faultsAt(new KeplerSite(cluster(), "copy"))))
                 .isEmpty();
     }
+
+@ParameterizedTest
+@ValueSource(booleans = {false, true})
+void aFileWithNewContentDoesNotWaitUntilItBecomesALog(boolean encrypts) {
+begin(20_000);
+call(() -> cluster().changeBucket(World.BUCKET, settings -> encrypts ? settings.withEncryption() : settings));
+for (int save = 0; save < Pacing.GROWTHS_OF_A_LOG + 3; save++) {
+byte[] document = new byte[19_000 + save];
+random.nextBytes(document);
+call(() -> source().put("log", document));
+pass(3);
+assertThat(unsentBytes()).isZero();
+}
+for (int growth = 0; growth <= Pacing.GROWTHS_OF_A_LOG; growth++) { append(100, 3); }
+assertThat(unsentBytes()).isEqualTo(100);
+}
+
+@ParameterizedTest
+@ValueSource(booleans = {false, true})
+void aVerificationSucceedsOnlyWhenTheWaitingFileHasArrived(boolean isStuck) {
+begin(LOG_BYTES);
+pass(40);
+append(100, 2);
+if (isStuck) { call(() -> cluster().changeBucket("copy", settings -> settings.withVersioning(BucketSettings.Versioning.SUSPENDED))); }
+
+MirrorCopy.Report report = call(() -> new SiteCopy(cluster(), World.BUCKET, new KeplerSite(cluster(), "copy"), followers.linkOf(apart.world.outside(), OFFSITE)).verify(false, finding -> {}));
+call(() -> cluster().admin().mirrors().pause(World.BUCKET, "offsite"));
+
+assertThat(unsentBytes()).isEqualTo(isStuck ? 100 : 0);
+assertThat(report.isClean()).isEqualTo(!isStuck);
+}
 }

@@ -191,7 +191,7 @@ public final class MirrorWorkload implements Workload, FaultySite.Faults {
                         () -> forcedEpoch(node),
                         () -> node.level().has(FormatLevel.THREE));
                 followers.start(node, OFFSITE, (cluster, bucket, rule, link) -> {
-                    Site site = new FaultySite(site(), hasConditions, this);
+                    Site site = new FaultySite(new KeplerSite(client.connect(target), BUCKET, () -> node.level().has(FormatLevel.SIX)), hasConditions, this);
                     return watched(
                             OFFSITE, new MirrorDelivery(cluster, bucket, rule.mirrorOptions(), site, link, start));
                 });
@@ -223,7 +223,7 @@ public final class MirrorWorkload implements Workload, FaultySite.Faults {
             world.loop.after(
                     world.upTo(2_000), () -> writeSoon(world.oneIn(2) ? world.anyOf(KEYS) : "once-" + ++writes));
         }
-        if (choice("growing file") && world.oneIn(2)) {
+        if (choice("growing file")) {
             writeSoon(GROWING);
         }
         return client.attempt(this::createSource);

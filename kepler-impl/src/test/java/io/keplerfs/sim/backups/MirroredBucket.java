@@ -89,8 +89,10 @@ final class MirroredBucket implements AutoCloseable {
         return isVersioned ? settings.withVersioning(BucketSettings.Versioning.ON) : settings;
     }
 
-    ManualMirror mirrorFrom(World nodes) throws IOException {
-        return ManualMirror.start(clusters.connect(nodes), name, site, link, BackupClusters.keysOf(nodes.nodes.get(0)));
+    ManualMirror mirrorFrom(World nodes) throws IOException { return mirrorFrom(nodes, site); }
+
+ManualMirror mirrorFrom(World nodes, Site to) throws IOException {
+        return ManualMirror.start(clusters.connect(nodes), name, to, link, BackupClusters.keysOf(nodes.nodes.get(0)));
     }
 
     MirrorCopy copy(KeplerCluster cluster, String into, Site shown) {

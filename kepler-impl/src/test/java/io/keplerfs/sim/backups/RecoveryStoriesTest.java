@@ -1,0 +1,199 @@
+package io.keplerfs.sim.backups;
+
+import io.keplerfs.sim.plans.SeedRuns;
+import io.keplerfs.values.VersionId;
+import java.util.UUID;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.Map;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.Notes;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.admin.MirrorCopy.Finding;
+import io.keplerfs.admin.MirrorCopy.Outcome;
+import io.keplerfs.admin.MirrorCopy.RestoreOptions;
+import io.keplerfs.follow.mirror.KeplerSite;
+import io.keplerfs.follow.mirror.Site;
+import io.keplerfs.sim.whole.World;
+import io.keplerfs.text.S3Notes;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Scripted sequences of an operator's tools, in virtual time. */
+@Tag("long")
+class RecoveryStoriesTest {
+    private static final String NAME = "photos";
+    private static final String KEY = "d/a";
+    private static final List<String> KEYS = List.of(KEY);
+    private static final RestoreOptions PLAIN = RestoreOptions.defaults();
+    private static final Notes PUBLIC = Notes.NONE.with(S3Notes.ACL, "READ:*all");
+
+    private MirroredBucket scene;
+
+    private interface Story { void tell() throws IOException; }
+
+    @ParameterizedTest
+    @CsvSource({"true, false", "true, true", "false, true"})
+    void aRebuildDoesNotUndoARevocationOrALaterTag(boolean revokes, boolean tags) {
+        simulate(() -> {
+            // The id has no time, so the rebuild notes the very date that the copy has.
+            scene.bucket.put(KEY, new byte[9], PutOptions.defaults().withNotes(PUBLIC).withVersion(new VersionId(new UUID(1, 1))));
+            var night = scene.image(KEYS);
+            scene.bucket.annotate(KEY, Optional.empty(), notes -> revokes ? notes.without(S3Notes.ACL) : notes);
+            scene.bucket.annotate(KEY, Optional.empty(), notes -> tags ? notes.with("day", "tuesday") : notes);
+            send();
+            KeplerCluster home = newCluster();
+            scene.rebuild(night, home);
+
+            assertThatThrownBy(() -> adopt(home)).isInstanceOf(PreconditionFailedException.class);
+            restore(home, PLAIN.withDryRun(true));
+            assertThat(notesIn(home)).containsKey(S3Notes.ACL);
+            assertThat(restore(home, PLAIN)).isEqualTo(tags ? List.of(Outcome.KEPT) : List.of());
+            assertThat(notesIn(home).containsKey(S3Notes.ACL)).isEqualTo(!revokes);
+            restore(home, PLAIN.withOverwrite(true));
+            assertThat(notesIn(home).containsKey("day")).isEqualTo(tags);
+            adopt(home);
+        });
+    }
+
+    @Test
+    void aRollbackIsUndoneOnlyWithOverwrite() {
+        simulate(() -> {
+            RestoreOptions good = save("good");
+            RestoreOptions bad = save("bad");
+            restore(scene.source, good.withOverwrite(true));
+
+            assertThat(restore(scene.source, bad)).containsExactly(Outcome.KEPT);
+            assertThat(MirroredBucket.read(scene.bucket, KEY)).isEqualTo("good");
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRecoveredFileKeepsItsDateAtAnotherTarget(boolean rebuilds) {
+        simulate(() -> {
+            RestoreOptions monday = save("monday");
+            var night = scene.image(KEYS);
+            save("tuesday");
+            World interim = scene.clusters.newCluster(1, true);
+            if (rebuilds) {
+                scene.rebuild(night, scene.clusters.connect(interim));
+            } else {
+                restore(scene.clusters.connect(interim), monday);
+            }
+            Site other = otherSite(BucketSettings.DEFAULTS, true);
+            scene.mirrorFrom(interim, other).send(KEYS);
+            assertThat(scene.copy(scene.clusters.connect(interim), NAME, other).verify(true, finding -> {}).isClean()).isTrue();
+            KeplerCluster home = newCluster();
+
+            restore(home, PLAIN);
+            scene.restore(home, NAME, other, PLAIN);
+
+            assertThat(MirroredBucket.read(home.bucket(NAME), KEY)).isEqualTo("tuesday");
+        });
+    }
+
+    @Test
+    void aDeletedFolderWithoutItsSlashTellsTheTimeOfTheDelete() {
+        simulate(() -> {
+            save("text");
+            scene.bucket.delete(KEY);
+            send();
+
+            assertThatThrownBy(() -> restore(scene.source, PLAIN.withKey("d"))).hasMessageContaining("The last delete reached the target at");
+        });
+    }
+
+    @Test
+    void aRetentionLeavesNoCurrentTail() {
+        simulate(() -> {
+            scene.source.changeBucket(NAME, BucketSettings::withoutEncryption);
+            Site locked = otherSite(BucketSettings.DEFAULTS.withHolds().withNote(S3Notes.LOCK, """
+                    <ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>
+                    <Mode>COMPLIANCE</Mode><Days>30</Days></DefaultRetention></Rule></ObjectLockConfiguration>"""), true);
+            var mirror = scene.mirrorFrom(scene.sourceNodes, locked);
+            scene.bucket.put(KEY, new byte[17_000]);
+            mirror.send(KEYS);
+            scene.bucket.put(KEY, new byte[17_010]);
+
+            assertThat(mirror.send(KEYS)).isEqualTo(10);
+            assertThat(locked.listBelow(Site.OWN_PREFIX, false, Optional.empty()).files()).isEmpty();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anInactiveAclWaitsForLevelSix(boolean hasLevelSix) {
+        simulate(() -> {
+            var mirror = scene.mirrorFrom(scene.sourceNodes, otherSite(BucketSettings.DEFAULTS, hasLevelSix));
+            scene.bucket.put(KEY, new byte[1], PutOptions.defaults().withNotes(PUBLIC));
+            mirror.send(KEYS);
+            scene.bucket.put(KEY, new byte[2]);
+            mirror.send(KEYS);
+
+            assertThat(target().bucket("other").versions().list(KEY))
+                    .filteredOn(version -> version.file().notes().pairs().containsKey(S3Notes.ACL))
+                    .hasSize(hasLevelSix ? 0 : 1);
+        });
+    }
+
+    private KeplerCluster target() throws IOException { return scene.clusters.connect(scene.targetNodes.orElseThrow()); }
+
+    private Site otherSite(BucketSettings settings, boolean hasLevelSix) throws IOException {
+        target().createBucket("other", settings.withVersioning(BucketSettings.Versioning.ON));
+        return new KeplerSite(target(), "other", () -> hasLevelSix);
+    }
+
+    private KeplerCluster newCluster() throws IOException { return scene.clusters.connect(scene.clusters.newCluster(1, true)); }
+
+    private static Map<String, String> notesIn(KeplerCluster cluster) throws IOException {
+        return cluster.bucket(NAME).find(KEY).orElseThrow().notes().pairs();
+    }
+
+    private void adopt(KeplerCluster home) throws IOException { scene.copy(home, NAME, scene.site).adopt(false, finding -> {}); }
+
+    private List<Outcome> restore(KeplerCluster into, RestoreOptions options) throws IOException {
+        return scene.restore(into, NAME, scene.site, options).stream().map(Finding::outcome).toList();
+    }
+
+    /** Returns the options that restore this state. */
+    private RestoreOptions save(String text) throws IOException {
+        scene.bucket.put(KEY, text.getBytes(UTF_8));
+        send();
+        return PLAIN.withTime(scene.clusters.wall().minusSeconds(1));
+    }
+
+    private void send() throws IOException {
+        scene.mirror.send(KEYS);
+        scene.clusters.pause(Duration.ofSeconds(10));
+    }
+
+    private void simulate(Story story) {
+        World world = new World(1);
+        SeedRuns.quietly(() -> {
+            try (world.threads) {
+                var told = world.threads.start(world.outside(), () -> {
+                    try (MirroredBucket opened = new MirroredBucket(world, NAME, Optional.empty())) {
+                        scene = opened;
+                        story.tell();
+                        return true;
+                    }
+                });
+                world.loop.runUntil(told::isDone, Duration.ofHours(1));
+                assertThat(told.getNow(false)).isTrue();
+            }
+        });
+        assertThat(world.violations).isEmpty();
+    }
+}
