@@ -51,7 +51,9 @@ public record StateDate(Instant time, Writer writer) {
     public enum Writer {
         USER,
         REBUILD,
-        MIRROR_RESTORE
+        MIRROR_RESTORE,
+        /** A restore from a mirror, to a time that the user has chosen. */
+        MIRROR_RESTORE_TO_A_TIME
     }
 
     /** An id before this time is older than its bucket. Ids have the time of the cluster, which may be behind the wall clocks. */
@@ -85,8 +87,11 @@ public record StateDate(Instant time, Writer writer) {
         long bits = file.version().uuid().getLeastSignificantBits();
         long age = low(bits >>> CHECK_BITS, SHIFT_BITS + AGE_BITS);
         long shift = age >>> AGE_BITS;
-        if (shift <= MOST_SHIFT && low(bits, CHECK_BITS) == checkOf(file.bucket(), file.key(), millis, age)) {
-            return new StateDate(began.minusMillis(low(age, AGE_BITS) << shift), Writer.MIRROR_RESTORE);
+        long mark = low(bits, CHECK_BITS) ^ checkOf(file.bucket(), file.key(), millis, age);
+        if (shift <= MOST_SHIFT && mark <= 1) {
+            return new StateDate(
+                    began.minusMillis(low(age, AGE_BITS) << shift),
+                    mark == 0 ? Writer.MIRROR_RESTORE : Writer.MIRROR_RESTORE_TO_A_TIME);
         }
         return began.isBefore(rebuiltBefore)
                 ? new StateDate(began, Writer.REBUILD)
@@ -125,12 +130,16 @@ public record StateDate(Instant time, Writer writer) {
      * <pre>
      * the 62 random bits = shift:5  age in milliseconds, shifted right:24  first 33 bits of a SHA-256 of the name, the time and the age
      * </pre>
+     *
+     * @param isToATime flips the last bit
      */
-    public static VersionId idOfRestored(String bucket, String key, Instant writtenAt, long nowMillis) {
+    public static VersionId idOfRestored(
+            String bucket, String key, Instant writtenAt, long nowMillis, boolean isToATime) {
         long millis = Math.max(0, nowMillis - Math.max(0, writtenAt.toEpochMilli()));
         long shift = Math.max(0, Long.SIZE - Long.numberOfLeadingZeros(millis) - AGE_BITS);
         long age = (shift << AGE_BITS) | (millis >>> shift);
-        return VersionId.notBefore(nowMillis, (age << CHECK_BITS) | checkOf(bucket, key, nowMillis, age));
+        return VersionId.notBefore(
+                nowMillis, (age << CHECK_BITS) | (checkOf(bucket, key, nowMillis, age) ^ (isToATime ? 1 : 0)));
     }
 
     private static long checkOf(String bucket, String key, long millis, long age) {

@@ -1,6 +1,5 @@
 package io.keplerfs.follow;
 
-import java.util.function.BooleanSupplier;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.FollowerStatus;
@@ -11,6 +10,7 @@ import io.keplerfs.follow.mirror.SourceNode;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.follow.webhook.WebhookDelivery;
 import java.io.IOException;
+import java.util.function.BooleanSupplier;
 
 /** Chooses the delivery for each kind of rule. A node has one. Thread-safe. */
 record Deliveries(SourceNode node, BooleanSupplier hasLevelSix) implements Delivery.Factory {
@@ -20,6 +20,7 @@ record Deliveries(SourceNode node, BooleanSupplier hasLevelSix) implements Deliv
         if (rule.kind() == FollowerStatus.Kind.WEBHOOK) {
             return new WebhookDelivery(cluster, source, rule, link);
         }
-        return new MirrorDelivery(cluster, source, rule.mirrorOptions(), Sites.open(link, source.name(), hasLevelSix), link, node);
+        return new MirrorDelivery(
+                cluster, source, rule.mirrorOptions(), Sites.open(link, source.name(), hasLevelSix), link, node);
     }
 }

@@ -22,11 +22,13 @@ public final class Followers implements AutoCloseable {
         this(
                 environment,
                 targets,
-                new Deliveries(new SourceNode(
-                        environment.random().nextLong(),
-                        environment.forcedEpoch(),
-                        () -> environment.level().get().has(FormatLevel.THREE),
-                        environment.keys()), () -> environment.level().get().has(FormatLevel.SIX)));
+                new Deliveries(
+                        new SourceNode(
+                                environment.random().nextLong(),
+                                environment.forcedEpoch(),
+                                () -> environment.level().get().has(FormatLevel.THREE),
+                                environment.keys()),
+                        () -> environment.level().get().has(FormatLevel.SIX)));
     }
 
     public Followers(FollowEnvironment environment, Collection<Target> targets, Delivery.Factory deliveries) {

@@ -1,6 +1,5 @@
 package io.keplerfs.follow;
 
-import java.util.function.BooleanSupplier;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.follow.mirror.KeplerSite;
@@ -13,6 +12,7 @@ import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.util.concurrent.ExecutorService;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 
@@ -21,9 +21,11 @@ public final class Sites {
     private Sites() {}
 
     /** For a caller that writes no copies. */
-static Site open(TargetLink link, String source) throws IOException { return open(link, source, () -> false); }
+    static Site open(TargetLink link, String source) throws IOException {
+        return open(link, source, () -> false);
+    }
 
-/** Opens the site of a bucket of this cluster. It sends no request yet. */
+    /** Opens the site of a bucket of this cluster. It sends no request yet. */
     static Site open(TargetLink link, String source, BooleanSupplier hasLevelSix) throws IOException {
         Target target = link.target();
         String bucket = target.bucket().orElse(source);

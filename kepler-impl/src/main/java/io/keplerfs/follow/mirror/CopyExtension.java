@@ -70,16 +70,24 @@ record CopyExtension(Bucket bucket, Site.Entry old, Site.Description description
             try {
                 bucket.versions().delete(name, tail.version(), DeleteOptions.defaults());
             } catch (KeplerException heldOrDown) {
-                log.debug("the target keeps a version of {}", name, heldOrDown); }
-deleteTail(bucket, old.key());
+                log.debug("the target keeps a version of {}", name, heldOrDown);
+            }
+            deleteTail(bucket, old.key());
         }
     }
 
-/** Makes a tail noncurrent that a retention or a crash has left, so that it expires with the old copies. */
-static void deleteTail(Bucket bucket, String key) {
-try { if (bucket.exists(tailOf(key))) { bucket.delete(tailOf(key)); } }
-catch (KeplerException refusedOrDown) { log.debug("{} stays at the target until its file grows again", tailOf(key), refusedOrDown); }
-}
+    /** Makes a tail noncurrent that a retention or a crash has left, so that it expires with the old copies. */
+    static void deleteTail(Bucket bucket, String key) {
+        try {
+            if (bucket.exists(tailOf(key))) {
+                bucket.delete(tailOf(key));
+            }
+        } catch (KeplerException refusedOrDown) {
+            log.debug("{} stays at the target until its file grows again", tailOf(key), refusedOrDown);
+        }
+    }
 
-private static String tailOf(String key) { return Site.OWN_PREFIX + "tail-" + Hashing.sha256().hashString(key, StandardCharsets.UTF_8); }
+    private static String tailOf(String key) {
+        return Site.OWN_PREFIX + "tail-" + Hashing.sha256().hashString(key, StandardCharsets.UTF_8);
+    }
 }

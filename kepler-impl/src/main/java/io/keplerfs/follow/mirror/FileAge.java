@@ -48,17 +48,27 @@ enum FileAge {
                     && state.time().plus(StateDate.USUAL_WRITE).isAfter(ofCopy);
             return mayOverlap && beginsWith(bucket, file, copy) ? UNKNOWN : OLDER;
         }
-        if (state.writer() == StateDate.Writer.REBUILD && state.time().isBefore(ofCopy.plus(StateDate.USUAL_WRITE))
- && copy.sizeBytes() == file.sizeBytes() && (file.sizeBytes() == 0 || beginsWith(bucket, file, copy))) {
-// Only notes such as tags can differ, and they have no date.
-return UNKNOWN; }
-// A file that was set aside and rebuilt looks like a slow upload.
+        if (state.writer() == StateDate.Writer.REBUILD
+                && state.time().isBefore(ofCopy.plus(StateDate.USUAL_WRITE))
+                && copy.sizeBytes() == file.sizeBytes()
+                && (file.sizeBytes() == 0 || beginsWith(bucket, file, copy))) {
+            // Only notes such as tags can differ, and they have no date.
+            return UNKNOWN;
+        }
+        // A file that was set aside and rebuilt looks like a slow upload.
         Instant began = StateDate.beginningOf(file);
         return state.writer() == StateDate.Writer.USER
                         && began.isBefore(ofCopy)
                         && began.plus(StateDate.USUAL_WRITE).isBefore(state.time())
                 ? UNKNOWN
                 : NEWER;
+    }
+
+    /** Whether the user has restored the file to an earlier time when the state of the copy existed already, and so has given that up. */
+    static boolean isChosenOver(Bucket bucket, Instant rebuiltBefore, FileInfo file, Site.Entry copy, Instant arrivedAt)
+            throws IOException {
+        return !file.modifiedAt().isBefore(copy.origin().map(Origin::writtenAt).orElse(arrivedAt))
+                && StateDate.in(bucket, file, rebuiltBefore).writer() == StateDate.Writer.MIRROR_RESTORE_TO_A_TIME;
     }
 
     private static boolean beginsWith(Bucket bucket, FileInfo file, Site.Entry copy) throws IOException {

@@ -103,9 +103,14 @@ record FileRestore(
                     content.description().withNotes(plan.withRetention(notes, clock.wall())),
                     bytes,
                     file.map(Present::info).map(condition),
-                    put -> copy.origin().filter(origin -> !isRollback(file, origin))
+                    put -> copy.origin()
+                            .filter(origin -> !isRollback(file, origin))
                             .map(origin -> put.withVersion(StateDate.idOfRestored(
-                                    bucket.name(), key, origin.writtenAt(), clock.clusterMillis())))
+                                    bucket.name(),
+                                    key,
+                                    origin.writtenAt(),
+                                    clock.clusterMillis(),
+                                    options.time().isPresent())))
                             .orElse(put));
         }
         MirrorCopy.Finding restored = inOrder(key, MirrorCopy.Outcome.RESTORED, content, notes, verdict.remark());
@@ -115,11 +120,13 @@ record FileRestore(
     }
 
     /** Replacing a later state is a decision of the user. The file gets the present date, so that no other restore undoes it. */
-private boolean isRollback(Optional<Present> replaced, Origin copy) {
-return options.overwrites() && replaced.isPresent() && StateDate.of(replaced.get().info(), rebuiltBefore).time().isAfter(copy.writtenAt());
-}
+    private boolean isRollback(Optional<Present> replaced, Origin copy) {
+        return options.overwrites()
+                && replaced.isPresent()
+                && StateDate.of(replaced.get().info(), rebuiltBefore).time().isAfter(copy.writtenAt());
+    }
 
-/** A dry run creates no bucket, and a node checks keys only for a bucket that exists. */
+    /** A dry run creates no bucket, and a node checks keys only for a bucket that exists. */
     private CopySeal.Verdict checkIfPossible(String key, Site.Entry copy, Site.Content content) throws IOException {
         try {
             return check(key, copy, content);
@@ -239,8 +246,10 @@ return options.overwrites() && replaced.isPresent() && StateDate.of(replaced.get
                     : Optional.empty();
         }
         Optional<String> why = whyItStays(copy, info, arrivedAt);
-Notes notes = RestoredGrants.withoutRevoked(info, copy, content, rebuiltBefore);
-if (why.isPresent() && !notes.equals(info.notes()) && !options.isDryRun()) { bucket.versions().replaceNotes(info, notes, false); }
+        Notes notes = RestoredGrants.withoutRevoked(info, copy, content, rebuiltBefore);
+        if (why.isPresent() && !notes.equals(info.notes()) && !options.isDryRun()) {
+            bucket.versions().replaceNotes(info, notes, false);
+        }
         return why.flatMap(detail -> FileWalk.found(info.key(), MirrorCopy.Outcome.KEPT, detail));
     }
 

@@ -1,6 +1,5 @@
 package io.keplerfs.follow.mirror;
 
-import java.util.function.BooleanSupplier;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.CorruptFileException;
@@ -38,6 +37,7 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
 
 /**
  * A bucket of another KeplerFS cluster. A copy is an ordinary file with the type, metadata, notes and parts of the original. One more
@@ -62,26 +62,30 @@ public final class KeplerSite implements Site {
 
     private final KeplerCluster cluster;
     private final Bucket bucket;
-private final BooleanSupplier hasLevelSix;
+    private final BooleanSupplier hasLevelSix;
 
     /** Whether the bucket encrypted when it was last seen. Empty until that matters. */
     private volatile Optional<Boolean> encrypts = Optional.empty();
 
     /** Writes the newest formats. The site closes the cluster. */
-public KeplerSite(KeplerCluster cluster, String bucket) { this(cluster, bucket, () -> true); }
+    public KeplerSite(KeplerCluster cluster, String bucket) {
+        this(cluster, bucket, () -> true);
+    }
 
-/** @param hasLevelSix whether the source has format level 6, which brings inactive ACLs */
-public KeplerSite(KeplerCluster cluster, String bucket, BooleanSupplier hasLevelSix) {
-this.hasLevelSix = hasLevelSix;
+    /** @param hasLevelSix whether the source has format level 6, which brings inactive ACLs */
+    public KeplerSite(KeplerCluster cluster, String bucket, BooleanSupplier hasLevelSix) {
+        this.hasLevelSix = hasLevelSix;
         this.cluster = cluster;
         this.bucket = cluster.bucket(bucket);
     }
 
     /** Sends no request yet. */
     public static KeplerSite connect(TargetLink link, String bucket) throws OperatorNeededException {
-return connect(link, bucket, () -> true); }
+        return connect(link, bucket, () -> true);
+    }
 
-public static KeplerSite connect(TargetLink link, String bucket, BooleanSupplier hasLevelSix) throws OperatorNeededException {
+    public static KeplerSite connect(TargetLink link, String bucket, BooleanSupplier hasLevelSix)
+            throws OperatorNeededException {
         Target target = link.target();
         // The client would quote such an address, and every reader of the bucket sees the problem of its mirror.
         if (target.urls().stream().anyMatch(url -> !url.getRawPath().matches("/?") || url.getRawQuery() != null)) {
@@ -91,7 +95,9 @@ public static KeplerSite connect(TargetLink link, String bucket, BooleanSupplier
         try {
             return new KeplerSite(
                     TargetClient.connect(
-                            target, link::credentials, link.threads(), link.clock()::nanoTime, link.random()), bucket, hasLevelSix);
+                            target, link::credentials, link.threads(), link.clock()::nanoTime, link.random()),
+                    bucket,
+                    hasLevelSix);
         } catch (IllegalStateException | IllegalArgumentException | UncheckedIOException unusable) {
             // The file of authorities cannot be read.
             OperatorNeededException failure =
@@ -291,7 +297,7 @@ public static KeplerSite connect(TargetLink link, String bucket, BooleanSupplier
         }
         putCopy(key, origin, content, copy, seen);
         if (seen.isPresent()) {
-            grantsOf( key).deactivateRecent();
+            grantsOf(key).deactivateRecent();
         }
     }
 
@@ -306,7 +312,7 @@ public static KeplerSite connect(TargetLink link, String bucket, BooleanSupplier
         if (written.isEncrypted()) {
             encrypts = Optional.of(true);
             write(key, origin, content, spared, Optional.of(written.etag()));
-            grantsOf( key).deactivateRecent();
+            grantsOf(key).deactivateRecent();
         }
     }
 
@@ -372,7 +378,7 @@ public static KeplerSite connect(TargetLink link, String bucket, BooleanSupplier
             // A put needs no old chunk. It fails too if the cause is not in the copying.
             return false;
         }
-        grantsOf( entry.key()).deactivateRecent();
+        grantsOf(entry.key()).deactivateRecent();
         return true;
     }
 
@@ -398,17 +404,21 @@ public static KeplerSite connect(TargetLink link, String bucket, BooleanSupplier
                 | UnavailableException cannotCopy) {
             return OptionalLong.empty();
         }
-        grantsOf( entry.key()).deactivateRecent();
+        grantsOf(entry.key()).deactivateRecent();
         return OptionalLong.of(sentBytes);
     }
 
     @Override
     public void repair(Entry entry, Retry.Call<Description> original) throws KeplerException {
-        grantsOf( entry.key()).deactivateAll();
-if (entry.sizeBytes() > LEAST_SHARED_BYTES) { CopyExtension.deleteTail(bucket, entry.key()); }
-}
+        grantsOf(entry.key()).deactivateAll();
+        if (entry.sizeBytes() > LEAST_SHARED_BYTES) {
+            CopyExtension.deleteTail(bucket, entry.key());
+        }
+    }
 
-private ReplacedGrants grantsOf(String key) { return new ReplacedGrants(bucket, key, hasLevelSix.getAsBoolean()); }
+    private ReplacedGrants grantsOf(String key) {
+        return new ReplacedGrants(bucket, key, hasLevelSix.getAsBoolean());
+    }
 
     @Override
     public void overwrite(String key, byte[] content) throws KeplerException {
@@ -433,7 +443,7 @@ private ReplacedGrants grantsOf(String key) { return new ReplacedGrants(bucket, 
     @Override
     public void delete(String key, String seen) throws KeplerException {
         if (SiteKeys.ofFile(key).isPresent()) {
-            grantsOf( key).deactivateForDelete(seen);
+            grantsOf(key).deactivateForDelete(seen);
         }
         bucket.delete(key, DeleteOptions.ifMatch(seen));
     }

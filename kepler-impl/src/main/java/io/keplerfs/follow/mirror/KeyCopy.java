@@ -1,10 +1,8 @@
 package io.keplerfs.follow.mirror;
 
 import com.google.common.collect.Comparators;
-import io.keplerfs.restore.StateDate;
-import io.keplerfs.BucketInfo;
-import java.time.Instant;
 import io.keplerfs.Bucket;
+import io.keplerfs.BucketInfo;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.KeplerException;
@@ -14,9 +12,11 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.follow.targets.KeyRefusedException;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.restore.StateDate;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -32,7 +32,10 @@ import java.util.OptionalLong;
  * </ol>
  */
 record KeyCopy(
-        Bucket source, BucketInfo sourceInfo, Site site, KnownNames names,
+        Bucket source,
+        BucketInfo sourceInfo,
+        Site site,
+        KnownNames names,
         Pacing pacing,
         ClaimGuard guard,
         TargetLink link,
@@ -56,8 +59,11 @@ record KeyCopy(
      * @param origin of the copy. Empty if there is none that a mirror has written
      * @param keepsOldBytes whether the last write is known to begin with bytes of the copy that it has replaced
      */
-record Result(Optional<Origin> origin, long sentBytes, boolean keepsOldBytes) {
-Result(Optional<Origin> origin, long sentBytes) { this(origin, sentBytes, false); } }
+    record Result(Optional<Origin> origin, long sentBytes, boolean keepsOldBytes) {
+        Result(Optional<Origin> origin, long sentBytes) {
+            this(origin, sentBytes, false);
+        }
+    }
 
     Result run(String key) throws IOException {
         Result result = new Result(Optional.empty(), 0);
@@ -188,28 +194,38 @@ Result(Optional<Origin> origin, long sentBytes) { this(origin, sentBytes, false)
             return new Result(Optional.of(origin), 0);
         } else if (copy.isPresent()) {
             // The pacing needs the answer for a plain file, and only that of an encrypted one costs a request.
-boolean asks = info.isEncrypted() ? mayReuse && copy.get().sizeBytes() >= site.leastSharedBytes() : Pacing.appliesTo(info);
-long sharedBytes = asks ? SharedPrefix.bytesOf(site, copy.get(), content) : 0;
-OptionalLong sentBytes = mayReuse ? extend(copy.get(), sharedBytes, origin, content) : OptionalLong.empty();
+            boolean asks = info.isEncrypted()
+                    ? mayReuse && copy.get().sizeBytes() >= site.leastSharedBytes()
+                    : Pacing.appliesTo(info);
+            long sharedBytes = asks ? SharedPrefix.bytesOf(site, copy.get(), content) : 0;
+            OptionalLong sentBytes = mayReuse ? extend(copy.get(), sharedBytes, origin, content) : OptionalLong.empty();
             if (sentBytes.isEmpty()) {
-            guard.requireRunning();
-            site.put(name, origin, new Paced(content, link), copy.map(Site.Entry::etag));
+                guard.requireRunning();
+                site.put(name, origin, new Paced(content, link), copy.map(Site.Entry::etag));
+            }
+            return new Result(Optional.of(origin), sentBytes.orElse(info.sizeBytes()), sharedBytes > 0);
         }
-return new Result(Optional.of(origin), sentBytes.orElse(info.sizeBytes()), sharedBytes > 0); }
-site.putNew(name, origin, new Paced(content, link), () -> names.isApart(name));
+        site.putNew(name, origin, new Paced(content, link), () -> names.isApart(name));
         return new Result(Optional.of(origin), info.sizeBytes());
     }
 
     /** A file that a tool has brought back keeps the date of its original, unless it replaces the copy of a later state. */
-private Instant dateOf(FileInfo file, Optional<Site.Entry> replaced) {
-Instant rebuiltBefore = StateDate.rebuiltBefore(sourceInfo, Instant.ofEpochMilli(link.clock().clusterMillis()), link.clock().wall());
-Instant ofState = StateDate.of(file, rebuiltBefore).time();
-Instant endOfWrite = ofState.plus(StateDate.USUAL_WRITE);
-Instant ofReplaced = replaced.flatMap(Site.Entry::origin).map(Origin::writtenAt).orElse(ofState);
-return endOfWrite.isBefore(file.modifiedAt()) && endOfWrite.isAfter(ofReplaced) ? Comparators.max(ofState, ofReplaced) : file.modifiedAt();
-}
+    private Instant dateOf(FileInfo file, Optional<Site.Entry> replaced) {
+        Instant rebuiltBefore = StateDate.rebuiltBefore(
+                sourceInfo,
+                Instant.ofEpochMilli(link.clock().clusterMillis()),
+                link.clock().wall());
+        Instant ofState = StateDate.of(file, rebuiltBefore).time();
+        Instant endOfWrite = ofState.plus(StateDate.USUAL_WRITE);
+        Instant ofReplaced =
+                replaced.flatMap(Site.Entry::origin).map(Origin::writtenAt).orElse(ofState);
+        return endOfWrite.isBefore(file.modifiedAt()) && endOfWrite.isAfter(ofReplaced)
+                ? Comparators.max(ofState, ofReplaced)
+                : file.modifiedAt();
+    }
 
-private OptionalLong extend(Site.Entry copy, long sharedBytes, Origin origin, Site.Content content) throws IOException {
+    private OptionalLong extend(Site.Entry copy, long sharedBytes, Origin origin, Site.Content content)
+            throws IOException {
         guard.requireRunning();
         return sharedBytes < site.leastSharedBytes()
                 ? OptionalLong.empty()

@@ -34,7 +34,7 @@ public final class MirrorDelivery implements Delivery {
     private static final Logger log = LoggerFactory.getLogger(MirrorDelivery.class);
 
     private final Bucket source;
-private final BucketInfo sourceInfo;
+    private final BucketInfo sourceInfo;
     private final Site site;
     private final TargetLink link;
     private final MirrorOptions options;
@@ -67,7 +67,7 @@ private final BucketInfo sourceInfo;
             SourceNode node) {
         this.source = cluster.bucket(source.name());
         this.sourceInfo = source;
-this.site = site;
+        this.site = site;
         this.link = link;
         this.options = options;
         this.guard = new ClaimGuard(cluster, source, site, link, node);
@@ -185,7 +185,8 @@ this.site = site;
         String key = change.key();
         try {
             KeyCopy.Result result = new KeyCopy(
-                            source, sourceInfo,
+                            source,
+                            sourceInfo,
                             site,
                             names(),
                             pacing(),

@@ -25,8 +25,8 @@ final class MirrorVerification {
     /** A mirror that runs needs a moment for a change. So a difference counts only if it stays for so many seconds. */
     private static final int LOOKS = 5;
 
-/** A log that has waited may be large, and its copy begins only on request. */
-private static final int LOOKS_AFTER_REQUEST = 30;
+    /** A log that has waited may be large, and its copy begins only on request. */
+    private static final int LOOKS_AFTER_REQUEST = 30;
 
     /** After so many differences that have stayed, waiting is of no use. */
     private static final int MOST_WAITS_IN_VAIN = 8;
@@ -117,13 +117,14 @@ private static final int LOOKS_AFTER_REQUEST = 30;
     private Optional<MirrorCopy.Finding> settle(String key, BackupProof proof) throws IOException {
         proof.see(key);
         boolean isRequested = false;
-for (int look = 1; ; look++) {
+        for (int look = 1; ; look++) {
             Optional<FileSnapshot> file = PlainView.findFor(site, source, key);
             Optional<MirrorCopy.Finding> finding = compare(key, file);
             if (finding.isEmpty() || finding.get().outcome() == MirrorCopy.Outcome.EQUAL) {
                 return finding;
             }
-            boolean waits = look < (isRequested && waiting.mayRequest() ? LOOKS_AFTER_REQUEST : LOOKS) && waitsLeft.get() > 0;
+            boolean waits =
+                    look < (isRequested && waiting.mayRequest() ? LOOKS_AFTER_REQUEST : LOOKS) && waitsLeft.get() > 0;
             if (waits) {
                 walk.pause(Duration.ofSeconds(1));
             }
@@ -136,7 +137,7 @@ for (int look = 1; ; look++) {
                         : finding;
             } else if (look == 1 && mayBePaced(file, proof)) {
                 waiting.requestSending();
-isRequested = true;
+                isRequested = true;
             }
         }
     }
@@ -147,8 +148,9 @@ isRequested = true;
             return false;
         }
         FileInfo info = file.get().info();
-        Optional<Origin> copy =
-                site.stat(SiteKeys.ofCopy(info.key()), Optional.empty()).filter(shorter -> shorter.sizeBytes() < info.sizeBytes()).flatMap(Site.Entry::origin);
+        Optional<Origin> copy = site.stat(SiteKeys.ofCopy(info.key()), Optional.empty())
+                .filter(shorter -> shorter.sizeBytes() < info.sizeBytes())
+                .flatMap(Site.Entry::origin);
         return copy.isPresent()
                 && copy.get().writtenAt().isBefore(info.modifiedAt())
                 && proof.doubt(info.key(), copy.get()).isEmpty();

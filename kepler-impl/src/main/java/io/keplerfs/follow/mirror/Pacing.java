@@ -1,12 +1,12 @@
 package io.keplerfs.follow.mirror;
 
-import java.time.Instant;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.FileInfo;
 import io.keplerfs.base.async.Times;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.text.S3Notes;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
@@ -23,12 +23,12 @@ final class Pacing {
     static final Duration LONGEST_WAIT = Duration.ofMinutes(4);
 
     /** After so many copies in a row that only add bytes, a file counts as a log. */
-static final int GROWTHS_OF_A_LOG = 5;
+    static final int GROWTHS_OF_A_LOG = 5;
 
-/** A file that has not changed for so long after its copy begins to count anew. */
-private static final Duration LONGEST_GAP = LONGEST_WAIT.multipliedBy(2);
+    /** A file that has not changed for so long after its copy begins to count anew. */
+    private static final Duration LONGEST_GAP = LONGEST_WAIT.multipliedBy(2);
 
-private static final Duration SHORTEST_REST = Duration.ofSeconds(5);
+    private static final Duration SHORTEST_REST = Duration.ofSeconds(5);
 
     /** So many repeated bytes add a second to the interval. A smaller file never waits. */
     private static final long BYTES_PER_SECOND = 1024;
@@ -39,9 +39,9 @@ private static final Duration SHORTEST_REST = Duration.ofSeconds(5);
     private static final class BusyFile {
         long sentAtNanos;
         long sentBytes;
-Instant sentAt = Instant.EPOCH;
-String sentDataKey = "";
-int growths;
+        Instant sentAt = Instant.EPOCH;
+        String sentDataKey = "";
+        int growths;
         String sentFingerprint = "";
         String sentEtag = "";
         Set<String> sentGrants = Set.of();
@@ -54,9 +54,11 @@ int growths;
         Duration earlierPause = Duration.ZERO;
 
         /** An append keeps the data key, and a put draws a new one. */
-boolean mayGrowInto(FileInfo file) { return file.sizeBytes() > sentBytes && sentDataKey.equals(dataKeyOf(file)); }
+        boolean mayGrowInto(FileInfo file) {
+            return file.sizeBytes() > sentBytes && sentDataKey.equals(dataKeyOf(file));
+        }
 
-void see(FileInfo file, long nowNanos) {
+        void see(FileInfo file, long nowNanos) {
             if (!file.etag().equals(etag)) {
                 Duration since = Duration.ofNanos(nowNanos - changedAtNanos);
                 if (!etag.isEmpty() && since.compareTo(LONGEST_WAIT) < 0) {
@@ -82,25 +84,29 @@ void see(FileInfo file, long nowNanos) {
         return file.sizeBytes() >= BYTES_PER_SECOND;
     }
 
-    private static String dataKeyOf(FileInfo file) { return file.notes().pairs().getOrDefault(S3Notes.ENCRYPTION, ""); }
+    private static String dataKeyOf(FileInfo file) {
+        return file.notes().pairs().getOrDefault(S3Notes.ENCRYPTION, "");
+    }
 
-/**
- * Records that the site has got this version of a file that changes.
- *
- * @param keepsOldBytes whether it is known to begin with bytes of the copy before it. Of an encrypted file, the data key tells that
- */
-synchronized void sent(FileInfo file, boolean keepsOldBytes) {
+    /**
+     * Records that the site has got this version of a file that changes.
+     *
+     * @param keepsOldBytes whether it is known to begin with bytes of the copy before it. Of an encrypted file, the data key tells that
+     */
+    synchronized void sent(FileInfo file, boolean keepsOldBytes) {
         BusyFile known = files.remove(file.key());
         if (!appliesTo(file)) {
             return;
         }
         BusyFile busy = known == null ? new BusyFile() : known;
-if (keepsOldBytes || (file.isEncrypted() && busy.mayGrowInto(file))) {
-boolean isInARow = file.modifiedAt().isBefore(busy.sentAt.plus(LONGEST_GAP));
-busy.growths = isInARow ? Math.min(busy.growths + 1, GROWTHS_OF_A_LOG) : 1;
-} else if (!file.etag().equals(busy.sentEtag)) { busy.growths = 0; }
-busy.sentAt = clock.wall();
-busy.sentDataKey = dataKeyOf(file);
+        if (keepsOldBytes || (file.isEncrypted() && busy.mayGrowInto(file))) {
+            boolean isInARow = file.modifiedAt().isBefore(busy.sentAt.plus(LONGEST_GAP));
+            busy.growths = isInARow ? Math.min(busy.growths + 1, GROWTHS_OF_A_LOG) : 1;
+        } else if (!file.etag().equals(busy.sentEtag)) {
+            busy.growths = 0;
+        }
+        busy.sentAt = clock.wall();
+        busy.sentDataKey = dataKeyOf(file);
         busy.see(file, clock.nanoTime());
         busy.earlierPause = busy.pause;
         busy.pause = Duration.ZERO;
@@ -140,8 +146,10 @@ busy.sentDataKey = dataKeyOf(file);
     }
 
     private Duration timeLeft(BusyFile busy, long sizeBytes) {
-        if (busy.growths < GROWTHS_OF_A_LOG) { return Duration.ZERO; }
-long repeatedBytes = Math.min(sizeBytes, busy.sentBytes);
+        if (busy.growths < GROWTHS_OF_A_LOG) {
+            return Duration.ZERO;
+        }
+        long repeatedBytes = Math.min(sizeBytes, busy.sentBytes);
         long newBytes = sizeBytes - repeatedBytes;
         Duration interval = Times.min(LONGEST_WAIT, Duration.ofSeconds((repeatedBytes - newBytes) / BYTES_PER_SECOND));
         return Times.max(Duration.ZERO, interval.minusNanos(clock.nanoTime() - busy.sentAtNanos));

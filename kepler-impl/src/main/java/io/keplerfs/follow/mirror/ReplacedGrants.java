@@ -43,7 +43,9 @@ record ReplacedGrants(Bucket bucket, String key, boolean hasLevelSix) {
      * @param leaving the etag of a version that counts as replaced even if it is the current one
      */
     private void deactivate(boolean readsAll, String leaving) throws KeplerException {
-if (!hasLevelSix) { return; }
+        if (!hasLevelSix) {
+            return;
+        }
         ListOptions options = ListOptions.prefix(key).withPageSize(RECENT_VERSIONS);
         Optional<VersionId> after = Optional.empty();
         boolean isCurrent = true;

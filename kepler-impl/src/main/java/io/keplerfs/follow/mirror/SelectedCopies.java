@@ -50,25 +50,35 @@ record SelectedCopies(Site site, FileWalk walk, KeySelection selection) {
      * @param time empty for the current copies
      */
     void requireAny(Optional<Instant> time) throws IOException {
-History history = fullHistoryAt(time);
-if (history.hasCopy) { return; }
-String advice = history.advice();
-if (selection.isOneKey() && !history.hasTimes()) {
-History ofFolder = new SelectedCopies(site, walk, new KeySelection(selection.prefix() + "/", false)).fullHistoryAt(time);
-if (!ofFolder.hasCopy && ofFolder.hasTimes()) { advice = "A folder had this name. " + ofFolder.advice(); }
-}
+        History history = fullHistoryAt(time);
+        if (history.hasCopy) {
+            return;
+        }
+        String advice = history.advice();
+        if (selection.isOneKey() && !history.hasTimes()) {
+            History ofFolder = new SelectedCopies(site, walk, new KeySelection(selection.prefix() + "/", false))
+                    .fullHistoryAt(time);
+            if (!ofFolder.hasCopy && ofFolder.hasTimes()) {
+                advice = "A folder had this name. " + ofFolder.advice();
+            }
+        }
         throw new NotFoundException("the backup has no file " + (selection.isOneKey() ? "'" : "that begins with '")
                 + Excerpt.of(selection.prefix()) + "'"
-                + time.map(then -> " as of " + then).orElse("") + ", so nothing was changed. " + advice); }
+                + time.map(then -> " as of " + then).orElse("") + ", so nothing was changed. " + advice);
+    }
 
-/** If there is no current copy, it also looks for deletes. */
-private History fullHistoryAt(Optional<Instant> time) throws IOException {
-History history = historyAt(time);
-try { return !history.hasCopy && time.isEmpty() && site.keepsVersions() ? historyAt(Optional.of(Instant.MAX)) : history; }
-catch (ForbiddenException mayNotListVersions) {
-// The message only lacks the time of the delete.
-return history; }
-}
+    /** If there is no current copy, it also looks for deletes. */
+    private History fullHistoryAt(Optional<Instant> time) throws IOException {
+        History history = historyAt(time);
+        try {
+            return !history.hasCopy && time.isEmpty() && site.keepsVersions()
+                    ? historyAt(Optional.of(Instant.MAX))
+                    : history;
+        } catch (ForbiddenException mayNotListVersions) {
+            // The message only lacks the time of the delete.
+            return history;
+        }
+    }
 
     private History historyAt(Optional<Instant> time) throws IOException {
         History history = new History(time.orElse(Instant.MAX));
@@ -106,9 +116,11 @@ return history; }
             }
         }
 
-        boolean hasTimes() { return lastDelete.isAfter(Instant.MIN) || nextCopy.isBefore(Instant.MAX); }
+        boolean hasTimes() {
+            return lastDelete.isAfter(Instant.MIN) || nextCopy.isBefore(Instant.MAX);
+        }
 
-String advice() {
+        String advice() {
             if (lastDelete.isAfter(Instant.MIN)) {
                 return "The last delete reached the target at " + lastDelete
                         + ". Restore to a time before the delete, with --to";

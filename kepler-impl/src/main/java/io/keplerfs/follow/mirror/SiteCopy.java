@@ -184,10 +184,14 @@ public final class SiteCopy implements InnerCopy {
         }
         Bucket files = cluster.bucket(bucket);
         FileInfo info = file.get().info();
-        if (RestoredGrants.mayBeRevoked(info, copy.get(), rebuiltBefore) && !KeyCopy.isOfVersion(copy.get(), info)
- && !RestoredGrants.withoutRevoked(info, copy.get(), site.open(copy.get()), rebuiltBefore).equals(info.notes())) {
-return FileWalk.found(key, Outcome.DIFFERENT, "the rebuilt file has grants that its copy lacks"); }
-FileAge age = KeyCopy.isOfVersion(copy.get(), info)
+        if (RestoredGrants.mayBeRevoked(info, copy.get(), rebuiltBefore)
+                && !KeyCopy.isOfVersion(copy.get(), info)
+                && !RestoredGrants.withoutRevoked(info, copy.get(), site.open(copy.get()), rebuiltBefore)
+                        .equals(info.notes())) {
+            return FileWalk.found(key, Outcome.DIFFERENT, "the rebuilt file has grants that its copy lacks");
+        }
+        FileAge age = KeyCopy.isOfVersion(copy.get(), info)
+                        || FileAge.isChosenOver(files, rebuiltBefore, info, copy.get(), listed.arrivedAt())
                 ? FileAge.NEWER
                 : FileAge.of(files, rebuiltBefore, info, copy.get(), listed.arrivedAt());
         if (age == FileAge.NEWER || CopyCheck.hasSameContent(files, copy.get(), site.open(copy.get()), file.get())) {

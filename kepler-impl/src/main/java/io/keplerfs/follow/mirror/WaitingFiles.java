@@ -1,10 +1,10 @@
 package io.keplerfs.follow.mirror;
 
-import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
+import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.targets.FollowClock;
@@ -21,7 +21,7 @@ final class WaitingFiles {
     private final Optional<FollowRule> running;
     private final FollowClock clock;
     private final AtomicLong requestAtNanos;
-private volatile boolean mayRequest = true;
+    private volatile boolean mayRequest = true;
 
     WaitingFiles(KeplerCluster cluster, String bucket, Optional<FollowRule> rule, FollowClock clock) {
         this.cluster = cluster;
@@ -55,13 +55,22 @@ private volatile boolean mayRequest = true;
         }
     }
 
-/** Whether a file may still wait for a good reason: the caller may not ask for it, and the mirror reports no trouble. */
-boolean mayStillWait() throws KeplerException {
-try {
-return !mayRequest && ClusterAdmin.of(cluster).mirrors().list().stream().anyMatch(status -> status.bucket().equals(bucket)
- && status.target().equals(running.orElseThrow().target()) && status.state() == FollowerStatus.State.FOLLOWING && status.warning().isEmpty());
-} catch (ForbiddenException unknown) { return false; }
-}
+    /** Whether a file may still wait for a good reason: the caller may not ask for it, and the mirror reports no trouble. */
+    boolean mayStillWait() throws KeplerException {
+        try {
+            return !mayRequest
+                    && ClusterAdmin.of(cluster).mirrors().list().stream()
+                            .anyMatch(status -> status.bucket().equals(bucket)
+                                    && status.target()
+                                            .equals(running.orElseThrow().target())
+                                    && status.state() == FollowerStatus.State.FOLLOWING
+                                    && status.warning().isEmpty());
+        } catch (ForbiddenException unknown) {
+            return false;
+        }
+    }
 
-boolean mayRequest() { return mayRequest; }
+    boolean mayRequest() {
+        return mayRequest;
+    }
 }

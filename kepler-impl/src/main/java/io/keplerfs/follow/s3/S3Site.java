@@ -77,14 +77,20 @@ public final class S3Site implements Site {
 
     /** Writes the newest formats. Sends no request yet. The caller closes the link. */
     public S3Site(TargetLink link, String bucket) {
-        this(link, bucket, () -> true); }
+        this(link, bucket, () -> true);
+    }
 
-/** @param hasLevelSix whether the source has format level 6, which brings tables that name their object */
-public S3Site(TargetLink link, String bucket, BooleanSupplier hasLevelSix) { this(link, bucket, PART_BYTES, PAGE_KEYS, STALL, hasLevelSix); }
+    /** @param hasLevelSix whether the source has format level 6, which brings tables that name their object */
+    public S3Site(TargetLink link, String bucket, BooleanSupplier hasLevelSix) {
+        this(link, bucket, PART_BYTES, PAGE_KEYS, STALL, hasLevelSix);
+    }
 
-    S3Site(TargetLink link, String bucket, long partBytes, int pageKeys, Duration stall) { this(link, bucket, partBytes, pageKeys, stall, () -> true); }
+    S3Site(TargetLink link, String bucket, long partBytes, int pageKeys, Duration stall) {
+        this(link, bucket, partBytes, pageKeys, stall, () -> true);
+    }
 
-private S3Site(TargetLink link, String bucket, long partBytes, int pageKeys, Duration stall, BooleanSupplier hasLevelSix) {
+    private S3Site(
+            TargetLink link, String bucket, long partBytes, int pageKeys, Duration stall, BooleanSupplier hasLevelSix) {
         S3Address address = S3Address.of(link.target().url(), bucket);
         this.site = "bucket " + bucket + " of target " + link.target();
         this.isAws = address.isAws();

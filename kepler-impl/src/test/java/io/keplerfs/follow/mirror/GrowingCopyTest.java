@@ -1,7 +1,5 @@
 package io.keplerfs.follow.mirror;
 
-import io.keplerfs.Notes;
-import java.time.Instant;
 import static io.keplerfs.follow.mirror.TwoSites.deliver;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,6 +7,7 @@ import io.keplerfs.Bucket;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.Notes;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.MirrorCopy;
@@ -18,6 +17,7 @@ import io.keplerfs.follow.s3.S3Site;
 import io.keplerfs.follow.targets.TargetLink;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -201,24 +201,39 @@ class GrowingCopyTest {
         assertRestores(key);
     }
 
-/** These samples never change. A release of level 5 finds only a current table. */
-@ParameterizedTest
-@ValueSource(booleans = {false, true})
-void aTableNamesItsObjectAndLeavesWithItFromLevelSixOn(boolean hasLevelSix) throws IOException {
-String tag = "t".repeat(1200);
-String sample = "{\"type\":\"text/plain\",\"metadata\":{},\"notes\":{},\"parts\":[[1,1,\"" + tag + "\"]]"
- + (hasLevelSix ? ",\"of\":\"3b9c358f36f0a31b6ad3e14f309c7cf198ac9246e8316f9ce543d5b19ac02b80\"}" : "}");
-Site.Description file = new Site.Description("text/plain", Map.of(), Notes.NONE, List.of(new Site.Part(1, 1, tag)));
-Site.Content content = new BytesContent(new byte[1], file);
-server.createBucket(two.copies.name());
-site = new S3Site(link, two.copies.name(), () -> hasLevelSix);
+    /** These samples never change. A release of level 5 finds only a current table. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTableNamesItsObjectAndLeavesWithItFromLevelSixOn(boolean hasLevelSix) throws IOException {
+        String tag = "t".repeat(1200);
+        String sample =
+                "{\"type\":\"text/plain\",\"metadata\":{},\"notes\":{\"tag\":\"\",\"pairs\":{}},\"parts\":[[1,1,\""
+                        + tag + "\"]]"
+                        + (hasLevelSix
+                                ? ",\"of\":\"3b9c358f36f0a31b6ad3e14f309c7cf198ac9246e8316f9ce543d5b19ac02b80\"}"
+                                : "}");
+        Site.Description file =
+                new Site.Description("text/plain", Map.of(), Notes.NONE, List.of(new Site.Part(1, 1, tag)));
+        Site.Content content = new BytesContent(new byte[1], file);
+        server.createBucket(two.copies.name());
+        site = new S3Site(link, two.copies.name(), () -> hasLevelSix);
 
-site.put("file", new Origin(Fingerprint.of(file), CheckedStream.sha256(content), Instant.EPOCH, new MirrorMark("c".repeat(16), 1)), content, Optional.empty());
+        site.put(
+                "file",
+                new Origin(
+                        Fingerprint.of(file),
+                        CheckedStream.sha256(content),
+                        Instant.EPOCH,
+                        new MirrorMark("c".repeat(16), 1)),
+                content,
+                Optional.empty());
 
-assertThat(site.fetch(ownObjects().get(0), Optional.empty(), 2000).orElseThrow()).asString().isEqualTo(sample);
-Site.Entry copy = site.statPinned("file").orElseThrow();
-site.delete("file", copy.etag());
-assertThat(ownObjects()).hasSize(hasLevelSix ? 0 : 1);
-assertThat(site.open(copy).description()).isEqualTo(file);
-}
+        assertThat(site.fetch(ownObjects().get(0), Optional.empty(), 2000).orElseThrow())
+                .asString()
+                .isEqualTo(sample);
+        Site.Entry copy = site.statPinned("file").orElseThrow();
+        site.delete("file", copy.etag());
+        assertThat(ownObjects()).hasSize(hasLevelSix ? 0 : 1);
+        assertThat(site.open(copy).description()).isEqualTo(file);
+    }
 }

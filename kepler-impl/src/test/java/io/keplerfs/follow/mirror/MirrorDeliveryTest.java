@@ -424,8 +424,7 @@ class MirrorDeliveryTest {
             two.cluster.changeBucket(name, given::addTo);
             two.copyOf(name).verify(true, two.findings::add);
 
-            assertThat(two.keys(MirrorCopy.Outcome.DIFFERENT))
-                    .containsExactly("log");
+            assertThat(two.keys(MirrorCopy.Outcome.DIFFERENT)).containsExactly("log");
             assertThat(FollowRule.in(two.cluster.bucketInfo(name).settings(), "offsite"))
                     .contains(given.paused() ? given : given.resume());
         }

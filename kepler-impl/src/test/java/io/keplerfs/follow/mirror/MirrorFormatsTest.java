@@ -1,10 +1,10 @@
 package io.keplerfs.follow.mirror;
 
-import io.keplerfs.base.encryption.CopyNotes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
+import io.keplerfs.base.encryption.CopyNotes;
 import io.keplerfs.values.VersionId;
 import java.time.Instant;
 import java.util.List;
@@ -71,12 +71,13 @@ class MirrorFormatsTest {
         assertThat(Origin.parse("2" + sample.substring(1))).isEmpty();
     }
 
-@Test
-void inactiveAclOfLevelSix() {
-Notes copy = Notes.NONE.with("kepler.origin", "1 " + "a".repeat(32) + " " + "b".repeat(64) + " 1767225600000 00c0ffee00c0ffee 7");
-Notes sample = copy.with("s3.inactiveAcl.3e8eecf0", "READ:*all");
+    @Test
+    void inactiveAclOfLevelSix() {
+        Notes copy = Notes.NONE.with(
+                "kepler.origin", "1 " + "a".repeat(32) + " " + "b".repeat(64) + " 1767225600000 00c0ffee00c0ffee 7");
+        Notes sample = copy.with("s3.inactiveAcl.3e8eecf0", "READ:*all");
 
-assertThat(CopyNotes.ofOriginal(sample)).isEqualTo(Notes.NONE.with("s3.acl", "READ:*all"));
-assertThat(CopyNotes.withInactiveAcl(copy.with("s3.acl", "READ:*all"))).isEqualTo(sample);
-}
+        assertThat(CopyNotes.ofOriginal(sample)).isEqualTo(Notes.NONE.with("s3.acl", "READ:*all"));
+        assertThat(CopyNotes.withInactiveAcl(copy.with("s3.acl", "READ:*all"))).isEqualTo(sample);
+    }
 }

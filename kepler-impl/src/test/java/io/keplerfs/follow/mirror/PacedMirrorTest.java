@@ -1,14 +1,14 @@
 package io.keplerfs.follow.mirror;
 
-import io.keplerfs.admin.MirrorCopy;
-import io.keplerfs.BucketSettings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.FollowerStatus;
+import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.notes.FollowRule;
@@ -83,8 +83,10 @@ class PacedMirrorTest {
         append(logBytes, 0);
         follow();
         pass(20);
-        for (int growth = 0; growth < Pacing.GROWTHS_OF_A_LOG; growth++) { append(100, 3);
-assertThat(unsentBytes()).as("the first changes do not wait").isZero(); }
+        for (int growth = 0; growth < Pacing.GROWTHS_OF_A_LOG; growth++) {
+            append(100, 3);
+            assertThat(unsentBytes()).as("the first changes do not wait").isZero();
+        }
         append(100, 2);
         assertThat(unsentBytes()).isEqualTo(100);
     }
@@ -185,34 +187,48 @@ assertThat(unsentBytes()).as("the first changes do not wait").isZero(); }
                 .isEmpty();
     }
 
-@ParameterizedTest
-@ValueSource(booleans = {false, true})
-void aFileWithNewContentDoesNotWaitUntilItBecomesALog(boolean encrypts) {
-begin(20_000);
-call(() -> cluster().changeBucket(World.BUCKET, settings -> encrypts ? settings.withEncryption() : settings));
-for (int save = 0; save < Pacing.GROWTHS_OF_A_LOG + 3; save++) {
-byte[] document = new byte[19_000 + save];
-random.nextBytes(document);
-call(() -> source().put("log", document));
-pass(3);
-assertThat(unsentBytes()).isZero();
-}
-for (int growth = 0; growth <= Pacing.GROWTHS_OF_A_LOG; growth++) { append(100, 3); }
-assertThat(unsentBytes()).isEqualTo(100);
-}
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFileWithNewContentDoesNotWaitUntilItBecomesALog(boolean encrypts) {
+        node.crash();
+        node.hasKeys = true;
+        node.start();
+        apart.until(node::isServing);
+        begin(20_000);
+        call(() -> cluster().changeBucket(World.BUCKET, settings -> encrypts ? settings.withEncryption() : settings));
+        for (int save = 0; save < Pacing.GROWTHS_OF_A_LOG + 3; save++) {
+            byte[] document = new byte[19_000 + save];
+            random.nextBytes(document);
+            call(() -> source().put("log", document));
+            pass(3);
+            assertThat(unsentBytes()).isZero();
+        }
+        for (int growth = 0; growth <= Pacing.GROWTHS_OF_A_LOG; growth++) {
+            append(100, 3);
+        }
+        assertThat(unsentBytes()).isEqualTo(100);
+    }
 
-@ParameterizedTest
-@ValueSource(booleans = {false, true})
-void aVerificationSucceedsOnlyWhenTheWaitingFileHasArrived(boolean isStuck) {
-begin(LOG_BYTES);
-pass(40);
-append(100, 2);
-if (isStuck) { call(() -> cluster().changeBucket("copy", settings -> settings.withVersioning(BucketSettings.Versioning.SUSPENDED))); }
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aVerificationSucceedsOnlyWhenTheWaitingFileHasArrived(boolean isStuck) {
+        begin(LOG_BYTES);
+        pass(40);
+        append(100, 2);
+        if (isStuck) {
+            call(() -> cluster()
+                    .changeBucket("copy", settings -> settings.withVersioning(BucketSettings.Versioning.SUSPENDED)));
+        }
 
-MirrorCopy.Report report = call(() -> new SiteCopy(cluster(), World.BUCKET, new KeplerSite(cluster(), "copy"), followers.linkOf(apart.world.outside(), OFFSITE)).verify(false, finding -> {}));
-call(() -> cluster().admin().mirrors().pause(World.BUCKET, "offsite"));
+        MirrorCopy.Report report = call(() -> new SiteCopy(
+                        cluster(),
+                        World.BUCKET,
+                        new KeplerSite(cluster(), "copy"),
+                        followers.linkOf(apart.world.outside(), OFFSITE))
+                .verify(false, finding -> {}));
+        call(() -> cluster().admin().mirrors().pause(World.BUCKET, "offsite"));
 
-assertThat(unsentBytes()).isEqualTo(isStuck ? 100 : 0);
-assertThat(report.isClean()).isEqualTo(!isStuck);
-}
+        assertThat(unsentBytes()).isEqualTo(isStuck ? 100 : 0);
+        assertThat(report.isClean()).isEqualTo(!isStuck);
+    }
 }

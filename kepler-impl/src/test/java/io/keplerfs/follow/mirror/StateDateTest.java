@@ -27,7 +27,7 @@ class StateDateTest {
     @CsvSource({"PT0S, 0", "PT4H0.001S, 0", "P1DT0.007S, 8", "P365DT1.999S, 2048"})
     void theIdOfARestoredFileNeverMakesItOlderThanItsOriginal(Duration age, long mostErrorMillis) {
         Instant written = NOW.minus(age);
-        VersionId id = StateDate.idOfRestored("books", "a", written, NOW.toEpochMilli());
+        VersionId id = StateDate.idOfRestored("books", "a", written, NOW.toEpochMilli(), false);
 
         assertThat(StateDate.of(file("a", id, NOW), MONDAY).time())
                 .isBetween(written, written.plusMillis(mostErrorMillis));

@@ -191,7 +191,13 @@ public final class MirrorWorkload implements Workload, FaultySite.Faults {
                         () -> forcedEpoch(node),
                         () -> node.level().has(FormatLevel.THREE));
                 followers.start(node, OFFSITE, (cluster, bucket, rule, link) -> {
-                    Site site = new FaultySite(new KeplerSite(client.connect(target), BUCKET, () -> node.level().has(FormatLevel.SIX)), hasConditions, this);
+                    Site site = new FaultySite(
+                            new KeplerSite(
+                                    client.connect(target),
+                                    BUCKET,
+                                    () -> node.level().has(FormatLevel.SIX)),
+                            hasConditions,
+                            this);
                     return watched(
                             OFFSITE, new MirrorDelivery(cluster, bucket, rule.mirrorOptions(), site, link, start));
                 });

@@ -89,9 +89,11 @@ final class MirroredBucket implements AutoCloseable {
         return isVersioned ? settings.withVersioning(BucketSettings.Versioning.ON) : settings;
     }
 
-    ManualMirror mirrorFrom(World nodes) throws IOException { return mirrorFrom(nodes, site); }
+    ManualMirror mirrorFrom(World nodes) throws IOException {
+        return mirrorFrom(nodes, site);
+    }
 
-ManualMirror mirrorFrom(World nodes, Site to) throws IOException {
+    ManualMirror mirrorFrom(World nodes, Site to) throws IOException {
         return ManualMirror.start(clusters.connect(nodes), name, to, link, BackupClusters.keysOf(nodes.nodes.get(0)));
     }
 

@@ -1,13 +1,9 @@
 package io.keplerfs.sim.backups;
 
-import io.keplerfs.sim.plans.SeedRuns;
-import io.keplerfs.values.VersionId;
-import java.util.UUID;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.Map;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.Notes;
@@ -18,12 +14,16 @@ import io.keplerfs.admin.MirrorCopy.Outcome;
 import io.keplerfs.admin.MirrorCopy.RestoreOptions;
 import io.keplerfs.follow.mirror.KeplerSite;
 import io.keplerfs.follow.mirror.Site;
+import io.keplerfs.sim.plans.SeedRuns;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.text.S3Notes;
+import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -41,14 +41,19 @@ class RecoveryStoriesTest {
 
     private MirroredBucket scene;
 
-    private interface Story { void tell() throws IOException; }
+    private interface Story {
+        void tell() throws IOException;
+    }
 
     @ParameterizedTest
     @CsvSource({"true, false", "true, true", "false, true"})
     void aRebuildDoesNotUndoARevocationOrALaterTag(boolean revokes, boolean tags) {
         simulate(() -> {
             // The id has no time, so the rebuild notes the very date that the copy has.
-            scene.bucket.put(KEY, new byte[9], PutOptions.defaults().withNotes(PUBLIC).withVersion(new VersionId(new UUID(1, 1))));
+            scene.bucket.put(
+                    KEY,
+                    new byte[9],
+                    PutOptions.defaults().withNotes(PUBLIC).withVersion(new VersionId(new UUID(1, 1))));
             var night = scene.image(KEYS);
             scene.bucket.annotate(KEY, Optional.empty(), notes -> revokes ? notes.without(S3Notes.ACL) : notes);
             scene.bucket.annotate(KEY, Optional.empty(), notes -> tags ? notes.with("day", "tuesday") : notes);
@@ -63,6 +68,22 @@ class RecoveryStoriesTest {
             assertThat(notesIn(home).containsKey(S3Notes.ACL)).isEqualTo(!revokes);
             restore(home, PLAIN.withOverwrite(true));
             assertThat(notesIn(home).containsKey("day")).isEqualTo(tags);
+            adopt(home);
+        });
+    }
+
+    @Test
+    void aRestoreToATimeGivesUpOnlyTheCopiesThatExistedThen() {
+        simulate(() -> {
+            RestoreOptions good = save("good");
+            KeplerCluster early = newCluster();
+            restore(early, good);
+            scene.clusters.pause(Duration.ofSeconds(1));
+            save("bad");
+            KeplerCluster home = newCluster();
+            restore(home, good);
+
+            assertThatThrownBy(() -> adopt(early)).isInstanceOf(PreconditionFailedException.class);
             adopt(home);
         });
     }
@@ -94,7 +115,10 @@ class RecoveryStoriesTest {
             }
             Site other = otherSite(BucketSettings.DEFAULTS, true);
             scene.mirrorFrom(interim, other).send(KEYS);
-            assertThat(scene.copy(scene.clusters.connect(interim), NAME, other).verify(true, finding -> {}).isClean()).isTrue();
+            assertThat(scene.copy(scene.clusters.connect(interim), NAME, other)
+                            .verify(true, finding -> {})
+                            .isClean())
+                    .isTrue();
             KeplerCluster home = newCluster();
 
             restore(home, PLAIN);
@@ -111,7 +135,8 @@ class RecoveryStoriesTest {
             scene.bucket.delete(KEY);
             send();
 
-            assertThatThrownBy(() -> restore(scene.source, PLAIN.withKey("d"))).hasMessageContaining("The last delete reached the target at");
+            assertThatThrownBy(() -> restore(scene.source, PLAIN.withKey("d")))
+                    .hasMessageContaining("The last delete reached the target at");
         });
     }
 
@@ -128,7 +153,9 @@ class RecoveryStoriesTest {
             scene.bucket.put(KEY, new byte[17_010]);
 
             assertThat(mirror.send(KEYS)).isEqualTo(10);
-            assertThat(locked.listBelow(Site.OWN_PREFIX, false, Optional.empty()).files()).isEmpty();
+            assertThat(locked.listBelow(Site.OWN_PREFIX, false, Optional.empty())
+                            .files())
+                    .isEmpty();
         });
     }
 
@@ -148,23 +175,31 @@ class RecoveryStoriesTest {
         });
     }
 
-    private KeplerCluster target() throws IOException { return scene.clusters.connect(scene.targetNodes.orElseThrow()); }
+    private KeplerCluster target() throws IOException {
+        return scene.clusters.connect(scene.targetNodes.orElseThrow());
+    }
 
     private Site otherSite(BucketSettings settings, boolean hasLevelSix) throws IOException {
         target().createBucket("other", settings.withVersioning(BucketSettings.Versioning.ON));
         return new KeplerSite(target(), "other", () -> hasLevelSix);
     }
 
-    private KeplerCluster newCluster() throws IOException { return scene.clusters.connect(scene.clusters.newCluster(1, true)); }
+    private KeplerCluster newCluster() throws IOException {
+        return scene.clusters.connect(scene.clusters.newCluster(1, true));
+    }
 
     private static Map<String, String> notesIn(KeplerCluster cluster) throws IOException {
         return cluster.bucket(NAME).find(KEY).orElseThrow().notes().pairs();
     }
 
-    private void adopt(KeplerCluster home) throws IOException { scene.copy(home, NAME, scene.site).adopt(false, finding -> {}); }
+    private void adopt(KeplerCluster home) throws IOException {
+        scene.copy(home, NAME, scene.site).adopt(false, finding -> {});
+    }
 
     private List<Outcome> restore(KeplerCluster into, RestoreOptions options) throws IOException {
-        return scene.restore(into, NAME, scene.site, options).stream().map(Finding::outcome).toList();
+        return scene.restore(into, NAME, scene.site, options).stream()
+                .map(Finding::outcome)
+                .toList();
     }
 
     /** Returns the options that restore this state. */

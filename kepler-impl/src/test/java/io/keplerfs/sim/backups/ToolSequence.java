@@ -54,8 +54,15 @@ final class ToolSequence {
         BEHIND
     }
 
-    /** @param number rises with each write of a user */
-    private record State(int number, String content) {}
+    /**
+     * @param number rises with each write of a user
+     * @param isChosen whether a restore to a time has brought it, so that the user has given up the later copies
+     */
+    private record State(int number, String content, boolean isChosen) {
+        State(int number, String content) {
+            this(number, content, false);
+        }
+    }
 
     private record Moment(Instant time, Map<String, State> files) {
         Moment only(Predicate<String> isSelected) {
@@ -186,9 +193,11 @@ final class ToolSequence {
         List<MirrorCopy.Finding> findings = scene.restore(home, scene.name, scene.site, options);
         findings.forEach(finding -> named.put(finding.key(), finding.outcome()));
         scene.require(2, findings.equals(predicted), "a dry run says " + predicted + ", and the restore " + findings);
-        expectNewest(backup.files);
+        expectNewest(Maps.transformValues(
+                backup.files,
+                state -> new State(state.number, state.content, options.time().isPresent())));
         Set<String> newer =
-                Sets.filter(backup.files.keySet(), key -> !backup.files.get(key).equals(expected.get(key)));
+                Sets.filter(backup.files.keySet(), key -> backup.files.get(key).number != expected.get(key).number);
         scene.require(
                 7,
                 named.equals(Maps.asMap(newer, key -> MirrorCopy.Outcome.KEPT)),
@@ -199,7 +208,8 @@ final class ToolSequence {
         KeplerCluster home = scene.clusters.connect(nodes);
         boolean wouldLose = Iterables.getLast(ofTarget).files.entrySet().stream()
                 .anyMatch(copy -> !expected.containsKey(copy.getKey())
-                        || expected.get(copy.getKey()).number < copy.getValue().number);
+                        || (expected.get(copy.getKey()).number < copy.getValue().number
+                                && !expected.get(copy.getKey()).isChosen));
         try {
             scene.copy(home, scene.name, scene.site).adopt(false, finding -> {});
         } catch (PreconditionFailedException refused) {
@@ -216,7 +226,7 @@ final class ToolSequence {
 
     private void expectNewest(Map<String, State> brought) {
         brought.forEach(
-                (key, state) -> expected.merge(key, state, (one, other) -> one.number > other.number ? one : other));
+                (key, state) -> expected.merge(key, state, (one, other) -> one.number >= other.number ? one : other));
     }
 
     private void requireExpected(Bucket bucket) throws IOException {
