@@ -42,6 +42,9 @@ final class MixedLevels {
     /** The kinds of requests that release c786ab62 adds. */
     private static final Set<Integer> KINDS_OF_LEVEL_FOUR = Set.of(90, 91);
 
+    /** The kinds of requests that format level 5 adds. */
+    private static final Set<Integer> KINDS_OF_LEVEL_FIVE = Set.of(110, 111, 112);
+
     /** The requests that no level announces. Their sender takes the refusal of an old node as "unknown", and changes nothing then. */
     private static final Set<Integer> MAY_BE_REFUSED = Set.of(
             MessageKind.LEVEL_PROMISE.code(),
@@ -139,15 +142,17 @@ final class MixedLevels {
         head.get(bytes);
         boolean isNewQuery = kind == MessageKind.QUERY.code() && !isAnswer && asksForSummary(new WireReader(bytes));
         boolean knowsLevelTwo = older.knows(FormatLevel.TWO.number());
+        boolean knowsLevelFive = older.knows(FormatLevel.FIVE.number());
         boolean knowsKind = OLD_KINDS.contains(kind)
                 || (knowsLevelTwo && KINDS_OF_LEVEL_TWO.contains(kind))
                 || (older.knows(FormatLevel.THREE.number()) && KINDS_OF_LEVEL_THREE.contains(kind))
-                || (older.knows(FormatLevel.FOUR.number()) && KINDS_OF_LEVEL_FOUR.contains(kind));
+                || (older.knows(FormatLevel.FOUR.number()) && KINDS_OF_LEVEL_FOUR.contains(kind))
+                || (knowsLevelFive && KINDS_OF_LEVEL_FIVE.contains(kind));
         boolean isNewScan = kind == MessageKind.STAMPED.code() && !isAnswer && hasPrefixes(new WireReader(bytes));
         // A node that the level keeps out still gossips, and its refusal counts as silence.
         knowsKind |= kind == MessageKind.FIRST_KEYS.code() && isOutside(node);
         if ((isNewQuery && !knowsLevelTwo)
-                || isNewScan
+                || (isNewScan && !knowsLevelFive)
                 || isNews(bytes, node)
                 || (!knowsKind && !MAY_BE_REFUSED.contains(kind))) {
             world.violation(
