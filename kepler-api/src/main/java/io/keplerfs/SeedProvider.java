@@ -28,9 +28,11 @@ public interface SeedProvider {
      * answer must not change. If it is true:
      *
      * <ul>
-     *   <li>The node calls {@link #nodeStarts} and {@link #nodeCloses}.
      *   <li>Each address stands for one node, which may have crashed. So the node calls up to 64 of them at once.
      *   <li>While the node is alone and not ready, its health shows the message of an IOException of {@link #seeds}. Keep secrets out of it.
+     *   <li>An empty node that expects only itself founds no cluster while another address is silent. So entries must expire.
+     *   <li>In Spring, the default label of a new data directory gets a random suffix. Set {@code kepler.label} if a node with a new disk
+     *       should take the place of its predecessor.
      * </ul>
      */
     default boolean registersNodes() {
@@ -38,7 +40,7 @@ public interface SeedProvider {
     }
 
     /**
-     * Tells a provider that {@linkplain #registersNodes registers nodes} where its node listens, before the first call of {@link #seeds}.
+     * Tells the provider where its node listens, before the first call of {@link #seeds}.
      * It runs on the thread that starts the node, so it should not wait. An exception fails the start.
      *
      * @param gossipAddress the advertised {@code host:port}. The port is bound already

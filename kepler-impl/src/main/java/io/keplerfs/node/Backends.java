@@ -144,15 +144,15 @@ final class Backends {
         return swim.get();
     }
 
-    /** Tells a provider that registers nodes where this one listens. Returns the source of {@link SwimMembership#registryProblem}. */
+    /** Tells the seed provider where this node listens. If it registers nodes, returns the source of {@link SwimMembership#registryProblem}. */
     Optional<Supplier<String>> register(NodeAddress address) {
-        if (swim.isEmpty() || seedProvider.isEmpty() || !seedProvider.get().registersNodes()) {
+        if (swim.isEmpty() || seedProvider.isEmpty()) {
             return Optional.empty();
         }
         SeedProvider registry = seedProvider.get();
         registry.nodeStarts(options, HostText.bracketed(address.host()) + ":" + address.gossipPort());
         closeStack.add(() -> deregister(registry));
-        return Optional.of(swim.get()::registryProblem);
+        return registry.registersNodes() ? Optional.of(swim.get()::registryProblem) : Optional.empty();
     }
 
     private void deregister(SeedProvider registry) {

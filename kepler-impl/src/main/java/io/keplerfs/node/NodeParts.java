@@ -131,7 +131,7 @@ public final class NodeParts {
     /** Empty until the start, because the founding needs the ports of this node. */
     private volatile Optional<ClusterEntry> founding = Optional.empty();
 
-    private volatile Supplier<String> registryProblem = () -> "";
+    private volatile Optional<Supplier<String>> registryProblem = Optional.empty();
     private volatile Map<String, Target> targets = Map.of();
     private volatile MirrorAdmin.Trials trials = MirrorAdmin.Trials.NONE;
 
@@ -369,7 +369,7 @@ public final class NodeParts {
     private HealthService buildHealth() {
         new DiskUsageRpc(rpc).serve(store);
         ClusterContact contact = new ClusterContact(
-                rpc, environment.membership(), members, () -> founding, () -> registryProblem.get(), capacity);
+                rpc, environment.membership(), members, () -> founding, () -> registryProblem.map(Supplier::get).orElse(""), capacity);
         return new HealthService(
                 environment.loop(),
                 rpc,
@@ -540,7 +540,7 @@ public final class NodeParts {
                 membership::seeds,
                 policy.expectedNodes(),
                 policy.foundAfter(),
-                local.keys().weakness());
+                local.keys().weakness(), registryProblem.isPresent());
         ClusterEntry founder = policy.ownsData()
                 ? new ClusterFounding(
                         loop, store, views, ViewMember.of(self), replication, rules, membership::cardChanged)
@@ -578,9 +578,9 @@ public final class NodeParts {
         trials = ofThisNode;
     }
 
-    /** Lets the health of this node say why it gets no seeds. Thread-safe. */
+    /** Says that the seeds come from a registry, and lets the health of this node say why it gets none. Call it before the start. Thread-safe. */
     void reportRegistryProblem(Supplier<String> problem) {
-        registryProblem = problem;
+        registryProblem = Optional.of(problem);
     }
 
     /** Names the S3 endpoint of this node in its status. Thread-safe. */

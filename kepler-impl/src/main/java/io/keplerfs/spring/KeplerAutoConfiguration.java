@@ -3,6 +3,7 @@ package io.keplerfs.spring;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.jdbc.JdbcSeeds;
 import io.keplerfs.node.Provisioning;
 import io.keplerfs.text.BucketAndKey;
 import io.keplerfs.work.IsolatedThreads;
@@ -85,7 +86,7 @@ public final class KeplerAutoConfiguration {
                 .forEach((bucket, rules) ->
                         provisioning.addExpiry(node == null ? clusters.getObject() : node.cluster(), bucket, rules));
         provisioning.start(work -> new IsolatedThreads().newThread("kepler-buckets", work));
-        if (options.stream().anyMatch(KeplerAutoConfiguration::foundsAlone)) {
+        if (options.stream().anyMatch(one -> foundsAlone(one, properties))) {
             provisioning.await(BRIEF_WAIT);
             if (node != null && !ofNode.isEmpty()) {
                 var unused = node.awaitReady(BRIEF_WAIT);
@@ -94,11 +95,17 @@ public final class KeplerAutoConfiguration {
         return provisioning;
     }
 
-    private static boolean foundsAlone(KeplerOptions options) {
+    private static boolean foundsAlone(KeplerOptions options, KeplerProperties properties) {
         return options.seeds().isEmpty()
-                && options.seedProvider().isEmpty()
+                && (options.seedProvider().isEmpty() || ignoresDatabase(options, properties))
                 && options.ownsData()
                 && options.expectedNodes() <= 1;
+    }
+
+    private static boolean ignoresDatabase(KeplerOptions options, KeplerProperties properties) {
+        return options.seedProvider().orElseThrow() instanceof JdbcSeeds
+                && options.isLoopbackOnly()
+                && !properties.getOrDefault("discovery-loopback", Boolean.class);
     }
 
     /** Spring makes this kind of bean first, so every {@code @Value} can name a file. */

@@ -117,6 +117,17 @@ class JdbcNodesTest {
     }
 
     @Test
+    void anEmptyNodeThatExpectsOnlyItselfWaitsWhileAFreshRowIsSilent() throws Exception {
+        try (SilentPorts owner = new SilentPorts(1)) {
+            pool.addRows(Duration.ZERO, owner.addresses());
+            KeplerNode node = start(options("b", 1));
+
+            assertThat(node.awaitReady(Duration.ofSeconds(6))).isFalse();
+            awaitReason(node, owner.addresses().get(0), "may have the data");
+        }
+    }
+
+    @Test
     void aWaitingNodeSaysWhy() throws Exception {
         pool.sql("DROP TABLE kepler_seeds");
         pool.down = true;

@@ -60,6 +60,31 @@ class SeedProviderTest {
     }
 
     @Test
+    void everyProviderHearsOfTheStartAndTheClose() throws Exception {
+        List<String> heard = new CopyOnWriteArrayList<>();
+        KeplerNode node = start(options("a").seedProvider(new SeedProvider() {
+            @Override
+            public List<String> seeds() {
+                return List.of();
+            }
+
+            @Override
+            public void nodeStarts(KeplerOptions options, String gossipAddress) {
+                heard.add(gossipAddress);
+            }
+
+            @Override
+            public void nodeCloses() {
+                heard.add("closes");
+            }
+        }));
+        String address = "127.0.0.1:" + node.address().gossipPort();
+        node.close();
+
+        assertThat(heard).containsExactly(address, "closes");
+    }
+
+    @Test
     void nodesFoundOneClusterOnceTheirRegistryAnswers() throws Exception {
         SeedProvider registry = () -> {
             if (nodes.size() < 2) {

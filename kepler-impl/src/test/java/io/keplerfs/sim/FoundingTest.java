@@ -140,6 +140,21 @@ class FoundingTest {
     }
 
     @Test
+    void aNodeThatExpectsOnlyItselfWaitsUntilASilentEntryExpires() {
+        SimLoop loop = new SimLoop(1);
+        AtomicReference<List<Membership.Seed>> known = new AtomicReference<>(List.of(seed(1), SILENT));
+        ClusterFounding.Rules rules = new ClusterFounding.Rules(List.of("all:1"), known::get, 1, Duration.ZERO, Optional.empty(), true);
+        Founder empty = new Founder(loop, new SimNetwork(loop, Weather.FINE), 1, rules);
+
+        loop.runUntil(() -> false, Duration.ofMinutes(2));
+        assertThat(empty.views.clusterId()).isEmpty();
+
+        known.set(List.of(seed(1)));
+        loop.runUntil(() -> false, Duration.ofSeconds(5));
+        assertThat(empty.views.clusterId()).isPresent();
+    }
+
+    @Test
     void aMajorityFoundsAClusterAlthoughOneSeedRefuses() {
         SimLoop loop = new SimLoop(1);
         SimNetwork network = new SimNetwork(loop, Weather.FINE);

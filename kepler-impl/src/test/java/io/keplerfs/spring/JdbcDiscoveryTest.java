@@ -59,6 +59,13 @@ class JdbcDiscoveryTest {
     }
 
     @Test
+    void aSingleInstanceOnLoopbackIsReadyWhenItHasStarted() {
+        application("a")
+                .withPropertyValues("kepler.discovery-loopback=false", "kepler.expected-nodes=1", "kepler.buckets=photos")
+                .run(context -> assertThat(context.getBean(KeplerNode.class).health().ready()).isTrue());
+    }
+
+    @Test
     void instancesStartBeforeTheTableExistsAndCloseBeforeTheirPools() throws Exception {
         try (Connection database = DriverManager.getConnection(url, "", "")) {
             application("a").run(first -> {

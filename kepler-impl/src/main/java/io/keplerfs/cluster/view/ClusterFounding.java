@@ -48,13 +48,19 @@ public final class ClusterFounding implements ClusterEntry {
      * @param expectedNodes number of nodes that must have met, 0 for a majority of the seeds
      * @param foundAfter time after which silent seeds are no longer waited for, if no number is expected
      * @param obstacle why this node may only join a cluster, if so
+     * @param seedsExpire whether each seed is a node that has run a short time ago, as in a registry
      */
     public record Rules(
             List<String> seeds,
             Supplier<List<Membership.Seed>> known,
             int expectedNodes,
             Duration foundAfter,
-            Optional<String> obstacle) {}
+            Optional<String> obstacle, boolean seedsExpire) {
+
+        public Rules(List<String> seeds, Supplier<List<Membership.Seed>> known, int expectedNodes, Duration foundAfter, Optional<String> obstacle) {
+            this(seeds, known, expectedNodes, foundAfter, obstacle, false);
+        }
+    }
 
     private static final Duration LOOK_EVERY = Duration.ofMillis(500);
     /** Members let a new node into their view within seconds. */
@@ -186,15 +192,19 @@ public final class ClusterFounding implements ClusterEntry {
         }
         String refusing = addresses(seeds, Membership.Seed::refuses);
         String silent = addresses(seeds, seed -> seed.node().isEmpty());
+        // The vote of this node alone would elect it, although the only owner may just be restarting.
+        boolean awaitsOwner = rules.seedsExpire() && rules.expectedNodes() == 1 && !silent.isEmpty();
         if (!refusing.isEmpty()) {
             waitingSinceNanos = loop.nanoTime();
             progress = "refused by " + refusing + ", because the cluster secret or the version there is another one. "
                     + "Set the same CLUSTER_SECRET on all nodes";
+        } else if (awaitsOwner) {
+            progress = "waiting for " + silent + ", which may have the data, until it answers or its entry expires";
         } else {
             progress = (mayFound ? progress(seeds) : "not a member of a cluster yet: waiting for the seeds")
                     + (silent.isEmpty() ? "" : ". No answer from " + silent);
         }
-        if (!vote.isCandidate() || !isElected(seeds)) {
+        if (awaitsOwner || !vote.isCandidate() || !isElected(seeds)) {
             electedSinceNanos = OptionalLong.empty();
         } else if (!waitsForReleases()) {
             if (!silent.isEmpty() && !vote.hasMajorityOf(seeds) && rules.expectedNodes() == 0) {
