@@ -64,6 +64,7 @@ public interface ConfigBackup {
     /**
      * Adds what the cluster lacks. It deletes nothing and replaces no value. A bucket that is in use gets no setting that could make
      * files public or expire them. A bucket that had a mirror waits for its files: see {@link ApplyOptions#withRestore(Path)}.
+     * The access keys wait for every bucket.
      *
      * <p>The call goes on past a step that is refused. It throws if the cluster is unavailable, and can always be repeated.
      *
@@ -86,7 +87,7 @@ public interface ConfigBackup {
     }
 
     /**
-     * One thing that the backup has, and that the cluster lacks or has in another form.
+     * One thing that the backup has, and that the cluster lacks or has in another form, or an access key that only the cluster has.
      *
      * @param action what becomes of it
      * @param subject its name for people, such as {@code quota of photos}

@@ -4,8 +4,10 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.Waiting;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps copies of buckets at {@linkplain io.keplerfs.values.Target targets}. It also sends their events to webhooks, and all
@@ -29,16 +31,50 @@ public interface Mirrors {
         NOW
     }
 
-    /**
-     * A mirror or a webhook as a {@link ConfigBackup} has it, without its position.
-     *
-     * @param kind which of the two it is
-     * @param paused whether it sends nothing until {@link #resume}
-     * @param options as the note {@code kepler.followers} of its bucket stores them. Empty for the defaults
-     */
-    record Rule(FollowerStatus.Kind kind, boolean paused, Map<String, String> options) {
-        public Rule {
-            options = Map.copyOf(options);
+    /** A mirror or a webhook as a {@link ConfigBackup} has it, without its position. Immutable. */
+    final class Rule {
+        private final FollowerStatus.Kind kind;
+        private final boolean paused;
+        private final Map<String, String> options;
+
+        /** Makes a rule of the parts of another one. To choose options, call {@link Mirrors#add} or {@link Mirrors#addWebhook}. */
+        public Rule(FollowerStatus.Kind kind, boolean paused, Map<String, String> options) {
+            this.kind = Objects.requireNonNull(kind, "kind");
+            this.paused = paused;
+            this.options = Map.copyOf(options);
+        }
+
+        /** Which of the two it is. */
+        public FollowerStatus.Kind kind() {
+            return kind;
+        }
+
+        /** Whether it sends nothing until {@link Mirrors#resume}. */
+        public boolean paused() {
+            return paused;
+        }
+
+        /** Empty for the defaults. Pass them on unchanged, because their names and values are no part of the API. */
+        public Map<String, String> options() {
+            return options;
+        }
+
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Rule rule
+                    && kind == rule.kind
+                    && paused == rule.paused
+                    && options.equals(rule.options);
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(kind, paused, options);
+        }
+
+        @Override
+        public String toString() {
+            return "Rule[kind=" + kind + ", paused=" + paused + ", options=" + options + "]";
         }
     }
 

@@ -36,6 +36,9 @@ public final class RestorePlan {
     /** This note of a bucket names the other bucket whose copy was restored into it. It lets that restore be repeated. */
     public static final String RESTORED_FROM = "kepler.restored-from";
 
+    /** This note has the time at which a bucket of copies last became the live one. A mirror must adopt such a bucket, even an empty one. */
+    public static final String PROMOTED = "kepler.promoted";
+
     public static final String REGION = "s3.location";
 
     /** S3's CreateBucket sets an owner and a region by itself, and an application may set its expiry rules at each start. */
@@ -284,7 +287,7 @@ public final class RestorePlan {
     /** The settings without mirrors, webhooks and the notes that a cluster writes by itself. A backup has only these. */
     public static BucketSettings portable(BucketSettings settings) {
         return only(settings, settings, note -> switch (note) {
-            case S3Notes.LIFECYCLE_ROUND, ExpiryNote.ROUND, RESTORED_FROM, RESTORING -> false;
+            case S3Notes.LIFECYCLE_ROUND, ExpiryNote.ROUND, RESTORED_FROM, RESTORING, PROMOTED -> false;
             // A user's own note may have one of these two names.
             case ExpiredHistory.NOTE -> ExpiredHistory.of(settings).equals(ExpiredHistory.NONE);
             case "kepler.followers" -> !settings.notes().getOrDefault(note, "").startsWith("{\"format\":");

@@ -369,7 +369,12 @@ public final class NodeParts {
     private HealthService buildHealth() {
         new DiskUsageRpc(rpc).serve(store);
         ClusterContact contact = new ClusterContact(
-                rpc, environment.membership(), members, () -> founding, () -> registryProblem.map(Supplier::get).orElse(""), capacity);
+                rpc,
+                environment.membership(),
+                members,
+                () -> founding,
+                () -> registryProblem.map(Supplier::get).orElse(""),
+                capacity);
         return new HealthService(
                 environment.loop(),
                 rpc,
@@ -540,7 +545,8 @@ public final class NodeParts {
                 membership::seeds,
                 policy.expectedNodes(),
                 policy.foundAfter(),
-                local.keys().weakness(), registryProblem.isPresent());
+                local.keys().weakness(),
+                registryProblem.isPresent());
         ClusterEntry founder = policy.ownsData()
                 ? new ClusterFounding(
                         loop, store, views, ViewMember.of(self), replication, rules, membership::cardChanged)

@@ -143,7 +143,8 @@ class FoundingTest {
     void aNodeThatExpectsOnlyItselfWaitsUntilASilentEntryExpires() {
         SimLoop loop = new SimLoop(1);
         AtomicReference<List<Membership.Seed>> known = new AtomicReference<>(List.of(seed(1), SILENT));
-        ClusterFounding.Rules rules = new ClusterFounding.Rules(List.of("all:1"), known::get, 1, Duration.ZERO, Optional.empty(), true);
+        ClusterFounding.Rules rules =
+                new ClusterFounding.Rules(List.of("all:1"), known::get, 1, Duration.ZERO, Optional.empty(), true);
         Founder empty = new Founder(loop, new SimNetwork(loop, Weather.FINE), 1, rules);
 
         loop.runUntil(() -> false, Duration.ofMinutes(2));

@@ -61,8 +61,11 @@ class JdbcDiscoveryTest {
     @Test
     void aSingleInstanceOnLoopbackIsReadyWhenItHasStarted() {
         application("a")
-                .withPropertyValues("kepler.discovery-loopback=false", "kepler.expected-nodes=1", "kepler.buckets=photos")
-                .run(context -> assertThat(context.getBean(KeplerNode.class).health().ready()).isTrue());
+                .withPropertyValues(
+                        "kepler.discovery-loopback=false", "kepler.expected-nodes=1", "kepler.buckets=photos")
+                .run(context -> assertThat(
+                                context.getBean(KeplerNode.class).health().ready())
+                        .isTrue());
     }
 
     @Test

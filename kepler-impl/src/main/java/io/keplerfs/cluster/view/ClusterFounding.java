@@ -55,9 +55,15 @@ public final class ClusterFounding implements ClusterEntry {
             Supplier<List<Membership.Seed>> known,
             int expectedNodes,
             Duration foundAfter,
-            Optional<String> obstacle, boolean seedsExpire) {
+            Optional<String> obstacle,
+            boolean seedsExpire) {
 
-        public Rules(List<String> seeds, Supplier<List<Membership.Seed>> known, int expectedNodes, Duration foundAfter, Optional<String> obstacle) {
+        public Rules(
+                List<String> seeds,
+                Supplier<List<Membership.Seed>> known,
+                int expectedNodes,
+                Duration foundAfter,
+                Optional<String> obstacle) {
             this(seeds, known, expectedNodes, foundAfter, obstacle, false);
         }
     }

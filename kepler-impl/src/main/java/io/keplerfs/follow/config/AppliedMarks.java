@@ -40,8 +40,10 @@ record AppliedMarks(KeplerCluster cluster, boolean isOrigin, Set<String> marks) 
         return PREFIX + "keys/" + id;
     }
 
-    static String ofFollower(String bucket, String target) {
-        return PREFIX + "followers/" + target + "/" + bucket;
+    /** A bucket gives up its mirrors and webhooks when it becomes a target again. So a removal counts only until the next promotion. */
+    static String ofFollower(String bucket, String target, Optional<String> promotion) {
+        return PREFIX + "followers/" + target + "/" + bucket
+                + promotion.map(time -> "/" + time).orElse("");
     }
 
     boolean has(String mark) {

@@ -21,11 +21,20 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 
-/** Restores a lost bucket from one of its mirrors, and adopts its copies. It never forces an adoption, so no copy is given up. */
+/**
+ * Restores a lost bucket from one of its mirrors, and adopts its copies. It never forces an adoption, so no copy is given up.
+ *
+ * @param restored collects the buckets that have their settings, and each file that could be restored
+ */
 record BucketRecovery(
-        KeplerCluster cluster, SavedConfig.CopyOpener copies, Map<String, Target> targets, ApplySteps steps) {
+        KeplerCluster cluster,
+        SavedConfig.CopyOpener copies,
+        Map<String, Target> targets,
+        ApplySteps steps,
+        Set<String> restored) {
 
     /** 'kepler mirror restore' names the rest. */
     private static final int MAX_NAMED_FILES = 100;
@@ -65,10 +74,13 @@ record BucketRecovery(
                         "no backup of it was found at " + source
                                 + ". Correct the target, or run 'kepler mirror restore' and 'kepler mirror adopt' with another one, or use --without-files");
                 return Optional.empty();
-            } else if (!restore(bucket, source) || !adopt(bucket, source)) {
+            }
+            BucketSettings planned = afterRestore(owner);
+            if (!protectsItsFiles(owner, planned, source) || !restore(bucket, source) || !adopt(bucket, source)) {
                 return Optional.empty();
             }
-            expected = Optional.of(afterRestore(owner));
+            expected = Optional.of(
+                    steps.isDryRun() ? planned : cluster.bucketInfo(bucket).settings());
         }
         for (String target : owners.keySet()) {
             adopt(bucket, target);
@@ -76,10 +88,21 @@ record BucketRecovery(
         return expected;
     }
 
-    private BucketSettings afterRestore(BucketInfo owner) throws KeplerException {
-        if (!steps.isDryRun()) {
-            return cluster.bucketInfo(owner.name()).settings();
+    /** A bucket that is in use keeps its settings in a restore. */
+    private boolean protectsItsFiles(BucketInfo owner, BucketSettings planned, String target) {
+        Set<String> stricter = RestorePlan.stricter(owner.settings(), planned);
+        if (!stricter.isEmpty()) {
+            steps.report(
+                    Action.WAIT,
+                    "bucket " + owner.name(),
+                    "it is in use, and its backup has stricter settings: " + String.join(", ", stricter)
+                            + ". Take them with 'kepler mirror restore " + target + " " + owner.name()
+                            + " --apply-settings'");
         }
+        return stricter.isEmpty();
+    }
+
+    private BucketSettings afterRestore(BucketInfo owner) throws KeplerException {
         RestorePlan plan = new RestoreDestination(cluster, owner.name())
                 .plan(
                         new RestorePlan.Backup(
@@ -104,6 +127,7 @@ record BucketRecovery(
                             bad.offer(finding);
                         }
                     });
+                    restored.add(bucket);
                     bad.forEach(one -> steps.report(
                             Action.FAIL,
                             one.ofBackup() ? "backup of " + bucket : "file " + bucket + "/" + one.key(),

@@ -24,6 +24,7 @@ import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,7 +37,7 @@ import java.util.stream.Stream;
  *
  * <p>The files of a bucket come first. Before them, a quota could refuse the restore, a rule could expire files, a webhook would
  * report each file, and any setting would keep the restore from bringing the later settings of the mirror's backup. Access keys come
- * last, so that no client meets a half-restored bucket.
+ * last, and wait for every bucket, so that no client meets one that is half restored or lacks its protection.
  */
 record ConfigApply(
         KeplerCluster cluster,
@@ -53,17 +54,23 @@ record ConfigApply(
             ApplySteps steps)
             throws IOException {
         // An unknown target and a caller with too few rights fail here, before any change.
-        BucketRecovery recovery = new BucketRecovery(cluster, copies, targetsOf(config, options), steps);
+        BucketRecovery recovery =
+                new BucketRecovery(cluster, copies, targetsOf(config, options), steps, new HashSet<>());
         Map<String, AccessKeys.Created> keys = Maps.uniqueIndex(
                 ClusterAdmin.of(cluster).accessKeys().export(), one -> one.key().id());
         Map<String, Quota> quotas = ClusterConfig.quotasOf(cluster);
         ConfigApply apply = new ConfigApply(cluster, options, AppliedMarks.read(cluster, config), recovery, steps);
+        List<String> unready = new ArrayList<>();
         for (BucketConfig bucket : config.buckets()) {
-            apply.bucket(bucket, quotas.getOrDefault(bucket.name(), Quota.NONE));
+            if (!apply.bucket(bucket, quotas.getOrDefault(bucket.name(), Quota.NONE))) {
+                unready.add(bucket.name());
+            }
         }
+        Map<String, AccessKeys.Created> unmatched = new TreeMap<>(keys);
         for (AccessKeys.Created key : config.keys()) {
-            apply.key(key, Optional.ofNullable(keys.get(key.key().id())));
+            apply.key(key, Optional.ofNullable(unmatched.remove(key.key().id())), unready);
         }
+        unmatched.values().forEach(other -> apply.reportUnsaved(other.key()));
         return steps.differences();
     }
 
@@ -82,18 +89,22 @@ record ConfigApply(
         return targets;
     }
 
-    private void bucket(BucketConfig saved, Quota quota) throws IOException {
+    /** Returns whether clients may come. */
+    private boolean bucket(BucketConfig saved, Quota quota) throws IOException {
         String subject = "bucket " + saved.name();
         String mark = AppliedMarks.ofBucket(saved.name());
         Optional<BucketInfo> found = new RestoreDestination(cluster, saved.name()).find();
-        if ((found.isEmpty() && staysRemoved(subject, mark)) || !filesAndSettings(saved, found)) {
-            return;
+        if (found.isEmpty() && staysRemoved(subject, mark)) {
+            return true;
+        } else if (!filesAndSettings(saved, found)) {
+            return recovery.restored().contains(saved.name());
         }
         steps.attempt(subject, () -> marks.add(mark));
         quota(saved, quota);
         for (Follower follower : saved.followers()) {
             follower(saved.name(), follower, found);
         }
+        return true;
     }
 
     /** Returns whether the bucket is ready for its quota, mirrors and webhooks. */
@@ -159,12 +170,15 @@ record ConfigApply(
 
     private void follower(String bucket, Follower saved, Optional<BucketInfo> found) throws IOException {
         String subject = saved.rule().kind().word() + " of " + bucket + " to " + saved.target();
-        String mark = AppliedMarks.ofFollower(bucket, saved.target());
+        Optional<String> promotion = found.map(info -> info.settings().notes().get(RestorePlan.PROMOTED));
+        String mark = AppliedMarks.ofFollower(bucket, saved.target(), promotion);
         Optional<Follower> present = found.flatMap(info -> FollowRule.in(info.settings(), saved.target()))
                 .map(Follower::of);
         if (present.isEmpty()) {
             // A mirror may have been removed to keep a mistaken delete from the backup.
-            boolean isPaused = saved.rule().paused() || (saved.isMirror() && marks.has(mark));
+            // That of a promoted bucket waits for an adoption, because its target belongs to the other site.
+            boolean isPaused =
+                    saved.rule().paused() || (saved.isMirror() && (marks.has(mark) || promotion.isPresent()));
             Mirrors.Rule rule =
                     new Mirrors.Rule(saved.rule().kind(), isPaused, saved.rule().options());
             if (staysRemoved(subject, mark) || !addFollower(subject, bucket, new Follower(saved.target(), rule))) {
@@ -183,23 +197,26 @@ record ConfigApply(
                 describe(wanted.rule()),
                 () -> added.add(ClusterAdmin.of(cluster).mirrors().importRule(bucket, wanted.target(), wanted.rule())));
         added.stream()
-                .filter(status -> status.state() == FollowerStatus.State.STOPPED)
+                .filter(status -> !wanted.rule().paused() && status.state() == FollowerStatus.State.STOPPED)
                 .forEach(status -> steps.report(Action.WAIT, subject, status.problem()));
         return isDone;
     }
 
-    private void key(AccessKeys.Created saved, Optional<AccessKeys.Created> present) throws IOException {
+    private void key(AccessKeys.Created saved, Optional<AccessKeys.Created> present, List<String> unready)
+            throws IOException {
         AccessKey key = saved.key();
         String subject = "access key " + key.id();
         String mark = AppliedMarks.ofKey(key.id());
         if (present.isEmpty()) {
-            if (staysRemoved(subject, mark)
-                    || !steps.add(
-                            subject,
-                            describe(key),
-                            () -> ClusterAdmin.of(cluster)
-                                    .accessKeys()
-                                    .importKey(key.id(), saved.secret(), optionsOf(key)))) {
+            if (staysRemoved(subject, mark)) {
+                return;
+            } else if (!unready.isEmpty()) {
+                steps.report(Action.WAIT, subject, "the bucket " + unready.get(0) + " must be ready first");
+                return;
+            } else if (!steps.add(
+                    subject,
+                    describe(key),
+                    () -> ClusterAdmin.of(cluster).accessKeys().importKey(key.id(), saved.secret(), optionsOf(key)))) {
                 return;
             }
         } else if (!present.get().secret().equals(saved.secret())) {
@@ -211,6 +228,17 @@ record ConfigApply(
             steps.report(Action.KEEP, subject, "it differs in the cluster. The file has: " + describe(key));
         }
         steps.attempt(subject, () -> marks.add(mark));
+    }
+
+    /** The file does not tell a key that its cluster has revoked from one that it never had. So an operator decides. */
+    private void reportUnsaved(AccessKey key) {
+        if (!key.disabled()) {
+            steps.report(
+                    Action.KEEP,
+                    "access key " + key.id(),
+                    "the file lacks it. If you have revoked it at the other site, remove it here too. The cluster has: "
+                            + describe(key));
+        }
     }
 
     private boolean staysRemoved(String subject, String mark) {

@@ -1,6 +1,11 @@
 package io.keplerfs.follow.config;
 
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
+import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.admin.ConfigBackup.Action;
 import io.keplerfs.admin.ConfigBackup.Difference;
@@ -15,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -41,12 +47,35 @@ record SettingsMerge(String bucket, BucketSettings saved, boolean isUnused) {
         saved.notes().forEach((name, value) -> {
             if (isBlank || isHarmless(name)) {
                 notes.putIfAbsent(name, value);
+            } else if (name.equals(S3Notes.POLICY)) {
+                denialsOf(value).ifPresent(denials -> notes.putIfAbsent(name, denials));
             }
         });
         return new BucketSettings(
                 isOff || saved.versioning() == BucketSettings.Versioning.ON ? saved.versioning() : present.versioning(),
                 present.holds() || saved.holds(),
                 notes);
+    }
+
+    /** A policy that allows something, without those statements. Empty if it denies nothing. */
+    private static Optional<String> denialsOf(String policy) {
+        try {
+            if (JsonParser.parseString(policy) instanceof JsonObject json
+                    && json.get("Statement") instanceof JsonArray all) {
+                JsonArray denials = new JsonArray();
+                for (JsonElement one : all) {
+                    if (one instanceof JsonObject statement
+                            && new JsonPrimitive("Deny").equals(statement.get("Effect"))) {
+                        denials.add(statement);
+                    }
+                }
+                json.add("Statement", denials);
+                return denials.size() == 0 ? Optional.empty() : Optional.of(json.toString());
+            }
+            return Optional.empty();
+        } catch (JsonParseException unknownEffect) {
+            return Optional.empty();
+        }
     }
 
     private boolean isHarmless(String note) {
@@ -68,13 +97,15 @@ record SettingsMerge(String bucket, BucketSettings saved, boolean isUnused) {
         List<Difference> differences = new ArrayList<>();
         byName(saved).forEach((name, value) -> {
             String subject = name + " of " + bucket;
-            if (!value.equals(after.get(name))) {
+            String next = after.get(name);
+            if (next != null && !next.equals(before.get(name))) {
+                differences.add(new Difference(Action.ADD, subject, next));
+            }
+            if (!value.equals(next)) {
                 String why = before.containsKey(name)
                         ? "the bucket has another value"
                         : "the bucket is in use, and this could open or expire files";
                 differences.add(new Difference(Action.KEEP, subject, why + ". The file has: " + value));
-            } else if (!value.equals(before.get(name))) {
-                differences.add(new Difference(Action.ADD, subject, value));
             }
         });
         return differences;

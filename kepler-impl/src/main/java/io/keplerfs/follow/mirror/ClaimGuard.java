@@ -71,6 +71,10 @@ final class ClaimGuard {
         stepAtBegin = known.runs().isEmpty() ? 0 : known.last().step();
         if (found.isEmpty()) {
             MirrorClaim.requireNoneIn(files);
+            if (!known.runs().isEmpty() && site.wasPromoted()) {
+                throw new OperatorNeededException("the bucket at the target was promoted, so it is the live one."
+                        + " To go back, see docs/operating/second-site.md");
+            }
             Site.forEach(
                     site::list,
                     listed -> requireNoFile(listed, source, link.target().name()));

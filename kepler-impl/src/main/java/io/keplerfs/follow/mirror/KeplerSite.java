@@ -27,6 +27,7 @@ import io.keplerfs.base.rules.CopyGrants;
 import io.keplerfs.client.TargetClient;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.Target;
 import io.keplerfs.values.VersionId;
@@ -110,6 +111,11 @@ public final class KeplerSite implements Site {
     @Override
     public boolean keepsVersions() throws KeplerException {
         return cluster.bucketInfo(bucket.name()).settings().versioning() == BucketSettings.Versioning.ON;
+    }
+
+    @Override
+    public boolean wasPromoted() throws KeplerException {
+        return cluster.bucketInfo(bucket.name()).settings().notes().containsKey(RestorePlan.PROMOTED);
     }
 
     /** A mirror needs the permission to write. It includes the removal of versions. */

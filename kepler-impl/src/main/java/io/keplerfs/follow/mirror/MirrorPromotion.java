@@ -41,7 +41,7 @@ import java.util.function.IntFunction;
  *   <li>It rewrites the claim in the name of this bucket, which stops the mirror of the first site.
  *   <li>It applies the settings in the claim.
  *   <li>It takes the origin out of each copy, because an append would keep a checksum that no longer fits.
- *   <li>It deletes the index, sets the expiry rules, and deletes the claim last.
+ *   <li>It deletes the index, sets the expiry rules and {@link RestorePlan#PROMOTED}, and deletes the claim last.
  * </ol>
  */
 public final class MirrorPromotion {
@@ -105,7 +105,8 @@ public final class MirrorPromotion {
         });
         if (files.isClean() || force) {
             Site.forEach(next -> site.listBelow(IndexFormat.PREFIX, false, next), part -> bucket.delete(part.key()));
-            after = destination.change(plan::afterFiles);
+            String time = Long.toString(clock.wall().toEpochMilli());
+            after = destination.change(now -> plan.afterFiles(now).withNote(RestorePlan.PROMOTED, time));
             bucket.delete(SiteKeys.CLAIM);
         }
         return new MirrorCopy.Report(

@@ -36,6 +36,11 @@ public interface Site extends AutoCloseable {
     /** Whether a put or a delete leaves the earlier version in place. False also if the site does not tell. */
     boolean keepsVersions() throws IOException;
 
+    /** Whether a {@link MirrorPromotion} has ever made this the live bucket. */
+    default boolean wasPromoted() throws IOException {
+        return false;
+    }
+
     /** Says for an operator why {@link #keepsVersions} was false. */
     default String whyNoVersions() {
         return "the bucket at the target keeps no versions";

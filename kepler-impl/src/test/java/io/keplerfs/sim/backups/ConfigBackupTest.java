@@ -24,6 +24,7 @@ import io.keplerfs.follow.config.SavedConfig;
 import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.follow.mirror.KeplerSite;
 import io.keplerfs.follow.mirror.ManualMirror;
+import io.keplerfs.follow.mirror.MirrorPromotion;
 import io.keplerfs.follow.mirror.SiteCopy;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.restore.RestorePlan;
@@ -96,7 +97,9 @@ class ConfigBackupTest {
     void aMirroredBucketWaitsForItsFiles() {
         tell(2, story -> {
             SavedConfig saved = story.export(story.old);
-            assertThat(subjects(story.apply(saved, PLAIN), Action.WAIT)).containsExactly("bucket photos");
+            assertThat(subjects(story.apply(saved, PLAIN), Action.WAIT))
+                    .containsExactly("bucket photos", "access key key-2", "access key key-1", "access key key-0");
+            assertThat(story.fresh.admin().accessKeys().list()).isEmpty();
             assertThat(story.copy(story.fresh)
                             .restore(MirrorCopy.RestoreOptions.defaults(), any -> {})
                             .isClean())
@@ -189,6 +192,76 @@ class ConfigBackupTest {
             Story.giveTargets(story.fresh);
             assertThat(story.apply(saved, RESTORE)).hasSize(1);
             story.assertHas(saved);
+        });
+    }
+
+    @Test
+    void noFileIsRestoredIntoABucketThatLacksItsProtection() {
+        tell(8, story -> {
+            story.old.changeBucket("photos", settings -> settings.withNote(S3Notes.POLICY, policy("Deny", "photos")));
+            story.mirror.send(FILES);
+            SavedConfig saved = story.export(story.old);
+            story.fresh.createBucket("photos").put("early", new byte[1]);
+            assertThat(subjects(story.apply(saved, RESTORE), Action.WAIT)).contains("bucket photos");
+            assertThat(story.fresh.bucket("photos").find("a")).isEmpty();
+            assertThat(story.fresh.admin().accessKeys().list()).isEmpty();
+
+            story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults().withApplySettings(true), any -> {});
+            assertThat(story.apply(saved, RESTORE)).noneMatch(Difference::needsALook);
+            story.assertHas(saved);
+        });
+    }
+
+    @Test
+    void aBucketInUseGetsTheDenialsOfAPolicyThatAlsoAllows() {
+        tell(9, story -> {
+            String denial = policy("Deny", "used");
+            String both = denial.replace("[", "[" + policy("Allow", "used").replaceAll(".*\\[|].*", "") + ",");
+            story.old.createBucket("used", BucketSettings.DEFAULTS.withNote(S3Notes.POLICY, both));
+            story.fresh.createBucket("used").put("early", new byte[1]);
+            SavedConfig saved = story.export(story.old);
+            assertThat(subjects(story.apply(saved, RESTORE), Action.KEEP)).containsExactly("policy of used");
+            assertThat(story.fresh.bucketInfo("used").settings().notes()).containsEntry(S3Notes.POLICY, denial);
+            assertThat(subjects(story.apply(saved, RESTORE), Action.ADD)).isEmpty();
+        });
+    }
+
+    @Test
+    void aKeyThatTheOtherSiteHasRevokedIsNamed() {
+        tell(10, story -> {
+            story.old
+                    .admin()
+                    .accessKeys()
+                    .change("key-0", AccessKeyOptions.unchanged().withDisabled(false));
+            story.apply(story.export(story.old), RESTORE);
+            story.old.admin().accessKeys().remove("key-0");
+            assertThat(subjects(story.apply(story.export(story.old), PLAIN), Action.KEEP))
+                    .containsExactly("access key key-0");
+        });
+    }
+
+    @Test
+    void eachPromotionBringsTheWebhooksAndAPausedMirrorButNoRemovedKey() {
+        tell(11, story -> {
+            KeplerCluster second = story.offsite;
+            Story.giveTargets(second);
+            SavedConfig saved = story.export(story.old);
+            for (int round = 0; round < 2; round++) {
+                new MirrorPromotion(second, "photos", story.clusters, story.link()::newWorkers, any -> {}).run(true);
+                assertThat(subjects(saved.apply(second, PLAIN.withoutFiles(), any -> {}), Action.ADD))
+                        .contains("mirror of photos to offsite", "webhook of photos to hook");
+                assertThat(FollowRule.in(second.bucketInfo("photos").settings(), "offsite"))
+                        .map(FollowRule::paused)
+                        .contains(true);
+                assertThat(second.admin().accessKeys().list()).hasSize(3 - round);
+
+                second.admin().accessKeys().remove("key-" + round);
+                second.admin().quotas().set("photos", Quota.NONE);
+                second.changeBucket(
+                        "photos", now -> FollowRule.removeFrom(FollowRule.removeFrom(now, "hook"), "offsite"));
+                story.copy(story.old).adopt(true, any -> {});
+                story.clusters.pause(Duration.ofSeconds(1));
+            }
         });
     }
 

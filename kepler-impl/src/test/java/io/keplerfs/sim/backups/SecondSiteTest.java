@@ -61,6 +61,7 @@ class SecondSiteTest {
     private Site site;
     private TargetLink link;
     private ManualMirror mirror;
+    private Story startMirror;
 
     private interface Story {
         void tell() throws IOException;
@@ -154,6 +155,23 @@ class SecondSiteTest {
     }
 
     @Test
+    void theOldMirrorLeavesAPromotedBucketAloneThatIsEmpty() {
+        simulate(1, NAME, true, () -> {
+            promote(NAME, false, finding -> {});
+            for (String key : files(second).keySet()) {
+                second.bucket(NAME).delete(key);
+            }
+            assertThatThrownBy(startMirror::tell).hasMessageContaining("was promoted");
+            assertThat(files(second)).isEmpty();
+
+            new SiteCopy(first, NAME, site, link).adopt(false, finding -> {});
+            startMirror.tell();
+            mirror.send(List.of("stays"));
+            assertThat(second.bucket(NAME).find("stays")).isPresent();
+        });
+    }
+
+    @Test
     void aBucketWithAnotherNameGoesOnIgnoringTheGrantsThatThePolicyDenied() {
         simulate(1, "copy", true, () -> {
             assertThat(promote("copy", false, finding -> {}).differingSettings())
@@ -213,7 +231,9 @@ class SecondSiteTest {
         second = clusters.connect(clusters.newCluster(1, hasKeys));
         second.createBucket(copy, BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));
         site = new KeplerSite(second, copy);
-        mirror = ManualMirror.start(first, NAME, site, link, BackupClusters.keysOf(nodes.nodes.get(0)));
+        startMirror =
+                () -> mirror = ManualMirror.start(first, NAME, site, link, BackupClusters.keysOf(nodes.nodes.get(0)));
+        startMirror.tell();
         mirror.send(List.of("stays"));
         change();
     }
