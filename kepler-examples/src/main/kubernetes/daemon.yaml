@@ -1,5 +1,14 @@
 # Three nodes of kepler.jar as a storage service. docs/operating/deploying.md has the steps.
+# .ci/write-daemon-manifest writes this file from the Helm chart.
 
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: kepler
+spec:
+  maxUnavailable: 1
+  selector: { matchLabels: { app: kepler } }
+---
 # For clients. It leaves out pods that start, stop or cannot serve.
 apiVersion: v1
 kind: Service
@@ -7,7 +16,8 @@ metadata:
   name: kepler-clients
 spec:
   selector: { app: kepler }
-  ports: [ { name: http, port: 3000, targetPort: http } ]
+  ports:
+    - { name: http, port: 3000, targetPort: http }
 ---
 # One name with the addresses of all pods. The nodes must find each other before they are ready.
 apiVersion: v1
@@ -18,15 +28,10 @@ spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector: { app: kepler }
-  ports: [ { name: http, port: 3000 } ]
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: kepler
-spec:
-  maxUnavailable: 1
-  selector: { matchLabels: { app: kepler } }
+  ports: # A service mesh takes the protocol from the name.
+    - { name: tcp-gossip, port: 4000 }
+    - { name: tcp-transfer, port: 5000 }
+    - { name: http, port: 3000 }
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -65,8 +70,8 @@ spec:
             - { name: ADVERTISE_HOST, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
             - { name: BIND_HOST, value: 0.0.0.0 }
             - { name: SEEDS, value: "kepler:4000" }
-            - { name: EXPECTED_NODES, value: "3" }
-            - { name: CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: kepler, key: secret } } }
+            - { name: EXPECTED_NODES, value: "3" } # At least a majority, so that only one cluster can form.
+            - { name: CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: "kepler", key: "secret" } } }
             - { name: DATA_DIR, value: /data/kepler }
             - { name: STOP_DELAY_S, value: "5" }
           ports:
@@ -92,8 +97,11 @@ spec:
             # A pod stops when the others can do without it.
             preStop: { exec: { command: [ java, -jar, /kepler.jar, status, --await-redundant, "3" ] } }
           resources:
-            requests: { cpu: 250m, memory: 1Gi }
-            limits: { memory: 1Gi }
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 250m
+              memory: 1Gi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

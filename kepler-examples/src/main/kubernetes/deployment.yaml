@@ -1,5 +1,6 @@
 # The photo album, on disks that end with their pods. docs/operating/deploying.md has the steps.
 # Files are lost if two pods are lost at the same time. Use statefulset.yaml for files that you cannot make again.
+# Do not add an autoscaler, which removes several pods at once. Use autoscaling.yaml instead.
 apiVersion: v1
 kind: Service
 metadata:
@@ -17,6 +18,9 @@ spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector: { app: album }
+  ports: # A service mesh takes the protocol from the name.
+    - { name: tcp-gossip, port: 4000 }
+    - { name: tcp-transfer, port: 5000 }
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -16,6 +16,9 @@ spec:
   clusterIP: None
   publishNotReadyAddresses: true
   selector: { app: album }
+  ports: # A service mesh takes the protocol from the name.
+    - { name: tcp-gossip, port: 4000 }
+    - { name: tcp-transfer, port: 5000 }
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -102,7 +102,8 @@ final class ControlPlane implements AutoCloseable {
                 BodyHandlers.ofString());
     }
 
-    private String run(String command) throws IOException, InterruptedException {
+    /** Runs a program in the folder of the control plane, and requires its success. */
+    String run(String command) throws IOException, InterruptedException {
         Process process = inHome(command).start();
         String output = new String(process.getInputStream().readAllBytes(), UTF_8);
         assertThat(process.waitFor()).as("%s%n%s", command, output).isZero();

@@ -140,13 +140,10 @@ final class Kubelet implements AutoCloseable {
 
     private Pod.Secrets secrets() throws IOException, InterruptedException {
         Manifest all = plane.get(path("secrets")).at("items");
-        return (name, key) -> new String(
-                Base64.getDecoder()
-                        .decode(all.item("metadata.name", name)
-                                .at("data")
-                                .at(key)
-                                .text()),
-                UTF_8);
+        return name -> {
+            Manifest data = all.item("metadata.name", name).at("data");
+            return data.keys().collect(Collectors.toMap(key -> key, key -> new String(Base64.getDecoder().decode(data.field(key).text()), UTF_8)));
+        };
     }
 
     private void reportState(Pod pod, Manifest object, String path) throws IOException, InterruptedException {

@@ -13,7 +13,11 @@ import org.yaml.snakeyaml.Yaml;
 /** A file of Kubernetes objects, or a part of it. A part that is missing has the value null. */
 record Manifest(@Nullable Object value) {
     static Manifest read(Path file) throws IOException {
-        Iterable<Object> objects = new Yaml().loadAll(Files.readString(file));
+        return parse(Files.readString(file));
+    }
+
+    static Manifest parse(String yaml) {
+        Iterable<Object> objects = new Yaml().loadAll(yaml);
         return new Manifest(StreamSupport.stream(objects.spliterator(), false).toList());
     }
 
@@ -29,6 +33,10 @@ record Manifest(@Nullable Object value) {
     /** Takes one key, which may have dots. */
     Manifest field(String key) {
         return new Manifest(value instanceof Map<?, ?> map ? map.get(key) : null);
+    }
+
+    Stream<String> keys() {
+        return value instanceof Map<?, ?> map ? map.keySet().stream().map(String::valueOf) : Stream.empty();
     }
 
     Stream<Manifest> items() {

@@ -33,7 +33,7 @@ class ManifestsIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"daemon", "deployment", "statefulset"})
+    @ValueSource(strings = {"autoscaling", "daemon", "deployment", "statefulset"})
     void clientsHaveAServiceWithReadyPodsOnly(String name) throws IOException {
         Manifest objects = read(name);
         Manifest pod = pod(objects);
@@ -56,7 +56,7 @@ class ManifestsIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"deployment", "statefulset"})
+    @ValueSource(strings = {"autoscaling", "deployment", "statefulset"})
     void theGracePeriodCoversEveryStepOfAStop(String name) throws IOException {
         Manifest pod = pod(read(name));
         List<Manifest> hook =
@@ -75,7 +75,7 @@ class ManifestsIT {
 
     /** The kubelet also runs the hook and awaits the stop after a failed probe. A frozen JVM answers neither the hook nor the signal. */
     @ParameterizedTest
-    @ValueSource(strings = {"daemon", "deployment", "statefulset"})
+    @ValueSource(strings = {"autoscaling", "daemon", "deployment", "statefulset"})
     void aContainerThatFailsAProbeIsRestartedWithinAMinute(String name) throws IOException {
         Manifest pod = pod(read(name));
         int ofPod = pod.at("spec.terminationGracePeriodSeconds").number(30);
@@ -87,6 +87,30 @@ class ManifestsIT {
                     .as(probe)
                     .isLessThanOrEqualTo(60);
         }
+    }
+
+    /** https://github.com/hazelcast/hazelcast/issues/22256 */
+    @ParameterizedTest
+    @ValueSource(strings = {"autoscaling", "daemon", "deployment", "statefulset"})
+    void aServiceMeshLearnsThePortsBetweenNodes(String name) throws IOException {
+        Manifest ports = read(name).item("spec.clusterIP", "None").at("spec.ports");
+
+        assertThat(ports.item("port", "4000").at("name").text()).startsWith("tcp-");
+        assertThat(ports.item("port", "5000").at("name").text()).startsWith("tcp-");
+    }
+
+    @Test
+    void theAutoscalerRemovesOnlyPodsWithoutData() throws IOException {
+        Manifest objects = read("autoscaling");
+        Manifest target = objects.item("kind", "HorizontalPodAutoscaler").at("spec.scaleTargetRef");
+        Manifest scaled = objects.item("kind", target.at("kind").text());
+        Manifest pod = scaled.at("spec.template");
+        Manifest budget = objects.item("kind", "PodDisruptionBudget").at("spec.selector.matchLabels");
+
+        assertThat(scaled.at("metadata.name")).isEqualTo(target.at("name"));
+        assertThat(scaled.at("spec.replicas").exists()).isFalse();
+        assertThat(container(pod).at("env").item("name", "KEPLER_OWNS_DATA").at("value").text()).isEqualTo("false");
+        assertThat(budget.selects(pod.at("metadata.labels"))).isFalse();
     }
 
     /** docs/operating/operations.md asks for the delay and 30 s. */

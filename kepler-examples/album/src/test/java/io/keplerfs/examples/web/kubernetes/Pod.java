@@ -29,7 +29,7 @@ final class Pod {
     private static final String JVM_OPTIONS = "-Xmx256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC";
 
     interface Secrets {
-        String value(String name, String key);
+        Map<String, String> entries(String name);
     }
 
     final String name;
@@ -67,9 +67,28 @@ final class Pod {
         liveness = new Probe(container, "livenessProbe", namespace.address());
         readiness = new Probe(container, "readinessProbe", namespace.address());
         knowHosts("");
+        mountSecrets();
         process = exec(
                 image().startsWith("album:") ? List.of("java", "-jar", ALBUM.toString()) : List.of("kepler", "node"));
         kubelet.scheduleWithFixedDelay(() -> guarded(this::probe), 0, 100, TimeUnit.MILLISECONDS);
+    }
+
+    private void mountSecrets() throws IOException {
+        for (Manifest mount : container.at("volumeMounts").items().toList()) {
+            Manifest secret = spec.at("volumes").item("name", mount.at("name").text()).at("secret");
+            if (secret.exists()) {
+                Path folder = Files.createDirectories(file(mount.at("mountPath").text()));
+                for (var entry : secrets.entries(secret.at("secretName").text()).entrySet()) {
+                    Path file = Files.writeString(folder.resolve(entry.getKey()), entry.getValue());
+                    Files.setAttribute(file, "unix:mode", secret.at("defaultMode").number(0644));
+                }
+            }
+        }
+    }
+
+    /** Where an absolute path of the container is on this machine. The working directory of the process is its root. */
+    Path file(String path) {
+        return Path.of(onThisMachine(path));
     }
 
     String image() {
@@ -103,6 +122,7 @@ final class Pod {
         environment.put("PATH", JAVA_BIN + ":" + KEPLER.resolve("bin") + ":" + System.getenv("PATH"));
         environment.put("JAVA_TOOL_OPTIONS", JVM_OPTIONS);
         environment.put("HOSTNAME", name);
+        environment.put("MANAGEMENT_ENDPOINTS_WEB_EXPOSURE_INCLUDE", "health,metrics"); // Tests read the view there.
         container
                 .at("env")
                 .items()
@@ -115,7 +135,7 @@ final class Pod {
         if (variable.at("value").exists()) {
             return onThisMachine(variable.at("value").text());
         } else if (secret.exists()) {
-            return secrets.value(secret.at("name").text(), secret.at("key").text());
+            return secrets.entries(secret.at("name").text()).get(secret.at("key").text());
         }
         return Map.of("metadata.name", name, "status.podIP", namespace.address())
                 .get(variable.at("valueFrom.fieldRef.fieldPath").text());

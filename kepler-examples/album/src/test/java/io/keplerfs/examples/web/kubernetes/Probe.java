@@ -1,7 +1,9 @@
 package io.keplerfs.examples.web.kubernetes;
 
-import io.keplerfs.examples.web.AlbumClient;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
@@ -37,9 +39,12 @@ final class Probe {
 
     private boolean succeeds() throws InterruptedException {
         Duration timeout = Duration.ofSeconds(probe.at("timeoutSeconds").number(1));
-        AlbumClient pod = new AlbumClient(address, port(container, probe.at("httpGet.port")), timeout);
+        Manifest get = probe.at("httpGet");
+        String scheme = get.at("scheme").is("HTTPS") ? "https" : "http";
+        URI uri = URI.create(scheme + "://" + address + ":" + port(container, get.at("port")) + get.at("path").text());
+        HttpRequest request = HttpRequest.newBuilder(uri).timeout(timeout).build();
         try {
-            return pod.get(probe.at("httpGet.path").text()).statusCode() < 400;
+            return PodHttp.CLIENT.send(request, BodyHandlers.discarding()).statusCode() < 400;
         } catch (IOException silent) {
             return false;
         }

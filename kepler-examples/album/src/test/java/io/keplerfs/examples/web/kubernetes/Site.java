@@ -4,7 +4,6 @@ import io.keplerfs.examples.web.AlbumClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
@@ -44,10 +43,7 @@ interface Site {
     }
 
     /** The HTTP gateway of a daemon. */
-    record Gateway(String bucket, String accessKey) implements Site {
-        private static final HttpClient HTTP =
-                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-
+    record Gateway(String scheme, String bucket, String accessKey) implements Site {
         @Override
         public HttpResponse<byte[]> upload(InetSocketAddress pod, byte[] picture)
                 throws IOException, InterruptedException {
@@ -66,13 +62,13 @@ interface Site {
         }
 
         private HttpRequest.Builder request(InetSocketAddress pod, String path) {
-            return HttpRequest.newBuilder(URI.create("http://" + pod.getHostString() + ":" + pod.getPort() + path))
+            return HttpRequest.newBuilder(URI.create(scheme + "://" + pod.getHostString() + ":" + pod.getPort() + path))
                     .header("Authorization", "Bearer " + accessKey)
                     .timeout(TIMEOUT);
         }
 
         private static HttpResponse<byte[]> send(HttpRequest.Builder request) throws IOException, InterruptedException {
-            return HTTP.send(request.build(), HttpResponse.BodyHandlers.ofByteArray());
+            return PodHttp.CLIENT.send(request.build(), HttpResponse.BodyHandlers.ofByteArray());
         }
     }
 }

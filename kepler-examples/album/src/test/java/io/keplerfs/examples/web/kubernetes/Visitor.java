@@ -1,6 +1,7 @@
 package io.keplerfs.examples.web.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.examples.web.AlbumClient;
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -31,7 +33,7 @@ final class Visitor implements AutoCloseable {
     private final Site site;
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
     private final Random random = new Random(46);
-    private final List<Added> added = new ArrayList<>();
+    private final List<Added> added = new CopyOnWriteArrayList<>();
     private final List<String> failures = new ArrayList<>();
     private final List<String> wrongAnswers = new ArrayList<>();
     private long longestGapNanos;
@@ -89,6 +91,12 @@ final class Visitor implements AutoCloseable {
             failures.add(unanswered.toString());
         }
         return Optional.empty();
+    }
+
+    /** Waits until this many further pictures are stored. */
+    void awaitPictures(int count) {
+        int wanted = added.size() + count;
+        await().atMost(Duration.ofMinutes(5)).until(() -> added.size() >= wanted);
     }
 
     /** Stops, prints the figures, and returns the longest time from the first attempt of a request to its success. */

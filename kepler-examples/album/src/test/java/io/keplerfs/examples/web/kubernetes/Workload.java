@@ -7,10 +7,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.LongSummaryStatistics;
 
-/** One manifest of KeplerFS in a namespace of its own, with what an operator does to it. */
+/** A manifest or the chart of KeplerFS in a namespace of its own, with what an operator does to it. */
 final class Workload implements AutoCloseable {
-    private static final Path MANIFESTS =
+    static final Path MANIFESTS =
             Path.of("..", "src", "main", "kubernetes").toAbsolutePath();
     private static final String SECRET = "mfrggzdfmztwq2lknnwg23tpobyxe43u";
 
@@ -19,33 +20,43 @@ final class Workload implements AutoCloseable {
     private final ControlPlane plane;
     private final String namespace;
 
-    /** Applies the manifest of this name, after a secret of that name and key. */
-    Workload(ControlPlane plane, String manifest, String secretName, String secretKey, Path home)
+    /** Creates the namespace, with a cluster secret of that name and key. */
+    Workload(ControlPlane plane, String namespace, String secretName, String secretKey, Path home)
             throws IOException, InterruptedException {
         this.plane = plane;
-        namespace = manifest;
+        this.namespace = namespace;
         plane.kubectl("create namespace " + namespace);
         // Pods that do not meet the strictest of the Pod Security Standards are refused.
         plane.kubectl("label namespace " + namespace + " pod-security.kubernetes.io/enforce=restricted");
         kubectl("create secret generic " + secretName + " --from-literal=" + secretKey + "=" + SECRET);
-        kubectl("apply --warnings-as-errors -f " + MANIFESTS.resolve(manifest + ".yaml"));
-        kubelet = new Kubelet(plane, namespace, Files.createDirectories(home.resolve(manifest)));
+        kubelet = new Kubelet(plane, namespace, Files.createDirectories(home.resolve(namespace)));
+    }
+
+    void apply(String manifest) throws IOException, InterruptedException {
+        kubectl("apply --warnings-as-errors -f " + MANIFESTS.resolve(manifest));
+    }
+
+    void helm(String arguments) throws IOException, InterruptedException {
+        plane.run("helm --kubeconfig kubeconfig --namespace " + namespace + " " + arguments);
     }
 
     void kubectl(String arguments) throws IOException, InterruptedException {
         plane.kubectl("--namespace " + namespace + " " + arguments);
     }
 
-    /** Waits until this many pods of the image are ready, and all others are gone. */
-    void awaitPods(int count, String image) {
+    /** Waits until this many pods of the image are ready, and all others are gone. Returns the fewest that were ready meanwhile. */
+    long awaitPods(int count, String image) {
+        LongSummaryStatistics ready = new LongSummaryStatistics();
         await().atMost(Duration.ofMinutes(10))
                 .failFast("a pod has a fault", () -> {
                     kubelet.assertHealthy();
+                    ready.accept(kubelet.pods().stream().filter(Pod::isReady).count());
                     return false;
                 })
                 .untilAsserted(() -> assertThat(kubelet.pods())
                         .hasSize(count)
                         .allMatch(pod -> pod.isReady() && pod.image().equals(image)));
+        return ready.getMin();
     }
 
     /** Evicts a pod as {@code kubectl drain} does. The disruption budget must allow that, and then protect the others. */
