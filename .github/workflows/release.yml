@@ -1,5 +1,6 @@
 # Drafts a release for a tag: kepler.jar, its archives and SBOM, their checksums, and a signed statement of how they were built.
 # Also uploads the libraries to Maven Central. Both stay private until a maintainer publishes them. See "Releases" in CONTRIBUTING.md.
+# It then pushes the container image and the Helm chart to a registry, where they are visible at once.
 name: Release
 on:
   push:
@@ -70,3 +71,34 @@ jobs:
       - run: gh release create "$GITHUB_REF_NAME" --draft --notes "See CHANGELOG.md." release/*
         env:
           GH_TOKEN: ${{ github.token }}
+  # A registry has no drafts, so this job comes last.
+  registry:
+    needs: [central, draft]
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    environment: registry
+    env:
+      REGISTRY: ${{ vars.REGISTRY }}
+    steps:
+      - uses: actions/checkout@v4
+        with: { persist-credentials: false }
+      - uses: actions/setup-java@v4
+        with: { distribution: temurin, java-version: 17 }
+      - uses: azure/setup-helm@v4
+        with: { version: v4.2.0 }
+      - name: Build the image and the chart, and start the image once
+        run: |
+          version=${GITHUB_REF_NAME#v}
+          mvn -B -q -DskipTests package
+          .ci/package-server "$version" release "${REGISTRY:?is not set, see CONTRIBUTING.md}/kepler"
+          docker run --rm "$REGISTRY/kepler:$version" --version | grep -F "$version"
+      - name: Publish both
+        run: |
+          version=${GITHUB_REF_NAME#v}
+          docker login "${REGISTRY%%/*}" --username "$REGISTRY_USERNAME" --password-stdin <<< "$REGISTRY_PASSWORD"
+          helm registry login "${REGISTRY%%/*}" --username "$REGISTRY_USERNAME" --password-stdin <<< "$REGISTRY_PASSWORD"
+          docker push "$REGISTRY/kepler:$version"
+          helm push "release/kepler-$version.tgz" "oci://$REGISTRY/charts"
+        env:
+          REGISTRY_USERNAME: ${{ secrets.REGISTRY_USERNAME }}
+          REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD }}

@@ -81,7 +81,10 @@ class ChartIT {
     @ParameterizedTest
     @CsvSource({"3, 3", "5, 3", "6, 4", "9, 5"})
     void twoHalvesOfTheNodesCannotBothBootstrap(int nodes, String expected) throws Exception {
-        assertThat(variable(render("nodes=" + nodes), "EXPECTED_NODES").at("value").text()).isEqualTo(expected);
+        assertThat(variable(render("nodes=" + nodes), "EXPECTED_NODES")
+                        .at("value")
+                        .text())
+                .isEqualTo(expected);
     }
 
     /** https://github.com/helm/charts/issues/10566 */
@@ -114,7 +117,8 @@ class ChartIT {
 
     @Test
     void numbersAndBooleansArriveAsTheyWereWritten() throws Exception {
-        Manifest objects = render("settings.COMPRESS=false --set-json settings.TRASH_RETENTION_S=2592000,image.tag=20270101");
+        Manifest objects =
+                render("settings.COMPRESS=false --set-json settings.TRASH_RETENTION_S=2592000,image.tag=20270101");
 
         assertThat(variable(objects, "COMPRESS").at("value").value()).isEqualTo("false");
         assertThat(variable(objects, "TRASH_RETENTION_S").at("value").value()).isEqualTo("2592000");
@@ -127,8 +131,12 @@ class ChartIT {
         Manifest objects = render("clusterSecret.name=own,secretSettings.A.name=app,secretSettings.A.key=a");
 
         assertThat(objects.item("kind", "Secret").exists()).isFalse();
-        assertThat(variable(objects, "CLUSTER_SECRET").at("valueFrom.secretKeyRef.name").text()).isEqualTo("own");
-        assertThat(variable(objects, "A").at("valueFrom.secretKeyRef").value()).isEqualTo(Map.of("name", "app", "key", "a"));
+        assertThat(variable(objects, "CLUSTER_SECRET")
+                        .at("valueFrom.secretKeyRef.name")
+                        .text())
+                .isEqualTo("own");
+        assertThat(variable(objects, "A").at("valueFrom.secretKeyRef").value())
+                .isEqualTo(Map.of("name", "app", "key", "a"));
     }
 
     /** https://github.com/bitnami/charts/pull/7480 */
@@ -138,12 +146,17 @@ class ChartIT {
         Manifest ingress = objects.item("kind", "Ingress");
 
         Map.of("files", 3000, "s3", 3900).forEach((host, expected) -> {
-            Manifest backend = first(ingress.at("spec.rules").item("host", host).at("http.paths")).at("backend.service");
+            Manifest backend = first(ingress.at("spec.rules").item("host", host).at("http.paths"))
+                    .at("backend.service");
             Manifest service = objects.item("metadata.name", backend.at("name").text());
-            Manifest port = service.at("spec.ports").item("name", backend.at("port.name").text());
+            Manifest port = service.at("spec.ports")
+                    .item("name", backend.at("port.name").text());
             assertThat(Probe.port(container(objects), port.at("targetPort"))).isEqualTo(expected);
         });
-        assertThat(ingress.at("metadata.annotations").field(NGINX + "proxy-body-size").value()).isEqualTo("0");
+        assertThat(ingress.at("metadata.annotations")
+                        .field(NGINX + "proxy-body-size")
+                        .value())
+                .isEqualTo("0");
     }
 
     /** https://github.com/minio/minio/issues/13236 and https://github.com/helm/charts/pull/20896 */
@@ -152,7 +165,10 @@ class ChartIT {
         Manifest objects = render(MONITORED + " --set-file monitoring.rules=monitoring/alerts.yaml");
         Manifest labels = objects.item("kind", "StatefulSet").at("spec.template.metadata.labels");
 
-        assertThat(objects.item("kind", "PodMonitor").at("spec.selector.matchLabels").selects(labels)).isTrue();
+        assertThat(objects.item("kind", "PodMonitor")
+                        .at("spec.selector.matchLabels")
+                        .selects(labels))
+                .isTrue();
         assertThat(Probe.port(container(objects), scrape(objects).at("port"))).isEqualTo(3000);
         assertThat(scrape(objects).at("authorization.credentials.name").text()).isEqualTo("scraper");
         assertThat(objects.item("kind", "PrometheusRule").at("spec"))

@@ -142,7 +142,11 @@ final class Kubelet implements AutoCloseable {
         Manifest all = plane.get(path("secrets")).at("items");
         return name -> {
             Manifest data = all.item("metadata.name", name).at("data");
-            return data.keys().collect(Collectors.toMap(key -> key, key -> new String(Base64.getDecoder().decode(data.field(key).text()), UTF_8)));
+            return data.keys()
+                    .collect(Collectors.toMap(
+                            key -> key,
+                            key -> new String(
+                                    Base64.getDecoder().decode(data.field(key).text()), UTF_8)));
         };
     }
 

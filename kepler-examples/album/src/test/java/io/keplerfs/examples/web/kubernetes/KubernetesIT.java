@@ -125,13 +125,16 @@ class KubernetesIT {
             Site gateway = prepareValues(release);
             release.helm("install files " + chart + " -f values.yaml");
             release.awaitPods(3, "kepler:1");
-            var s3 = new InetSocketAddress(release.kubelet.pod("files-kepler-0").namespace.address(), 9000);
+            var s3 = new InetSocketAddress(
+                    release.kubelet.pod("files-kepler-0").namespace.address(), 9000);
             assertThat(gateway.get(s3, "/pictures").body()).asString(UTF_8).contains("<Error>");
 
             try (Visitor visitor = new Visitor(() -> release.kubelet.endpoints("files-kepler-clients"), gateway)) {
                 release.helm("package " + chart + " --version 2.0.0 --app-version 2");
                 release.helm("upgrade files kepler-2.0.0.tgz -f values.yaml");
-                assertThat(release.awaitPods(3, "kepler:2")).as("fewest ready pods").isEqualTo(2);
+                assertThat(release.awaitPods(3, "kepler:2"))
+                        .as("fewest ready pods")
+                        .isEqualTo(2);
 
                 assertThat(visitor.stop()).isLessThanOrEqualTo(LONGEST_GAP);
                 visitor.assertThatEveryPictureIsThere();
@@ -194,7 +197,8 @@ class KubernetesIT {
                 for (int count : counts) {
                     album.kubectl("scale deployment album-web --replicas=" + count);
                     album.awaitPods(3 + count, "album:1");
-                    await().atMost(Duration.ofMinutes(1)).until(() -> album.kubelet.endpoints("album").size() == 3 + count);
+                    await().atMost(Duration.ofMinutes(1))
+                            .until(() -> album.kubelet.endpoints("album").size() == 3 + count);
                     visitor.awaitPictures(1 + count);
                     assertThat(album.kubelet.pods())
                             .filteredOn(pod -> Files.exists(pod.file("/data")))
@@ -209,15 +213,22 @@ class KubernetesIT {
 
     private static double viewEpoch(Pod pod) {
         var address = new InetSocketAddress(pod.namespace.address(), 8080);
-        return await().atMost(Duration.ofMinutes(1)).until(() -> {
-            // The meters of the view appear once another meter has been read.
-            new Site.Album().get(address, "/actuator/metrics/kepler.ready");
-            byte[] json = new Site.Album().get(address, "/actuator/metrics/kepler.view.epoch").body();
-            return Manifest.parse(new String(json, UTF_8)).items()
-                    .flatMap(meter -> meter.at("measurements").items())
-                    .mapToDouble(measurement -> Double.parseDouble(measurement.at("value").text()))
-                    .sum();
-        }, epoch -> epoch > 0);
+        return await().atMost(Duration.ofMinutes(1))
+                .until(
+                        () -> {
+                            // The meters of the view appear once another meter has been read.
+                            new Site.Album().get(address, "/actuator/metrics/kepler.ready");
+                            byte[] json = new Site.Album()
+                                    .get(address, "/actuator/metrics/kepler.view.epoch")
+                                    .body();
+                            return Manifest.parse(new String(json, UTF_8))
+                                    .items()
+                                    .flatMap(meter -> meter.at("measurements").items())
+                                    .mapToDouble(measurement -> Double.parseDouble(
+                                            measurement.at("value").text()))
+                                    .sum();
+                        },
+                        epoch -> epoch > 0);
     }
 
     private static Site gateway(Pod pod) throws IOException, InterruptedException {

@@ -109,7 +109,12 @@ class ManifestsIT {
 
         assertThat(scaled.at("metadata.name")).isEqualTo(target.at("name"));
         assertThat(scaled.at("spec.replicas").exists()).isFalse();
-        assertThat(container(pod).at("env").item("name", "KEPLER_OWNS_DATA").at("value").text()).isEqualTo("false");
+        assertThat(container(pod)
+                        .at("env")
+                        .item("name", "KEPLER_OWNS_DATA")
+                        .at("value")
+                        .text())
+                .isEqualTo("false");
         assertThat(budget.selects(pod.at("metadata.labels"))).isFalse();
     }
 

@@ -75,12 +75,14 @@ final class Pod {
 
     private void mountSecrets() throws IOException {
         for (Manifest mount : container.at("volumeMounts").items().toList()) {
-            Manifest secret = spec.at("volumes").item("name", mount.at("name").text()).at("secret");
+            Manifest secret =
+                    spec.at("volumes").item("name", mount.at("name").text()).at("secret");
             if (secret.exists()) {
                 Path folder = Files.createDirectories(file(mount.at("mountPath").text()));
                 for (var entry : secrets.entries(secret.at("secretName").text()).entrySet()) {
                     Path file = Files.writeString(folder.resolve(entry.getKey()), entry.getValue());
-                    Files.setAttribute(file, "unix:mode", secret.at("defaultMode").number(0644));
+                    Files.setAttribute(
+                            file, "unix:mode", secret.at("defaultMode").number(0644));
                 }
             }
         }
@@ -135,7 +137,8 @@ final class Pod {
         if (variable.at("value").exists()) {
             return onThisMachine(variable.at("value").text());
         } else if (secret.exists()) {
-            return secrets.entries(secret.at("name").text()).get(secret.at("key").text());
+            return secrets.entries(secret.at("name").text())
+                    .get(secret.at("key").text());
         }
         return Map.of("metadata.name", name, "status.podIP", namespace.address())
                 .get(variable.at("valueFrom.fieldRef.fieldPath").text());

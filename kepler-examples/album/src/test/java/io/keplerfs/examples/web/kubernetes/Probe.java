@@ -41,7 +41,8 @@ final class Probe {
         Duration timeout = Duration.ofSeconds(probe.at("timeoutSeconds").number(1));
         Manifest get = probe.at("httpGet");
         String scheme = get.at("scheme").is("HTTPS") ? "https" : "http";
-        URI uri = URI.create(scheme + "://" + address + ":" + port(container, get.at("port")) + get.at("path").text());
+        URI uri = URI.create(scheme + "://" + address + ":" + port(container, get.at("port"))
+                + get.at("path").text());
         HttpRequest request = HttpRequest.newBuilder(uri).timeout(timeout).build();
         try {
             return PodHttp.CLIENT.send(request, BodyHandlers.discarding()).statusCode() < 400;

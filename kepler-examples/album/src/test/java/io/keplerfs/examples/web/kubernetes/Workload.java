@@ -11,8 +11,7 @@ import java.util.LongSummaryStatistics;
 
 /** A manifest or the chart of KeplerFS in a namespace of its own, with what an operator does to it. */
 final class Workload implements AutoCloseable {
-    static final Path MANIFESTS =
-            Path.of("..", "src", "main", "kubernetes").toAbsolutePath();
+    static final Path MANIFESTS = Path.of("..", "src", "main", "kubernetes").toAbsolutePath();
     private static final String SECRET = "mfrggzdfmztwq2lknnwg23tpobyxe43u";
 
     final Kubelet kubelet;
