@@ -76,7 +76,7 @@ record CopyExtension(Bucket bucket, Site.Entry old, Site.Description description
         }
     }
 
-    /** Makes a tail noncurrent that a retention or a crash has left, so that it expires with the old copies. */
+    /** Makes a tail noncurrent that a crash or a failed delete has left, so that it expires with the old copies. */
     static void deleteTail(Bucket bucket, String key) {
         try {
             if (bucket.exists(tailOf(key))) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.hash.Hashing;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.Notes;
@@ -113,7 +114,7 @@ class RecoveryStoriesTest {
             } else {
                 restore(scene.clusters.connect(interim), monday);
             }
-            Site other = otherSite(BucketSettings.DEFAULTS, true);
+            Site other = otherSite(true);
             scene.mirrorFrom(interim, other).send(KEYS);
             assertThat(scene.copy(scene.clusters.connect(interim), NAME, other)
                             .verify(true, finding -> {})
@@ -141,20 +142,18 @@ class RecoveryStoriesTest {
     }
 
     @Test
-    void aRetentionLeavesNoCurrentTail() {
+    void aTailThatACrashHasLeftDoesNotStayCurrent() {
         simulate(() -> {
             scene.source.changeBucket(NAME, BucketSettings::withoutEncryption);
-            Site locked = otherSite(BucketSettings.DEFAULTS.withHolds().withNote(S3Notes.LOCK, """
-                    <ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>
-                    <Mode>COMPLIANCE</Mode><Days>30</Days></DefaultRetention></Rule></ObjectLockConfiguration>"""), true);
-            var mirror = scene.mirrorFrom(scene.sourceNodes, locked);
+            Site other = otherSite(true);
+            var mirror = scene.mirrorFrom(scene.sourceNodes, other);
             scene.bucket.put(KEY, new byte[17_000]);
             mirror.send(KEYS);
             scene.bucket.put(KEY, new byte[17_010]);
+            other.overwrite(Site.OWN_PREFIX + "tail-" + Hashing.sha256().hashString(KEY, UTF_8), new byte[10]);
 
             assertThat(mirror.send(KEYS)).isEqualTo(10);
-            assertThat(locked.listBelow(Site.OWN_PREFIX, false, Optional.empty())
-                            .files())
+            assertThat(other.listBelow(Site.OWN_PREFIX, false, Optional.empty()).files())
                     .isEmpty();
         });
     }
@@ -163,7 +162,7 @@ class RecoveryStoriesTest {
     @ValueSource(booleans = {false, true})
     void anInactiveAclWaitsForLevelSix(boolean hasLevelSix) {
         simulate(() -> {
-            var mirror = scene.mirrorFrom(scene.sourceNodes, otherSite(BucketSettings.DEFAULTS, hasLevelSix));
+            var mirror = scene.mirrorFrom(scene.sourceNodes, otherSite(hasLevelSix));
             scene.bucket.put(KEY, new byte[1], PutOptions.defaults().withNotes(PUBLIC));
             mirror.send(KEYS);
             scene.bucket.put(KEY, new byte[2]);
@@ -179,8 +178,8 @@ class RecoveryStoriesTest {
         return scene.clusters.connect(scene.targetNodes.orElseThrow());
     }
 
-    private Site otherSite(BucketSettings settings, boolean hasLevelSix) throws IOException {
-        target().createBucket("other", settings.withVersioning(BucketSettings.Versioning.ON));
+    private Site otherSite(boolean hasLevelSix) throws IOException {
+        target().createBucket("other", BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));
         return new KeplerSite(target(), "other", () -> hasLevelSix);
     }
 
