@@ -4,7 +4,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
-import com.google.gson.JsonParser;
+import io.keplerfs.base.wire.JsonTrees;
 import com.google.gson.JsonPrimitive;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.admin.ConfigBackup.Action;
@@ -60,7 +60,7 @@ record SettingsMerge(String bucket, BucketSettings saved, boolean isUnused) {
     /** A policy that allows something, without those statements. Empty if it denies nothing. */
     private static Optional<String> denialsOf(String policy) {
         try {
-            if (JsonParser.parseString(policy) instanceof JsonObject json
+            if (JsonTrees.parse(policy) instanceof JsonObject json
                     && json.get("Statement") instanceof JsonArray all) {
                 JsonArray denials = new JsonArray();
                 for (JsonElement one : all) {

@@ -1,6 +1,6 @@
 package io.keplerfs.follow.mirror;
 
-import com.google.common.collect.Comparators;
+import io.keplerfs.base.async.Times;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.FileInfo;
@@ -220,7 +220,7 @@ record KeyCopy(
         Instant ofReplaced =
                 replaced.flatMap(Site.Entry::origin).map(Origin::writtenAt).orElse(ofState);
         return endOfWrite.isBefore(file.modifiedAt()) && endOfWrite.isAfter(ofReplaced)
-                ? Comparators.max(ofState, ofReplaced)
+                ? Times.max(ofState, ofReplaced)
                 : file.modifiedAt();
     }
 

@@ -1,6 +1,6 @@
 package io.keplerfs.follow.mirror;
 
-import com.google.common.collect.Comparators;
+import io.keplerfs.base.async.Times;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.follow.mirror.index.KeySelection;
@@ -108,11 +108,11 @@ record SelectedCopies(Site site, FileWalk walk, KeySelection selection) {
                 return;
             }
             if (version.arrivedAt().isAfter(time)) {
-                nextCopy = version.marker() ? nextCopy : Comparators.min(nextCopy, version.arrivedAt());
+                nextCopy = version.marker() ? nextCopy : Times.min(nextCopy, version.arrivedAt());
             } else if (!version.key().equals(decidedKey)) {
                 decidedKey = version.key();
                 hasCopy |= !version.marker();
-                lastDelete = version.marker() ? Comparators.max(lastDelete, version.arrivedAt()) : lastDelete;
+                lastDelete = version.marker() ? Times.max(lastDelete, version.arrivedAt()) : lastDelete;
             }
         }
 

@@ -81,7 +81,7 @@ public final class RedundancyCheck {
         Optional<View> settled = node.settledView();
         long epoch = settled.map(View::epoch).orElse(0L);
         Supplier<CompletableFuture<List<UniqueData.Kind>>> held =
-                Suppliers.memoize(new RunningDeliveries(node, unique)::held);
+                Suppliers.memoize(new RunningDeliveries(node, unique)::held)::get;
         // The work of a member covers its hints. That of a node which has yet to join does not.
         CompletableFuture<Boolean> hasHints =
                 settled.filter(view -> view.has(node.self())).isPresent()
