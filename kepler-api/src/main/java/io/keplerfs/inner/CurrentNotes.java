@@ -110,16 +110,15 @@ public final class CurrentNotes {
                 .isPresent();
     }
 
-    /** Whether each changed pair has its old value, or is missing. A third value may be built on the change, which must not run again. */
+    /**
+     * Whether no changed pair has its new value, and one has its old value or is missing. If all have third values, these may be built on
+     * the change, which must not run again.
+     */
     private static boolean hasMissed(FileInfo later, FileInfo seen, Notes notes) {
         List<String> changed = inheritedChanges(seen, notes);
         Map<String, String> found = later.notes().pairs();
-        return !changed.isEmpty()
-                && changed.stream()
-                        .allMatch(name -> found.containsKey(name)
-                                ? Objects.equals(
-                                        found.get(name), seen.notes().pairs().get(name))
-                                : notes.pairs().containsKey(name));
+        return changed.stream().noneMatch(name -> Objects.equals(found.get(name), notes.pairs().get(name)))
+ && changed.stream().anyMatch(name -> !found.containsKey(name) || Objects.equals(found.get(name), seen.notes().pairs().get(name)));
     }
 
     /** Whether a later version or the target of a move would have to show the change. */

@@ -42,6 +42,23 @@ class WrappedNotesTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"third, old, true", "new, old, false", "third, new, false", "third, third, false"})
+    void aChangeOfTwoPairsIsRepeatedIfOneIsOldAndNoneIsNew(String a, String b, boolean isRepeated) {
+        cluster.await(cluster.node(1).cluster.changeBucketAsync(VirtualCluster.BUCKET, settings -> settings.withVersioning(BucketSettings.Versioning.ON)));
+        FileInfo seen = put(Notes.NONE.with("a", "old").with("b", "old"));
+        put(Notes.NONE.with("a", a).with("b", b));
+        Notes next = Notes.NONE.with("a", "new").with("b", "new");
+
+        var change = CurrentNotes.replaceAsync(tenant, seen, next, false);
+
+        if (isRepeated) {
+            assertThat(cluster.failureOf(change)).isInstanceOf(PreconditionFailedException.class);
+        } else {
+            assertThat(cluster.await(change).notes()).isEqualTo(next);
+        }
+    }
+
+    @ParameterizedTest
     @CsvSource({"true, false", "true, true", "false, false", "false, true"})
     void aChangeThatOnlyAReplacedVersionHasMustBeRepeated(boolean predatesVersioning, boolean isDeleted) {
         FileInfo first = put(Notes.NONE.with("state", "old"));
