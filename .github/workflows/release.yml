@@ -30,6 +30,10 @@ jobs:
           [ "v$(value version)" = "$GITHUB_REF_NAME" ] || fail "pom.xml has version $(value version), but the tag is $GITHUB_REF_NAME"
           [[ "$GITHUB_REF_NAME" != *-SNAPSHOT ]] || fail "a snapshot is no release"
           [ "$(value url)" = "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" ] || fail "pom.xml names $(value url), which is not this repository"
+      - uses: azure/setup-helm@v4
+        with: { version: v4.2.0 }
+      - name: A chart can have the version of the tag
+        run: .ci/package-server --check "${GITHUB_REF_NAME#v}" release kepler
   central:
     needs: [scan, all, rehearsal, check]
     runs-on: ubuntu-latest

@@ -3,7 +3,7 @@ nodes: 3
 
 image:
   repository: kepler
-  tag: "" # The default is the appVersion of the chart.
+  tag: "" # The default is the appVersion of the chart. Quote a number, or use --set-string.
   pullSecrets: [] # Names of Secrets.
 
 # The volume of each node. Kubernetes allows no change of these values after the installation.

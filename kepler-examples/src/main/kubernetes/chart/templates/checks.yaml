@@ -61,6 +61,8 @@
     {{- fail "Prometheus calls the pods by address, and would refuse their certificate. Set monitoring.tlsConfig.serverName" }}
   {{- else if and .rules (not (fromYaml .rules).groups) }}
     {{- fail "monitoring.rules has no groups of rules. Pass the file with --set-file" }}
+  {{- else if and .rules (not .enabled) }}
+    {{- fail "monitoring.rules is set, but monitoring is off. Set monitoring.enabled" }}
   {{- end }}
 {{- end }}
 

@@ -54,7 +54,7 @@ spec:
           labelSelector: { matchLabels: { app: {{ $name }} } }
       containers:
         - name: kepler
-          image: {{ .Values.image.repository }}:{{ include "kepler.text" (.Values.image.tag | default .Chart.AppVersion) }}
+          image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
           env:
             - { name: NODE_ID, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: ADVERTISE_HOST, valueFrom: { fieldRef: { fieldPath: status.podIP } } }

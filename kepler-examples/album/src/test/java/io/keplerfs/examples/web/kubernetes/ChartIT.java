@@ -49,6 +49,8 @@ class ChartIT {
             monitoring.enabled=true                           | would refuse Prometheus
             monitoring.enabled=true,settings.PUBLIC_METRICS=true,tls.secretName=a | serverName
             monitoring.rules=alerts.yaml                      | --set-file
+            nodes=3 --set-file monitoring.rules=monitoring/alerts.yaml | Set monitoring.enabled
+            nodes=3 --set-json image.tag=1.0                  | string
             """)
     void valuesThatCannotWorkAreRefused(String values, String remedy) {
         assertThatThrownBy(() -> render(values)).hasMessageContaining(remedy);
@@ -118,7 +120,7 @@ class ChartIT {
     @Test
     void numbersAndBooleansArriveAsTheyWereWritten() throws Exception {
         Manifest objects =
-                render("settings.COMPRESS=false --set-json settings.TRASH_RETENTION_S=2592000,image.tag=20270101");
+                render("settings.COMPRESS=false --set-json settings.TRASH_RETENTION_S=2592000 --set-string image.tag=20270101");
 
         assertThat(variable(objects, "COMPRESS").at("value").value()).isEqualTo("false");
         assertThat(variable(objects, "TRASH_RETENTION_S").at("value").value()).isEqualTo("2592000");
