@@ -166,6 +166,11 @@ public interface MirrorCopy extends AutoCloseable {
             return outcome == Outcome.EQUAL && OldReleases.isDetailOfUnread(detail);
         }
 
+        /** Whether the detail says anything, other than that the copy {@linkplain #isUnread was not read}. */
+        public boolean hasRemark() {
+            return OldReleases.isDetailWithRemark(detail);
+        }
+
         /** Makes the finding of one file. */
         public Finding(String key, Outcome outcome, long sizeBytes, String detail) {
             this(key, outcome, sizeBytes, detail, false);

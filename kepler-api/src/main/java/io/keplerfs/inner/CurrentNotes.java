@@ -117,8 +117,13 @@ public final class CurrentNotes {
     private static boolean hasMissed(FileInfo later, FileInfo seen, Notes notes) {
         List<String> changed = inheritedChanges(seen, notes);
         Map<String, String> found = later.notes().pairs();
-        return changed.stream().noneMatch(name -> Objects.equals(found.get(name), notes.pairs().get(name)))
- && changed.stream().anyMatch(name -> !found.containsKey(name) || Objects.equals(found.get(name), seen.notes().pairs().get(name)));
+        return changed.stream()
+                        .noneMatch(name ->
+                                Objects.equals(found.get(name), notes.pairs().get(name)))
+                && changed.stream()
+                        .anyMatch(name -> !found.containsKey(name)
+                                || Objects.equals(
+                                        found.get(name), seen.notes().pairs().get(name)));
     }
 
     /** Whether a later version or the target of a move would have to show the change. */

@@ -168,6 +168,10 @@ public final class OldReleases {
         return remark + (remark.isEmpty() ? "" : ". Also, ") + UNREAD;
     }
 
+    public static boolean isDetailWithRemark(String detail) {
+        return !detail.isEmpty() && !detail.equals(UNREAD);
+    }
+
     public static boolean isDetailOfUnread(String detail) {
         return detail.endsWith(UNREAD);
     }

@@ -44,7 +44,10 @@ class WrappedNotesTest {
     @ParameterizedTest
     @CsvSource({"third, old, true", "new, old, false", "third, new, false", "third, third, false"})
     void aChangeOfTwoPairsIsRepeatedIfOneIsOldAndNoneIsNew(String a, String b, boolean isRepeated) {
-        cluster.await(cluster.node(1).cluster.changeBucketAsync(VirtualCluster.BUCKET, settings -> settings.withVersioning(BucketSettings.Versioning.ON)));
+        cluster.await(cluster.node(1)
+                .cluster
+                .changeBucketAsync(
+                        VirtualCluster.BUCKET, settings -> settings.withVersioning(BucketSettings.Versioning.ON)));
         FileInfo seen = put(Notes.NONE.with("a", "old").with("b", "old"));
         put(Notes.NONE.with("a", a).with("b", b));
         Notes next = Notes.NONE.with("a", "new").with("b", "new");

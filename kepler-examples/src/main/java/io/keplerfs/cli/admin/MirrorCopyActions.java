@@ -313,9 +313,7 @@ final class MirrorCopyActions {
         withoutMac += finding.lacksMac() ? 1 : 0;
         boolean isLater = finding.outcome() == MirrorCopy.Outcome.LATER;
         if (!finding.outcome().needsALook() && !isLater && !isPlanned) {
-            boolean hasRemark = finding.outcome() != MirrorCopy.Outcome.CHANGING
-                    && !finding.detail().isEmpty()
-                    && (!finding.isUnread() || finding.lacksMac());
+            boolean hasRemark = finding.outcome() != MirrorCopy.Outcome.CHANGING && finding.hasRemark();
             if (hasRemark && ++remarks <= MOST_REMARKS) {
                 output.note(Visible.name(finding.key() + ": " + finding.detail()));
             }

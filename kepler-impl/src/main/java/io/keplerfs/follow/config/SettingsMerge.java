@@ -4,13 +4,13 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
-import io.keplerfs.base.wire.JsonTrees;
 import com.google.gson.JsonPrimitive;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.admin.ConfigBackup.Action;
 import io.keplerfs.admin.ConfigBackup.Difference;
 import io.keplerfs.base.policy.MalformedPolicyException;
 import io.keplerfs.base.rules.BucketRules;
+import io.keplerfs.base.wire.JsonTrees;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.text.ExpiryNote;
 import io.keplerfs.text.MalformedXmlException;
@@ -60,8 +60,7 @@ record SettingsMerge(String bucket, BucketSettings saved, boolean isUnused) {
     /** A policy that allows something, without those statements. Empty if it denies nothing. */
     private static Optional<String> denialsOf(String policy) {
         try {
-            if (JsonTrees.parse(policy) instanceof JsonObject json
-                    && json.get("Statement") instanceof JsonArray all) {
+            if (JsonTrees.parse(policy) instanceof JsonObject json && json.get("Statement") instanceof JsonArray all) {
                 JsonArray denials = new JsonArray();
                 for (JsonElement one : all) {
                     if (one instanceof JsonObject statement

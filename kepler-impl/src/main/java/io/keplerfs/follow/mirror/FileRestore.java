@@ -91,8 +91,7 @@ record FileRestore(
                 file.map(seen -> seen.info().notes()));
         if (options.isDryRun()) {
             String replaces = file.isPresent() ? "it would replace the file in the bucket" : "";
-            String remark =
-                    verdict.remark() + (verdict.remark().isEmpty() || replaces.isEmpty() ? "" : ". Also, ") + replaces;
+            String remark = both(verdict.remark(), replaces);
             MirrorCopy.Finding planned = inOrder(key, MirrorCopy.Outcome.RESTORED, content, notes, remark);
             return doubt.map(found -> with(found, "which would be restored")).orElse(planned);
         }
@@ -193,7 +192,7 @@ record FileRestore(
     private MirrorCopy.Finding inOrder(
             String key, MirrorCopy.Outcome outcome, Site.Content copy, Notes ofFile, String ofMac) {
         String ofAcl = grants.record(key, copy.description().notes(), ofFile);
-        String remark = ofMac + (ofMac.isEmpty() || ofAcl.isEmpty() ? "" : ". Also, ") + ofAcl;
+        String remark = both(ofMac, ofAcl);
         return new MirrorCopy.Finding(
                 key,
                 outcome,
@@ -250,7 +249,20 @@ record FileRestore(
         if (why.isPresent() && !notes.equals(info.notes()) && !options.isDryRun()) {
             bucket.versions().replaceNotes(info, notes, false);
         }
-        return why.flatMap(detail -> FileWalk.found(info.key(), MirrorCopy.Outcome.KEPT, detail));
+        return why.flatMap(
+                detail -> FileWalk.found(info.key(), MirrorCopy.Outcome.KEPT, both(detail, lostGrants(info, notes))));
+    }
+
+    /** The remark on a file that stays in the bucket and gets these notes. Empty if it keeps all its grants. */
+    private String lostGrants(FileInfo file, Notes notes) {
+        return S3Notes.grantsIn(notes.pairs())
+                        .containsAll(S3Notes.grantsIn(file.notes().pairs()))
+                ? ""
+                : (options.isDryRun() ? "it would lose" : "it has lost") + " the grants that its copy lacks";
+    }
+
+    private static String both(String remark, String other) {
+        return remark + (remark.isEmpty() || other.isEmpty() ? "" : ". Also, ") + other;
     }
 
     /** Empty if the copy may replace the file. */
@@ -273,7 +285,8 @@ record FileRestore(
         Notes original = content.description().notes();
         boolean hasSameKey = Objects.equals(
                 original.pairs().get(S3Notes.ENCRYPTION), file.notes().pairs().get(S3Notes.ENCRYPTION));
-        Notes notes = grants.ofEqual(original, RestoredGrants.withoutRevoked(file, copy, content, rebuiltBefore));
+        Notes unrevoked = RestoredGrants.withoutRevoked(file, copy, content, rebuiltBefore);
+        Notes notes = grants.ofEqual(original, unrevoked);
         if (isDrill) {
             CopyCheck.requireIntact(copy, content);
         }
@@ -288,9 +301,8 @@ record FileRestore(
         }
         MirrorCopy.Finding equal =
                 inOrder(file.key(), MirrorCopy.Outcome.EQUAL, content, notes, CopySeal.remarkOn(copy, original));
-        String unread = OldReleases.detailOfUnread(equal.detail());
-        return isDrill || copy.origin().isEmpty()
-                ? equal
-                : new MirrorCopy.Finding(equal.key(), equal.outcome(), equal.sizeBytes(), unread);
+        String remark = both(equal.detail(), lostGrants(file, unrevoked));
+        String detail = isDrill || copy.origin().isEmpty() ? remark : OldReleases.detailOfUnread(remark);
+        return new MirrorCopy.Finding(equal.key(), equal.outcome(), equal.sizeBytes(), detail);
     }
 }

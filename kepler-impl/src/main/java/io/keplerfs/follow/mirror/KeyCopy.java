@@ -1,6 +1,5 @@
 package io.keplerfs.follow.mirror;
 
-import io.keplerfs.base.async.Times;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.FileInfo;
@@ -9,6 +8,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Times;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.follow.targets.KeyRefusedException;
 import io.keplerfs.follow.targets.TargetLink;

@@ -1,8 +1,8 @@
 package io.keplerfs.follow.mirror;
 
-import io.keplerfs.base.async.Times;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.base.async.Times;
 import io.keplerfs.follow.mirror.index.KeySelection;
 import io.keplerfs.restore.UserFiles;
 import io.keplerfs.text.Excerpt;

@@ -21,6 +21,7 @@ import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -63,14 +64,26 @@ class RecoveryStoriesTest {
             scene.rebuild(night, home);
 
             assertThatThrownBy(() -> adopt(home)).isInstanceOf(PreconditionFailedException.class);
-            restore(home, PLAIN.withDryRun(true));
+            assertThat(findingOf(home, PLAIN.withDryRun(true)).detail().contains("would lose the grants"))
+                    .isEqualTo(revokes);
             assertThat(notesIn(home)).containsKey(S3Notes.ACL);
-            assertThat(restore(home, PLAIN)).isEqualTo(tags ? List.of(Outcome.KEPT) : List.of());
+            Finding done = findingOf(home, PLAIN);
+            assertThat(done.outcome()).isEqualTo(tags ? Outcome.KEPT : Outcome.EQUAL);
+            assertThat(done.detail().contains("has lost the grants")).isEqualTo(revokes);
+            assertThat(done.hasRemark()).isTrue();
+            assertThat(findingOf(home, PLAIN).hasRemark()).isEqualTo(tags);
             assertThat(notesIn(home).containsKey(S3Notes.ACL)).isEqualTo(!revokes);
             restore(home, PLAIN.withOverwrite(true));
             assertThat(notesIn(home).containsKey("day")).isEqualTo(tags);
             adopt(home);
         });
+    }
+
+    private Finding findingOf(KeplerCluster cluster, RestoreOptions options) throws IOException {
+        List<Finding> findings = new ArrayList<>();
+        scene.copy(cluster, NAME, scene.site).restore(options, findings::add);
+        assertThat(findings).hasSize(1);
+        return findings.get(0);
     }
 
     @Test

@@ -119,8 +119,8 @@ class ChartIT {
 
     @Test
     void numbersAndBooleansArriveAsTheyWereWritten() throws Exception {
-        Manifest objects =
-                render("settings.COMPRESS=false --set-json settings.TRASH_RETENTION_S=2592000 --set-string image.tag=20270101");
+        Manifest objects = render(
+                "settings.COMPRESS=false --set-json settings.TRASH_RETENTION_S=2592000 --set-string image.tag=20270101");
 
         assertThat(variable(objects, "COMPRESS").at("value").value()).isEqualTo("false");
         assertThat(variable(objects, "TRASH_RETENTION_S").at("value").value()).isEqualTo("2592000");
