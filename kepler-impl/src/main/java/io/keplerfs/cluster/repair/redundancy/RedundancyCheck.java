@@ -1,7 +1,7 @@
 package io.keplerfs.cluster.repair.redundancy;
 
-import com.google.common.base.Suppliers;
 import com.google.common.collect.Maps;
+import io.keplerfs.base.async.Lazy;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.cluster.repair.compare.AntiEntropy;
 import io.keplerfs.cluster.repair.context.RepairContext;
@@ -80,8 +80,7 @@ public final class RedundancyCheck {
     private CompletableFuture<Answer> ownState() {
         Optional<View> settled = node.settledView();
         long epoch = settled.map(View::epoch).orElse(0L);
-        Supplier<CompletableFuture<List<UniqueData.Kind>>> held =
-                Suppliers.memoize(new RunningDeliveries(node, unique)::held)::get;
+        Supplier<CompletableFuture<List<UniqueData.Kind>>> held = Lazy.of(new RunningDeliveries(node, unique)::held);
         // The work of a member covers its hints. That of a node which has yet to join does not.
         CompletableFuture<Boolean> hasHints =
                 settled.filter(view -> view.has(node.self())).isPresent()
