@@ -23,8 +23,10 @@ import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.BucketImport;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ConfigBackup;
+import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.admin.Mirrors;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.admin.NodeMaintenance;
 import io.keplerfs.admin.Salvage;
@@ -66,6 +68,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executors;
@@ -218,6 +221,7 @@ class ToStringTest {
                 target.credentials(),
                 BucketImport.from(target),
                 MirrorOptions.defaults(),
+                new Mirrors.Rule(FollowerStatus.Kind.MIRROR, false, Map.of()),
                 MirrorCopy.RestoreOptions.defaults());
         add(
                 PutOptions.defaults().withProgress((done, total) -> {}),
