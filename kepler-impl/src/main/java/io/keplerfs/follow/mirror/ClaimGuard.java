@@ -2,6 +2,7 @@ package io.keplerfs.follow.mirror;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
+import io.keplerfs.CorruptFileException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.follow.feed.Delivery;
@@ -70,7 +71,11 @@ final class ClaimGuard {
         requireOwn(known);
         stepAtBegin = known.runs().isEmpty() ? 0 : known.last().step();
         if (found.isEmpty()) {
-            MirrorClaim.requireNoneIn(files);
+            try {
+                MirrorClaim.requireNoneIn(files);
+            } catch (CorruptFileException unreadable) {
+                // One bad file must not keep all others from an empty site. The mirror lists it among its failed files.
+            }
             if (!known.runs().isEmpty() && site.wasPromoted()) {
                 throw new OperatorNeededException("the bucket at the target was promoted, so it is the live one."
                         + " To go back, see docs/operating/second-site.md");

@@ -414,6 +414,24 @@ class MirrorDeliveryTest {
     }
 
     @Test
+    void anUnreadableFileWithTheNameOfAClaimKeepsNoOtherFileFromAnEmptySite() throws IOException {
+        two.source.put(SiteKeys.CLAIM, new byte[1]);
+        two.source.put("a", new byte[] {7});
+        MirrorDelivery delivery = new MirrorDelivery(
+                two.withUnreadable(SiteKeys.CLAIM, new CorruptFileException("a chunk is lost")),
+                two.cluster.bucketInfo(two.source.name()),
+                MirrorOptions.defaults(),
+                two.site,
+                two.link(),
+                new SourceNode(1, () -> 0, () -> false));
+
+        delivery.begin(new ManualPosition());
+        deliver(delivery, "a");
+
+        assertThat(two.copies.get("a")).containsExactly(7);
+    }
+
+    @Test
     void aVerificationAsksARunningMirrorForAFileThatWaitsAndReportsItIfItDoesNotCome() throws IOException {
         String name = two.source.name();
         two.mirror("log");
