@@ -4,11 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
+import com.google.common.primitives.Bytes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Base64;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -20,6 +22,11 @@ import java.util.zip.GZIPOutputStream;
 final class PageAssets {
     /** The indentation of a line, and a comment that has its lines to itself. */
     private static final Pattern ONLY_FOR_READERS = Pattern.compile("(?m)^ *(?://.*|/\\*(?s:.*?)\\*/)|^ +");
+
+    /** In the order of their cascade. The page loads them as one file, which compresses better. */
+    private static final List<String> STYLE_SHEETS = List.of("ui/tokens.css", "ui/base.css", "shell/shell.css", "files/files.css", "cluster/cluster.css", "keys/keys.css");
+
+    private static final String ALL_STYLES = "ui/all.css";
 
     static final PageAssets INSTANCE = new PageAssets();
 
@@ -41,6 +48,9 @@ final class PageAssets {
             hasher.putString(name, UTF_8).putBytes(plain);
             byName.put(name, new Asset(contentType(name), plain, gzip(plain)));
         }
+        byte[] styles = Bytes.concat(STYLE_SHEETS.stream().map(name -> shortened(read(name))).toArray(byte[][]::new));
+        hasher.putBytes(styles);
+        byName.put(ALL_STYLES, new Asset(contentType(ALL_STYLES), styles, gzip(styles)));
         hash = hasher.hash().toString().substring(0, 12);
         // A browser drops carriage returns before it hashes the import map.
         document = new String(read("index.html"), UTF_8)
