@@ -215,6 +215,20 @@ class PageFilesIT {
     /** The node answers each repetition of the put with 504, because it cannot tell what became of it. */
     @Test
     void aPutThatWasOverwrittenBeforeItsAnswerCameAsksTheUser() throws Exception {
+        resumeAfterLaterPuts(20).click("Keep both");
+
+        awaitFiles("a.txt=second", "a (2).txt=first");
+    }
+
+    @Test
+    void aPutThatTheOwnersStillRememberIsDoneAndSparesTheLaterOne() throws Exception {
+        resumeAfterLaterPuts(1).awaitText(".uploads", "All uploads are done");
+
+        awaitFiles("a.txt=second");
+    }
+
+    /** The owners of a file remember its last 16 writes. */
+    private Browser resumeAfterLaterPuts(int count) throws IOException {
         Map<String, ?> lost = Map.of("type", "urn:keplerfs:problem:indeterminate", "detail", "planted");
         browser.devTools.on("Fetch.requestPaused", request -> answer(request, 504, lost));
         browser.devTools.call(
@@ -224,12 +238,11 @@ class PageFilesIT {
                 .drop(local("a.txt", "first"))
                 .awaitText(".sending", "Asking again")
                 .click("Pause a.txt");
-        bucket.put("a.txt", "second".getBytes(UTF_8));
+        for (int put = 0; put < count; put++) {
+            bucket.put("a.txt", "second".getBytes(UTF_8));
+        }
         browser.devTools.call("Fetch.disable", Map.of());
-
-        browser.click("Resume a.txt").click("Keep both");
-
-        awaitFiles("a.txt=second", "a (2).txt=first");
+        return browser.click("Resume a.txt");
     }
 
     @Test

@@ -24,7 +24,13 @@ final class PageAssets {
     private static final Pattern ONLY_FOR_READERS = Pattern.compile("(?m)^ *(?://.*|/\\*(?s:.*?)\\*/)|^ +");
 
     /** In the order of their cascade. The page loads them as one file, which compresses better. */
-    private static final List<String> STYLE_SHEETS = List.of("ui/tokens.css", "ui/base.css", "shell/shell.css", "files/files.css", "cluster/cluster.css", "keys/keys.css");
+    private static final List<String> STYLE_SHEETS = List.of(
+            "ui/tokens.css",
+            "ui/base.css",
+            "shell/shell.css",
+            "files/files.css",
+            "cluster/cluster.css",
+            "keys/keys.css");
 
     private static final String ALL_STYLES = "ui/all.css";
 
@@ -48,7 +54,8 @@ final class PageAssets {
             hasher.putString(name, UTF_8).putBytes(plain);
             byName.put(name, new Asset(contentType(name), plain, gzip(plain)));
         }
-        byte[] styles = Bytes.concat(STYLE_SHEETS.stream().map(name -> shortened(read(name))).toArray(byte[][]::new));
+        byte[] styles = Bytes.concat(
+                STYLE_SHEETS.stream().map(name -> shortened(read(name))).toArray(byte[][]::new));
         hasher.putBytes(styles);
         byName.put(ALL_STYLES, new Asset(contentType(ALL_STYLES), styles, gzip(styles)));
         hash = hasher.hash().toString().substring(0, 12);
