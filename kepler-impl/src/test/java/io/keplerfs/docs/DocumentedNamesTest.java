@@ -58,11 +58,21 @@ class DocumentedNamesTest {
     private final Map<String, List<String>> sources = new HashMap<>();
 
     DocumentedNamesTest() throws IOException {
-        try (Stream<Path> files = Files.walk(ROOT)) {
-            for (Path file : (Iterable<Path>) files.filter(
-                    path -> path.toString().endsWith(".java") && path.toString().contains("src"))::iterator) {
-                String name = file.getFileName().toString().replace(".java", "");
-                sources.computeIfAbsent(name, ignored -> new ArrayList<>()).add(Files.readString(file));
+        readSources(ROOT);
+    }
+
+    /** Other tests create and delete files in the modules meanwhile, and {@code Files.walk} fails at a file that has vanished. */
+    private void readSources(Path folder) throws IOException {
+        try (Stream<Path> files = Files.list(folder)) {
+            for (Path file : files.toList()) {
+                String name = file.getFileName().toString();
+                boolean isSource = file.toString().contains("src");
+                if (isSource && name.endsWith(".java")) {
+                    sources.computeIfAbsent(name.replace(".java", ""), ignored -> new ArrayList<>())
+                            .add(Files.readString(file));
+                } else if (Files.isDirectory(file) && (isSource || !(name.equals("target") || name.startsWith(".")))) {
+                    readSources(file);
+                }
             }
         }
     }
