@@ -19,7 +19,8 @@ import java.util.function.Function;
  * <pre>{@code
  * ConfigBackup.of(cluster).write(file, passphrase);
  * // at a new site
- * ConfigBackup.read(file, passphrase).apply(cluster, ApplyOptions.defaults().withRestore(targetsFile), System.out::println);
+ * ApplyOptions options = ApplyOptions.defaults().withRestore(targetsFile);
+ * ConfigBackup.read(file, passphrase).apply(newSite, options, System.out::println);
  * }</pre>
  *
  * <p>The cluster may be embedded or remote. A remote client needs the key that {@link AccessKeys#export} needs.

@@ -21,6 +21,8 @@ import io.keplerfs.PartUpload;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.BucketImport;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.ConfigBackup;
+import io.keplerfs.admin.ConfigBackup.ApplyOptions;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.MetadataBackup;
 import io.keplerfs.admin.MirrorOptions;
@@ -99,6 +101,26 @@ class JavadocExamplesIT {
         try (KeplerNode node = KeplerNode.startLocal("node-a", directory)) {
             Bucket reports = node.cluster().createBucket("reports");
             reports.put("2026/q3.txt", "hello".getBytes(UTF_8));
+        }
+    }
+
+    @Test
+    void configBackup() throws IOException {
+        Path file = directory.resolve("kepler.config");
+        Path targetsFile = directory.resolve("targets");
+        String passphrase = "six unrelated words make a passphrase";
+        KeplerCluster cluster = node.cluster();
+        cluster.createBucket("reports");
+
+        try (KeplerNode newNode = KeplerNode.startLocal("node-b", directory.resolve("node-b"))) {
+            KeplerCluster newSite = newNode.cluster();
+
+            ConfigBackup.of(cluster).write(file, passphrase);
+            // at a new site
+            ApplyOptions options = ApplyOptions.defaults().withRestore(targetsFile);
+            ConfigBackup.read(file, passphrase).apply(newSite, options, System.out::println);
+
+            assertThat(newSite.bucketInfo("reports").name()).isEqualTo("reports");
         }
     }
 
