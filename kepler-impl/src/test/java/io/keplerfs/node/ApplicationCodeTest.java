@@ -32,6 +32,7 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.ClusterUpgrade;
 import io.keplerfs.admin.ClusterViews;
+import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.values.ChunkId;
@@ -397,6 +398,7 @@ class ApplicationCodeTest {
         values.put(boolean.class, false);
         values.put(MirrorOptions.class, MirrorOptions.defaults());
         values.put(Mirrors.Start.class, Mirrors.Start.ALL);
+        values.put(Mirrors.Rule.class, new Mirrors.Rule(FollowerStatus.Kind.MIRROR, false, Map.of()));
         values.put(Notes.class, Notes.NONE);
         values.put(ExpiryRule.class, ExpiryRule.files("", Duration.ofDays(1)));
         values.put(Instant.class, Instant.EPOCH);
