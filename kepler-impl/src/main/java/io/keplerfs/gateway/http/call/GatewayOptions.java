@@ -25,4 +25,15 @@ public record GatewayOptions(
         BooleanSupplier allNodesAppend,
         Optional<ClusterKeys> keys,
         Function<Path, CompletableFuture<MetadataBackup>> backups,
-        GatewayAccess access) {}
+        GatewayAccess access) {
+
+    /** For a gateway that does not know the format level. The fixture of the last release's tests calls this constructor. */
+    public GatewayOptions(
+            String version,
+            LongSupplier clusterMillis,
+            Optional<ClusterKeys> keys,
+            Function<Path, CompletableFuture<MetadataBackup>> backups,
+            GatewayAccess access) {
+        this(version, clusterMillis, () -> false, keys, backups, access);
+    }
+}
