@@ -18,6 +18,7 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.lock.Lease;
 import io.keplerfs.lock.LeaseOptions;
 import io.keplerfs.nio.KeplerFileSystems;
+import io.keplerfs.text.ReservedKeys;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.reflect.InvocationHandler;
@@ -263,7 +264,8 @@ class SilentGatewaysTest {
 
         Set<List<String>> states = new HashSet<>();
         await().atMost(Duration.ofSeconds(60)).until(() -> {
-            states.add(versioned.stream("").map(FileInfo::etag).toList());
+            states.add(
+                    versioned.stream(ReservedKeys.DIRECTORY).map(FileInfo::etag).toList());
             return states.size() > 4 || !lock.isValid() || !withVersions.isValid();
         });
 
