@@ -270,6 +270,7 @@ public final class NodeParts {
         members.onChange(member -> {
             cluster.memberChanged(member);
             demands.wakeUp();
+            proposer.memberChanged(member);
         });
         repair = buildRepair(replication, antiEntropy);
         tellViewChanges();
@@ -549,7 +550,14 @@ public final class NodeParts {
                 registryProblem.isPresent());
         ClusterEntry founder = policy.ownsData()
                 ? new ClusterFounding(
-                        loop, store, views, ViewMember.of(self), replication, rules, membership::cardChanged)
+                        loop,
+                        store,
+                        views,
+                        ViewMember.of(self),
+                        replication,
+                        rules,
+                        membership::cardChanged,
+                        proposer::expectFirstMembers)
                 : new NonOwnerEntry(loop, rpc, views, membership);
         founding = Optional.of(founder);
         ClusterMerge merge =

@@ -17,8 +17,11 @@ import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -41,13 +44,17 @@ final class FoundingSchedule implements ViewNode.World {
     private final SplittableRandom random;
     private final double loss;
     private final int slowestMillis;
+    private final int latestMillis;
     private final List<Starting> nodes = new ArrayList<>();
+    private final Map<NodeId, Long> joinedNanos = new HashMap<>();
+    /** When a node first knew a view with this number of members. */
+    private final Map<Integer, Long> viewNanosBySize = new HashMap<>();
 
     /** A node and what it knows of the seeds. */
     private final class Starting {
         final ViewNode node;
-        final long startMillis = random.nextInt(LATEST_MILLIS);
-        final long resolvesMillis = startMillis + (random.nextBoolean() ? 0 : random.nextInt(LATEST_MILLIS));
+        final long startMillis = random.nextInt(latestMillis);
+        final long resolvesMillis = startMillis + (random.nextBoolean() ? 0 : random.nextInt(latestMillis));
         final Set<NodeId> answered = new HashSet<>();
         boolean written;
 
@@ -128,11 +135,21 @@ final class FoundingSchedule implements ViewNode.World {
     }
 
     FoundingSchedule(long seed) {
+        this(seed, false);
+    }
+
+    /** Starts all nodes within 300 ms, and loses no greeting. */
+    static FoundingSchedule together(long seed) {
+        return new FoundingSchedule(seed, true);
+    }
+
+    private FoundingSchedule(long seed, boolean together) {
+        latestMillis = together ? 300 : LATEST_MILLIS;
         loop = new SimLoop(seed);
         network = new SimNetwork(loop, Weather.FINE);
         random = loop.fork();
-        loss = random.nextBoolean() ? 0 : 0.3;
-        slowestMillis = random.nextBoolean() ? 5 : 1_000;
+        loss = together || random.nextBoolean() ? 0 : 0.3;
+        slowestMillis = together || random.nextBoolean() ? 5 : 1_000;
         for (int i = 0; i < NODES; i++) {
             nodes.add(new Starting(i));
         }
@@ -153,6 +170,15 @@ final class FoundingSchedule implements ViewNode.World {
                         .current()
                         .clusterId())
                 .collect(Collectors.toSet());
+    }
+
+    Set<Integer> sizesOfViews() {
+        return viewNanosBySize.keySet();
+    }
+
+    /** The time from when the last node has chosen the cluster until a view has all nodes. */
+    Duration waitForFullView() {
+        return Duration.ofNanos(viewNanosBySize.get(NODES) - Collections.max(joinedNanos.values()));
     }
 
     boolean allHaveWritten() {
@@ -200,7 +226,16 @@ final class FoundingSchedule implements ViewNode.World {
     }
 
     @Override
-    public void knows(ViewNode node, Ownership ownership) {}
+    public void knows(ViewNode node, Ownership ownership) {
+        viewNanosBySize.putIfAbsent(ownership.newest().members().size(), loop.nowNanos());
+    }
+
+    @Override
+    public void cardChanged(ViewNode node) {
+        if (node.views().clusterId().isPresent() && joinedNanos.putIfAbsent(node.id(), loop.nowNanos()) == null) {
+            nodes.forEach(other -> other.node.memberChanged(node.id()));
+        }
+    }
 
     @Override
     public boolean isOpen() {

@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +45,7 @@ class FoundingTest {
         final SimProcess process;
         final Views views;
         final ClusterFounding founding;
+        Set<NodeId> firstMembers;
 
         /** A node without seeds, which founds a cluster at once. */
         Founder(SimLoop loop, SimNetwork network, int number) {
@@ -65,7 +67,8 @@ class FoundingTest {
             Rpc rpc = network.attach(id, process);
             SimStore store = new SimStore(loop, id, SLOW_DISK_NANOS, Set.of(), row -> {});
             views = new Views(process, rpc, store, release, true);
-            founding = new ClusterFounding(process, store, views, ViewMember.of(info), 3, rules, () -> {});
+            founding = new ClusterFounding(
+                    process, store, views, ViewMember.of(info), 3, rules, () -> {}, nodes -> firstMembers = nodes);
             process.execute(founding::start);
         }
 
@@ -102,6 +105,58 @@ class FoundingTest {
                     int clusters = new FoundingSchedule(seed).run().size();
                     return clusters > 1 ? List.of(clusters + " clusters") : List.of();
                 }));
+    }
+
+    @Test
+    @Tag("gate")
+    @Tag("seeds")
+    void nodesThatStartTogetherJoinInOneViewThatWaitsForNoTimer() {
+        Seeds.each(10, seed -> {
+            FoundingSchedule schedule = FoundingSchedule.together(seed);
+
+            assertThat(schedule.run()).as("seed %d", seed).hasSize(1);
+            assertThat(schedule.sizesOfViews()).as("seed %d", seed).containsOnly(1, 3);
+            assertThat(schedule.waitForFullView()).as("seed %d", seed).isLessThan(Duration.ofSeconds(1));
+        });
+    }
+
+    @Test
+    void aViewOfTwoComesFirstIfTheFounderDoesNotWaitForAll() {
+        Patch.named("ADMITS_THE_FIRST_VOTER_ALONE")
+                .plant()
+                .run(() -> assertThat(LongStream.range(0, 50)
+                                .mapToObj(FoundingSchedule::together)
+                                .anyMatch(schedule -> schedule.run().size() == 1
+                                        && schedule.sizesOfViews().contains(2)))
+                        .isTrue());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "3, 0, false, false, 2",
+        "2, 2, false, false, 1",
+        "3, 3, true, true, 2",
+        "2, 0, false, false, 0",
+        "3, 0, true, false, 0",
+        "3, 3, true, false, 0"
+    })
+    void aFounderNamesItsFirstMembersOnlyIfNoOtherIsLikelyToCome(
+            int nodes, int expectedNodes, boolean hasSilentSeed, boolean seedsExpire, int named) {
+        SimLoop loop = new SimLoop(1);
+        SimNetwork network = new SimNetwork(loop, Weather.FINE);
+        List<Membership.Seed> seeds = hasSilentSeed ? List.of(seed(1), seed(2), SILENT) : List.of(seed(1), seed(2));
+        ClusterFounding.Rules rules = new ClusterFounding.Rules(
+                List.of("all:1"), () -> seeds, expectedNodes, Duration.ofSeconds(30), Optional.empty(), seedsExpire);
+        Founder one = new Founder(loop, network, 1, rules);
+        for (int number = 2; number <= nodes; number++) {
+            Founder other = new Founder(loop, network, number, rules);
+            one.tell(other);
+            other.tell(one);
+        }
+
+        loop.runUntil(() -> one.firstMembers != null, Duration.ofSeconds(5));
+
+        assertThat(one.firstMembers).hasSize(named);
     }
 
     @Test

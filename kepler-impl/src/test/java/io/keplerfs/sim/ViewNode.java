@@ -91,6 +91,8 @@ final class ViewNode implements SimHost {
 
         /** Whether clients may begin, because all nodes are in one cluster. */
         boolean isOpen();
+
+        default void cardChanged(ViewNode node) {}
     }
 
     private final World world;
@@ -103,6 +105,7 @@ final class ViewNode implements SimHost {
     private @Nullable ClusterFounding founding;
     private @Nullable Registers registers;
     private @Nullable ViewAdmin viewAdmin;
+    private @Nullable ViewProposer viewProposer;
     private int lives;
 
     /** @param founds whether it founds a cluster when it has none. Other nodes wait until they meet one */
@@ -151,8 +154,15 @@ final class ViewNode implements SimHost {
                 store,
                 own,
                 (source, bytes) -> bandwidth.take(Priority.UNDER_REPLICATED, bytes));
-        ClusterFounding first =
-                new ClusterFounding(life, store, own, ViewMember.of(info), ViewSimulation.REPLICATION, rules, () -> {});
+        ClusterFounding first = new ClusterFounding(
+                life,
+                store,
+                own,
+                ViewMember.of(info),
+                ViewSimulation.REPLICATION,
+                rules,
+                () -> world.cardChanged(this),
+                nodes -> viewProposer.expectFirstMembers(nodes));
         founding = first;
         HybridClock.open(life, store, info.id()).thenAccept(clock -> {
             Registers made = new Registers(life, rpc, clock, ownerLookup(own));
@@ -169,12 +179,20 @@ final class ViewNode implements SimHost {
                     new NoSoleHolders());
             ViewAdmin asked = new ViewAdmin(life, rpc, own, proposer, () -> world.membersAsSeenBy(this), policy);
             viewAdmin = asked;
+            viewProposer = proposer;
             first.start();
             own.start();
             followChanges(life, rpc, own, made, asked, transfer);
             proposer.start();
             asked.rejoin();
         });
+    }
+
+    /** Reports a change of another node, as the membership does. */
+    void memberChanged(NodeId other) {
+        if (viewProposer != null) {
+            viewProposer.memberChanged(other);
+        }
     }
 
     @Override

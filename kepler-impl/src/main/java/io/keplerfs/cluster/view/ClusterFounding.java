@@ -17,6 +17,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -86,6 +87,7 @@ public final class ClusterFounding implements ClusterEntry {
     private final int replication;
     private final Rules rules;
     private final Runnable cardChanged;
+    private final Consumer<Set<NodeId>> founded;
     private final FoundingVote vote;
     /** The last question for its release to each node that this one has met while it had no cluster. */
     private final Map<NodeId, CompletableFuture<Optional<Release>>> releasesMet = new HashMap<>();
@@ -104,10 +106,25 @@ public final class ClusterFounding implements ClusterEntry {
     /** Since when this node has been elected without a break. */
     private OptionalLong electedSinceNanos = OptionalLong.empty();
 
-    /** @param cardChanged runs when the result of {@link #card} changes. Must not block */
     public ClusterFounding(
             Loop loop, Store store, Views views, ViewMember self, int replication, Rules rules, Runnable cardChanged) {
+        this(loop, store, views, self, replication, rules, cardChanged, firstMembers -> {});
+    }
 
+    /**
+     * @param cardChanged runs when the result of {@link #card} changes. Must not block
+     * @param founded is told on the loop which nodes will join the cluster that this node has founded. The set is empty if more may come
+     */
+    public ClusterFounding(
+            Loop loop,
+            Store store,
+            Views views,
+            ViewMember self,
+            int replication,
+            Rules rules,
+            Runnable cardChanged,
+            Consumer<Set<NodeId>> founded) {
+        this.founded = founded;
         this.loop = loop;
         this.store = store;
         this.views = views;
@@ -188,7 +205,7 @@ public final class ClusterFounding implements ClusterEntry {
                 && rules.expectedNodes() <= 1
                 && seeds.stream().allMatch(this::isSelf)) {
             if (!waitsForReleases()) {
-                found();
+                found(Set.of());
             }
             return;
         }
@@ -220,8 +237,14 @@ public final class ClusterFounding implements ClusterEntry {
                         silent,
                         rules.foundAfter().toSeconds());
             }
-            found();
+            found(haveAllMet(seeds) ? vote.others() : Set.of());
         }
+    }
+
+    /** A silent seed may be starting, or may have a cluster. But a registry also lists dead nodes, which must delay nothing. */
+    private boolean haveAllMet(List<Membership.Seed> seeds) {
+        boolean allAnswer = seeds.stream().allMatch(seed -> seed.node().isPresent());
+        return (allAnswer || rules.seedsExpire()) && (rules.expectedNodes() > 1 || vote.voters() >= replication);
     }
 
     /** The first level must be one that each of the nodes knows, so their answers are worth some time. */
@@ -289,11 +312,12 @@ public final class ClusterFounding implements ClusterEntry {
         return views.clusterId().isEmpty() ? progress : "";
     }
 
-    private void found() {
+    private void found(Set<NodeId> firstMembers) {
         UUID id = ClusterEncounter.newClusterId(
                 loop.random().nextLong(), loop.random().nextLong(), loop.wallMillis());
         log.info("founding cluster {} with replication factor {}", id, replication);
         views.found(id, self, replication, firstLevel());
+        founded.accept(firstMembers);
         releasesMet.clear();
         electedSinceNanos = OptionalLong.empty();
         waitingSinceNanos = loop.nanoTime();

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -34,7 +35,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Any member can propose and there is no leader, because the register decides each epoch once. To keep members from
  * proposing at the same moment, a member waits longer if more live members have a lower id. Requests of an operator do
- * not wait. See docs/internals/protocol.md#views.
+ * not wait, and neither do the first members of a new cluster once all of them are there. See docs/internals/protocol.md#views.
  */
 public final class ViewProposer {
     /**
@@ -99,6 +100,9 @@ public final class ViewProposer {
     private boolean deciding;
     private @Nullable Ownership lastMove;
 
+    /** The nodes that wait for the cluster that this node has founded. Empty after its first view. Any thread reads it. */
+    private volatile Set<NodeId> firstMembers = Set.of();
+
     /** Without a quorum it is repeated twice a second, and logged once. */
     private @Nullable View lastProposal;
 
@@ -154,6 +158,18 @@ public final class ViewProposer {
         loop.execute(() -> tick(false));
     }
 
+    /** Lets these nodes into the cluster that this node has just founded, as soon as all of them can join. Call it on the loop. */
+    public void expectFirstMembers(Set<NodeId> nodes) {
+        firstMembers = nodes;
+    }
+
+    /** Looks at the membership now if the new cluster waits for this node. Thread-safe. */
+    public void memberChanged(NodeId node) {
+        if (firstMembers.contains(node)) {
+            loop.execute(() -> tick(true));
+        }
+    }
+
     /** What will happen to each dead member of the newest view. */
     public Map<NodeId, Eviction> evictions() {
         return views.ownership()
@@ -167,6 +183,9 @@ public final class ViewProposer {
             return;
         }
         Ownership ownership = known.get();
+        if (ownership.newest().epoch() > 1) {
+            firstMembers = Set.of();
+        }
         Map<NodeId, MemberInfo> members =
                 membership.get().stream().collect(Collectors.toMap(MemberInfo::id, info -> info));
         Map<NodeId, MemberInfo> admitted = ownership.newest().has(self)
@@ -248,7 +267,8 @@ public final class ViewProposer {
         long lowerAlive = current.ids().stream()
                 .filter(id -> id.compareTo(self) < 0 && isAlive(members.get(id)))
                 .count();
-        long waitNanos = batching ? BATCH.toNanos() + lowerAlive * RANK_DELAY.toNanos() : 0;
+        long waitNanos =
+                batching && !hasAllFirstMembers(next) ? BATCH.toNanos() + lowerAlive * RANK_DELAY.toNanos() : 0;
         if (wasCancelled(current, next)) {
             waitNanos += AFTER_CANCEL.toNanos();
         }
@@ -256,6 +276,11 @@ public final class ViewProposer {
         if (!next.equals(current.members()) && hasOwner && loop.nanoTime() - nextMembersSinceNanos >= waitNanos) {
             proposeIfAdmitted(current, current.successor(next));
         }
+    }
+
+    private boolean hasAllFirstMembers(List<ViewMember> next) {
+        List<NodeId> ids = next.stream().map(ViewMember::id).toList();
+        return !firstMembers.isEmpty() && ids.containsAll(firstMembers);
     }
 
     private boolean wasCancelled(View current, List<ViewMember> next) {
