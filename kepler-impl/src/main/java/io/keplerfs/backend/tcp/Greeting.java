@@ -13,7 +13,7 @@ import java.util.UUID;
  * <pre>
  * hello      caller → called, 72 bytes
  *   0   4  "KPLR"
- *   4   1  version of everything on this connection, 2
+ *   4   1  version of everything on this connection, 3
  *   5   1  lane: 0 control, 1 bulk
  *   6   2  zero
  *   8  16  id of the caller
@@ -21,7 +21,7 @@ import java.util.UUID;
  *  40  32  nonce of the caller
  * challenge  called → caller, 56 bytes
  *   0   4  "KPLR"
- *   4   1  version, 2
+ *   4   1  version, 3
  *   5   1  verdict, see {@link Verdict}. Unless it is 0 the connection ends here
  *   6   2  zero
  *   8  16  id of the node called
@@ -30,7 +30,7 @@ import java.util.UUID;
  *   0  32  HMAC of the caller
  * welcome    called → caller, 40 bytes
  *   0   4  "KPLR"
- *   4   1  version, 2
+ *   4   1  version, 3
  *   5   1  verdict. Unless it is 0 the connection ends here
  *   6   2  zero
  *   8  32  HMAC of the node called, zeros if the verdict is not 0
