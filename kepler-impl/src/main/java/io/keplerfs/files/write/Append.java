@@ -411,11 +411,9 @@ final class Append {
         return tailIfRoom(to, old).thenCompose(tail -> {
             List<FileTail.Run> runs =
                     tail.dueRuns(node.uploadBuffers().sizeBytes(), node.loop().thresholds());
-            boolean isExtended = mayExtend
-                    && UploadIdGenerator.isShared(old.manifest().upload())
+            boolean isExtended = canExtendUpload(old, tail)
                     && oldKey.isPresent() == write.key().isPresent()
                     && runs.isEmpty()
-                    && !tail.endsUpload()
                     && tail.lastPart() < MOST_PARTS;
             return isExtended
                     ? extend(to, write.key(), old, tail)
@@ -426,6 +424,10 @@ final class Append {
                                     .thenCompose(source -> addOld(join, source, runs))
                                     .thenCompose(added -> addTailAndNew(join, old)));
         });
+    }
+
+    private boolean canExtendUpload(StoredRange old, FileTail tail) {
+        return mayExtend && UploadIdGenerator.isShared(old.manifest().upload()) && !tail.endsUpload();
     }
 
     private CompletableFuture<FileTail> tailIfRoom(PutTarget to, StoredRange old) {
@@ -445,7 +447,7 @@ final class Append {
         return tailIfRoom(to, old)
                 .thenCompose(tail -> Futures.start(() -> {
                     StoredPart part = StoredPart.after(old, tail, given);
-                    if (!mayExtend || !UploadIdGenerator.isShared(old.manifest().upload()) || tail.endsUpload()) {
+                    if (!canExtendUpload(old, tail)) {
                         return renew(
                                 to, join -> join.copy(old.beforeTail()).thenCompose(pinned -> addStored(join, part)));
                     }
