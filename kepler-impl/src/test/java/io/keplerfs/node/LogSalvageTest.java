@@ -2,6 +2,7 @@ package io.keplerfs.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.FileInfo;
@@ -11,10 +12,13 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.PartUpload;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.Salvage;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.reflect.InvocationTargetException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -25,9 +29,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -44,6 +50,8 @@ class LogSalvageTest {
 
     @TempDir
     private Path home;
+
+    private long sentBytes;
 
     private KeplerNode start(String name) throws IOException {
         return KeplerNode.start(KeplerOptions.local(name, home.resolve(name))
@@ -97,6 +105,54 @@ class LogSalvageTest {
                 ResultSet row = statement.executeQuery(query)) {
             row.next();
             return row.getLong(1);
+        }
+    }
+
+    /** Counts the bytes of the streams that a cluster, its buckets and their uploads are given. */
+    private <T> T counting(Class<T> type, T real) {
+        return Reflection.newProxy(type, (self, method, arguments) -> {
+            if (arguments != null && arguments.length > 1 && arguments[1] instanceof InputStream content) {
+                byte[] bytes = content.readAllBytes();
+                sentBytes += bytes.length;
+                arguments[1] = new ByteArrayInputStream(bytes);
+            }
+            try {
+                Object result = method.invoke(real, arguments);
+                if (result instanceof PartUpload upload) {
+                    return counting(PartUpload.class, upload);
+                }
+                return result instanceof Bucket bucket ? counting(Bucket.class, bucket) : result;
+            } catch (InvocationTargetException failed) {
+                throw Objects.requireNonNull(failed.getCause());
+            }
+        });
+    }
+
+    @Test
+    void anEncryptedLogIsNotSentAgainWhereItsEndWasEncryptedAnew() throws IOException {
+        List<Object> expected;
+        try (KeplerNode lost = start("lost")) {
+            lost.cluster()
+                    .createBucket(
+                            "logs",
+                            BucketSettings.DEFAULTS
+                                    .withVersioning(BucketSettings.Versioning.ON)
+                                    .withEncryption());
+            Bucket logs = lost.cluster().bucket("logs");
+            for (int number = 0; number <= 20; number++) {
+                logs.append("log", new byte[number == 0 ? 300_000 : 5_000]);
+            }
+            expected = describe(logs);
+        }
+
+        try (Salvage salvage = Salvage.open(List.of(home.resolve("lost")));
+                KeplerNode fresh = start("fresh");
+                KeplerCluster remote =
+                        KeplerCluster.connect(fresh.httpUri().orElseThrow().toString())) {
+            salvage.restoreInto(counting(KeplerCluster.class, remote), result -> {});
+
+            assertThat(describe(fresh.cluster().bucket("logs"))).isEqualTo(expected);
+            assertThat(sentBytes).isBetween(400_000L, 500_000L);
         }
     }
 

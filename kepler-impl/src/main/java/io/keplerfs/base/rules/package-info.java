@@ -5,6 +5,7 @@
  * <pre>
  * BucketSettings → {@link BucketRules} = encryption, {@link DefaultRetention}, {@link ObjectOwnership}, {@link PublicAccessBlock}, policy
  * rules of a source and of a target → {@link CopyGrants} → the grants that a copy keeps
+ * a file and the options of a put → {@link AppendInheritance} → whether an append gives the same description
  * </pre>
  */
 @NullMarked

@@ -80,7 +80,8 @@ public record SalvagedVersion(
         return true;
     }
 
-    private long sharedBytes(SalvagedVersion other) throws CorruptFileException {
+    /** The size of the first chunks that both versions have. */
+    public long sharedBytes(SalvagedVersion other) throws CorruptFileException {
         Content own = new Content(0);
         Content others = other.new Content(0);
         long shared = 0;

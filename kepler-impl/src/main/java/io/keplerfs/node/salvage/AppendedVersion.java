@@ -9,11 +9,10 @@ import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PartInfo;
 import io.keplerfs.PutOptions;
+import io.keplerfs.base.rules.AppendInheritance;
 import io.keplerfs.files.lookup.SalvagedVersion;
-import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
@@ -31,15 +30,14 @@ record AppendedVersion(SalvagedVersion before, SalvagedVersion version) {
      * @param options those of a put of the whole version
      */
     Optional<FileInfo> append(Bucket bucket, FileInfo present, PutOptions options) throws IOException {
-        if (!version.hasChunks()
-                || !present.version().equals(before.info().version())
-                || before.info().isEncrypted() != version.info().isEncrypted()) {
+        if (!followsOn(present)) {
             return Optional.empty();
         }
         try (InputStream added = version.openFrom(present.sizeBytes())) {
             Optional<PutOptions> fitting = version.info().isEncrypted()
                     ? asPart(options)
-                    : Optional.of(options).filter(plain -> plain.storedBytes() || inheritsNothing(present, plain));
+                    : Optional.of(options)
+                            .filter(plain -> plain.storedBytes() || AppendInheritance.changesNothing(present, plain));
             boolean losesParts = !version.info().isEncrypted()
                     && !(version.parts().isEmpty() && before.parts().isEmpty());
             return fitting.isPresent() && !losesParts && version.beginsWith(before)
@@ -69,17 +67,14 @@ record AppendedVersion(SalvagedVersion before, SalvagedVersion version) {
         return Lists.transform(parts, part -> List.of(part.choice(), part.sizeBytes()));
     }
 
-    /** Whether an append of content describes the file as the put would. */
-    private static boolean inheritsNothing(FileInfo present, PutOptions options) {
-        String type = options.contentType();
-        boolean keepsType = !type.equals(FileInfo.DEFAULT_CONTENT_TYPE)
-                || (type.equals(present.contentType())
-                        && type.equals(options.withContentTypeOf(present.key()).contentType()));
-        return keepsType
-                && options.metadata().keySet().containsAll(present.metadata().keySet())
-                && Collections.disjoint(options.notes().pairs().keySet(), S3Notes.OF_STORED_BYTES)
-                && present.notes().pairs().keySet().stream()
-                        .allMatch(name ->
-                                options.notes().pairs().containsKey(name) || S3Notes.OF_STORED_BYTES.contains(name));
+    /** How many of the first bytes the cluster has already, in an encrypted version that cannot be appended. */
+    long storedBytesIn(FileInfo present) throws CorruptFileException {
+        return version.info().isEncrypted() && followsOn(present) ? version.sharedBytes(before) : 0;
+    }
+
+    private boolean followsOn(FileInfo present) {
+        return version.hasChunks()
+                && present.version().equals(before.info().version())
+                && before.info().isEncrypted() == version.info().isEncrypted();
     }
 }

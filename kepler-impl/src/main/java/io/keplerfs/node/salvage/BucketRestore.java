@@ -10,14 +10,17 @@ import io.keplerfs.CorruptFileException;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.Hold;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PartInfo;
 import io.keplerfs.PartUpload;
+import io.keplerfs.Piece;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.Salvage.Outcome;
@@ -308,33 +311,40 @@ record BucketRestore(
         UnaryOperator<PutOptions> described = options -> meaning.apply(options.withContentType(file.contentType())
                 .withMetadata(file.metadata())
                 .withNotes(notes));
+        Optional<Piece> stored = Optional.empty();
         if (restored.isPresent() && newest.isPresent() && !hasNewId) {
-            Optional<FileInfo> appended = new AppendedVersion(restored.get(), version)
-                    .append(bucket(), newest.get().file(), described.apply(condition));
+            AppendedVersion next = new AppendedVersion(restored.get(), version);
+            FileInfo present = newest.get().file();
+            Optional<FileInfo> appended = next.append(bucket(), present, described.apply(condition));
             if (appended.isPresent()) {
                 return appended.get().versioned();
             }
+            stored = Optional.of(Piece.of(present).withRange(0, next.storedBytesIn(present)));
         }
-        List<PartInfo> parts = version.parts();
-        try (InputStream content = version.open()) {
-            return (parts.isEmpty()
-                            ? bucket().put(file.key(), content, described.apply(condition))
-                            : writeParts(
-                                    bucket().beginParts(file.key(), described.apply(PutOptions.defaults())),
-                                    parts,
-                                    content,
-                                    meaning.apply(PutOptions.defaults()),
-                                    condition))
+        if (!version.parts().isEmpty()) {
+            PartUpload upload = bucket().beginParts(file.key(), described.apply(PutOptions.defaults()));
+            return writeParts(upload, version, stored, meaning.apply(PutOptions.defaults()), condition)
                     .versioned();
+        }
+        try (InputStream content = version.open()) {
+            return bucket().put(file.key(), content, described.apply(condition)).versioned();
         }
     }
 
-    /** The parts keep their numbers and tags, because a writer may need them to make sense of the bytes. */
+    /**
+     * The parts keep their numbers and tags, because a writer may need them to make sense of the bytes.
+     *
+     * @param stored the first bytes of the version, which the cluster has already
+     */
     private static FileInfo writeParts(
-            PartUpload upload, List<PartInfo> parts, InputStream content, PutOptions ofPart, PutOptions condition)
+            PartUpload upload, SalvagedVersion version, Optional<Piece> stored, PutOptions ofPart, PutOptions condition)
             throws IOException {
-        try {
-            for (PartInfo part : parts) {
+        List<PartInfo> parts = version.parts();
+        int joined = stored.isPresent() ? joinParts(upload, parts, stored.get(), ofPart) : 0;
+        long joinedBytes =
+                parts.stream().limit(joined).mapToLong(PartInfo::sizeBytes).sum();
+        try (InputStream content = version.openFrom(joinedBytes)) {
+            for (PartInfo part : parts.subList(joined, parts.size())) {
                 InputStream bytes = new FilterInputStream(ByteStreams.limit(content, part.sizeBytes())) {
                     @Override
                     public void close() {}
@@ -346,6 +356,29 @@ record BucketRestore(
             upload.abort();
             throw refused;
         }
+    }
+
+    /** Returns how many of the first parts it has made out of the stored bytes. */
+    private static int joinParts(PartUpload upload, List<PartInfo> parts, Piece stored, PutOptions ofPart)
+            throws KeplerException {
+        int joined = 0;
+        long offset = 0;
+        try {
+            for (PartInfo part : parts) {
+                if (part.sizeBytes() == 0 || offset + part.sizeBytes() > stored.length()) {
+                    break;
+                }
+                upload.join(
+                        part.number(),
+                        stored.withRange(offset, part.sizeBytes()),
+                        ofPart.withNotes(Notes.NONE.withTag(part.tag())));
+                offset += part.sizeBytes();
+                joined++;
+            }
+        } catch (InvalidRequestException | ForbiddenException | NotFoundException | CorruptFileException cannotCopy) {
+            // A put of the other parts needs no stored version. It fails too if the cause is not in the copying.
+        }
+        return joined;
     }
 
     private Bucket bucket() {
