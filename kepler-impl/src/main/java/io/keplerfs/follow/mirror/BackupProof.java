@@ -17,6 +17,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,12 +25,17 @@ import org.jspecify.annotations.Nullable;
  * backup under the key of the claim. Thread-safe.
  */
 final class BackupProof implements AutoCloseable {
+    /** The proof of a loss reads the index twice. After so many, the backup has failed anyway. */
+    private static final int MOST_PROVEN_LOSSES = 8;
+
+    private final AtomicInteger provenLosses = new AtomicInteger();
+    private final Site site;
     private final IndexSearch search;
     private final FileWalk walk;
     private final Optional<Instant> time;
     private Optional<IndexTable> index = Optional.empty();
 
-    /** The index at the end of the restore. Null until it is needed. */
+    /** The index as it was when the first copy was missed. Null until then. */
     private @Nullable List<IndexTable> later;
 
     /** @param time of the state to prove, or empty for the current one */
@@ -39,6 +45,7 @@ final class BackupProof implements AutoCloseable {
 
     /** Knows only the selected keys. */
     BackupProof(Site site, FileWalk walk, Optional<Instant> time, KeySelection selection) {
+        this.site = site;
         this.search = new IndexSearch(new SiteIndexObjects(site), selection);
         this.walk = walk;
         this.time = time;
@@ -178,8 +185,48 @@ final class BackupProof implements AutoCloseable {
         }
     }
 
-    /** Whether the mirror itself has deleted the copy of a file since the index was read. */
-    synchronized boolean wasDeletedMeanwhile(String key) throws IOException {
+    /**
+     * Whether a copy that the caller has not found is lost. The mirror announces each delete in the index. So a copy is lost if it is absent
+     * between two reads of the index that have the same line for it.
+     */
+    boolean isLost(String key) throws IOException {
+        if (wasDeletedMeanwhile(key)) {
+            return false;
+        } else if (provenLosses.get() >= MOST_PROVEN_LOSSES) {
+            return isAbsent(key);
+        }
+        Optional<IndexLine> line = currentLine(key);
+        boolean isLost = line.isPresent()
+                && isAbsent(key)
+                && currentLine(key)
+                        .filter(next -> next.equals(line.get())
+                                || next.isRefused()
+                                || line.get().isRefused())
+                        .isPresent();
+        provenLosses.addAndGet(isLost ? 1 : 0);
+        return isLost;
+    }
+
+    private boolean isAbsent(String key) throws IOException {
+        return site.stat(SiteKeys.ofCopy(key), Optional.empty()).isEmpty();
+    }
+
+    /** Empty if the mirror has deleted the copy. If the index cannot tell, the file counts as refused, which excuses no absence. */
+    private Optional<IndexLine> currentLine(String key) throws IOException {
+        IndexLine noExcuse = IndexLine.refused(key, 0);
+        try (IndexTable now = new IndexSearch(search.objects(), new KeySelection(key, true))
+                .current()
+                .orElse(null)) {
+            return now == null || now.coverage().keepsDeleted()
+                    ? Optional.of(noExcuse)
+                    : now.find(key).filter(line -> !line.isLeaving());
+        } catch (IndexException unknown) {
+            return Optional.of(noExcuse);
+        }
+    }
+
+    /** Reads the index once more for all keys, so that a deleted folder costs no requests for each file. It misses later deletes. */
+    private synchronized boolean wasDeletedMeanwhile(String key) throws IOException {
         if (later == null) {
             try {
                 later = search.current().stream().toList();

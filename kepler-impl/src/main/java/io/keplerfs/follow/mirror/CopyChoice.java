@@ -20,15 +20,13 @@ record CopyChoice(Site site, FileWalk walk, SelectedCopies copies, BackupProof p
         proof.eachUnseen(line -> walk.submit(line.key(), () -> {
             Optional<Site.Entry> copy = site.stat(SiteKeys.ofCopy(line.key()), Optional.empty());
             if (copy.isEmpty()) {
-                if (proof.wasDeletedMeanwhile(line.key())) {
-                    return Optional.empty();
+                if (proof.isLost(line.key())) {
+                    return missing(line, "the mirror has sent it, and the target no longer has it");
                 }
                 // A log that is rotated is gone only for a moment.
                 copy = site.stat(SiteKeys.ofCopy(line.key()), Optional.empty());
             }
-            return copy.isPresent()
-                    ? Optional.of(files.run(line.key(), copy.get(), Instant.EPOCH))
-                    : missing(line, "the mirror has sent it, and the target no longer has it");
+            return copy.isPresent() ? Optional.of(files.run(line.key(), copy.get(), Instant.EPOCH)) : Optional.empty();
         }));
     }
 

@@ -105,8 +105,7 @@ final class MirrorVerification {
                 .ifPresent(proof::recordGap);
         proof.eachUnseen(line -> walk.submit(
                 line.key(),
-                () -> site.stat(SiteKeys.ofCopy(line.key()), Optional.empty()).isPresent()
-                                || proof.wasDeletedMeanwhile(line.key())
+                () -> site.stat(SiteKeys.ofCopy(line.key()), Optional.empty()).isPresent() || !proof.isLost(line.key())
                         ? Optional.empty()
                         : found(
                                 line.key(),
@@ -165,7 +164,7 @@ final class MirrorVerification {
     private Optional<MirrorCopy.Finding> flawOfCopy(String key, BackupProof proof) throws IOException {
         Optional<Site.Entry> copy = site.stat(SiteKeys.ofCopy(key), Optional.empty());
         if (copy.isEmpty()) {
-            return proof.expects(key) && !proof.wasDeletedMeanwhile(key)
+            return proof.expects(key) && proof.isLost(key)
                     ? found(key, MirrorCopy.Outcome.MISSING, "the target lacks it")
                     : Optional.empty();
         } else if (copy.get().origin().isEmpty()) {

@@ -3,6 +3,7 @@ package io.keplerfs.follow.mirror;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.InvalidRequestException;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.follow.mirror.index.IndexException;
 import io.keplerfs.follow.mirror.index.IndexFormat;
 import io.keplerfs.follow.mirror.index.IndexObjects;
@@ -35,6 +36,9 @@ record SiteIndexObjects(Site site) implements IndexObjects {
             }
             try (InputStream bytes = site.open(entry).peek(0, entry.sizeBytes())) {
                 return bytes.readAllBytes();
+            } catch (PreconditionFailedException replaced) {
+                // A busy mirror can replace its head between any two requests, so this read takes only one.
+                return getPart(name, version);
             }
         });
     }

@@ -311,6 +311,52 @@ class BackupIndexTest {
     }
 
     @Test
+    void filesThatTheMirrorDeletesOneAfterTheOtherAreNotMissing() throws IOException {
+        write("a", "b", "lost");
+        two.copies.delete("lost");
+
+        FileWalk.execute(two.link(), 1, found -> {}, walk -> {
+            try (BackupProof proof = new BackupProof(two.site, walk, Optional.empty())) {
+                for (String key : List.of("a", "b")) {
+                    two.source.delete(key);
+                    page(key);
+                    assertThat(proof.isLost(key)).as(key).isFalse();
+                }
+                return assertThat(proof.isLost("lost")).isTrue();
+            }
+        });
+    }
+
+    @Test
+    void aFileThatIsGoneAtEachLookAndBackInEachIndexIsNotMissing() throws IOException {
+        write("a", "b");
+        Site site = two.siteWith((method, arguments) -> {
+            if (method.equals("stat") && arguments[0].equals("a")) {
+                two.source.delete("a");
+                page("a");
+            } else if (method.equals("listBelow")) {
+                write("a");
+            }
+        });
+
+        assertThat(two.copyOf(newName(), site).restore(CURRENT, found -> {}).counts())
+                .isEqualTo(Map.of(RESTORED, 1L));
+    }
+
+    @Test
+    void anIndexThatChangesBeforeEachReadStillProvesTheBackup() throws IOException {
+        write("a");
+        Site site = two.siteWith((method, arguments) -> {
+            if (method.equals("open") && ((Site.Entry) arguments[0]).key().startsWith(IndexFormat.PREFIX)) {
+                write("a");
+            }
+        });
+
+        assertThat(two.copyOf(newName(), site).restore(CURRENT, found -> {}).counts())
+                .isEqualTo(Map.of(RESTORED, 1L));
+    }
+
+    @Test
     void aMirrorWithoutDeletesKeepsItsFilesInTheIndex() throws IOException {
         open(MirrorOptions.defaults().withDeletes(false));
         write("a", "b");
