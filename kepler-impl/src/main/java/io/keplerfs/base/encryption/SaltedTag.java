@@ -14,6 +14,9 @@ import java.util.List;
  * @param salt gives the part a {@link Keystream} of its own. Empty if the part is not encrypted
  */
 public record SaltedTag(String name, String salt, String checksum) {
+    /** The name of each part that an append has encrypted. */
+    public static final String APPENDED = "a";
+
     public static SaltedTag parse(String tag) {
         List<String> fields = Splitter.on(' ').splitToList(tag);
         return fields.size() == 3

@@ -67,7 +67,7 @@ final class KeyedJoin {
 
     /** The tag of a part with this salt. The name that an S3 client has given to a part would be wrong for a piece of it. */
     static String tagOf(String salt) {
-        return SaltedTag.of("a", salt).toString();
+        return SaltedTag.of(SaltedTag.APPENDED, salt).toString();
     }
 
     /** Adds a range, and shares as many of its chunks as it can. */

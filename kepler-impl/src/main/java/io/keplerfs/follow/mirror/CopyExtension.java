@@ -1,24 +1,33 @@
 package io.keplerfs.follow.mirror;
 
+import com.google.common.collect.Maps;
 import com.google.common.hash.Hashing;
 import io.keplerfs.Bucket;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
+import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerException;
+import io.keplerfs.PartUpload;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
+import io.keplerfs.base.rules.AppendInheritance;
+import io.keplerfs.base.rules.BucketRules;
+import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Builds the next copy of a file at a KeplerFS target out of the old copy and the new bytes. The two versions share their chunks.
+ *
+ * <p>If the target encrypts the copies itself, the next one must keep the data key of the old one. A join would draw a new key, and store all bytes again.
  *
  * @param description of the next copy, with its origin
  */
@@ -29,21 +38,44 @@ record CopyExtension(Bucket bucket, Site.Entry old, Site.Description description
     long write(long sharedBytes) throws IOException {
         long keptBytes = description.parts().isEmpty() ? sharedBytes : wholePartsIn(sharedBytes);
         Piece kept = new Piece(bucket.name(), old.key(), Optional.of(VersionId.parse(old.etag())), 0, keptBytes);
+        PutOptions options = BucketRules.forBytesOf(
+                description.notes(), StoredContent.optionsOf(description, Optional.of(old.etag())));
+        Optional<FileInfo> encrypted = encryptedByTarget();
         try (InputStream rest = content.stream(keptBytes, content.sizeBytes() - keptBytes)) {
-            if (description.parts().isEmpty()) {
-                join(kept, rest);
-            } else {
-                StoredContent.writeParts(
-                        bucket,
+            if (!description.parts().isEmpty()) {
+                PartUpload upload = bucket.beginParts(
                         old.key(),
-                        description,
-                        Optional.of(kept),
-                        rest,
-                        Optional.of(old.etag()),
-                        UnaryOperator.identity());
+                        encrypted.map(copy -> withDataKeyOf(copy, options)).orElse(options));
+                StoredContent.writeParts(upload, old.key(), description, Optional.of(kept), rest, () -> options);
+            } else if (encrypted.isPresent()
+                    && keptBytes == old.sizeBytes()
+                    && AppendInheritance.changesNothing(encrypted.get(), options)) {
+                bucket.append(old.key(), rest, options);
+            } else {
+                join(kept, rest, options);
             }
         }
         return content.sizeBytes() - keptBytes;
+    }
+
+    /** The old copy, if it is encrypted although its file is plain. If it was replaced since, the write fails by its condition. */
+    private Optional<FileInfo> encryptedByTarget() throws KeplerException {
+        return StoredContent.isEncrypted(description)
+                ? Optional.empty()
+                : Optional.of(bucket.head(old.key(), GetOptions.defaults().withStoredBytes()))
+                        .filter(FileInfo::isEncrypted);
+    }
+
+    /** An upload inherits the data key only together with the other notes of S3. So it gets a new key if one of those has changed. */
+    private static PutOptions withDataKeyOf(FileInfo copy, PutOptions options) {
+        Map<String, String> notes = copy.notes().pairs();
+        Map<String, String> inherited =
+                Maps.filterKeys(notes, name -> S3Notes.isOfS3(name) && !S3Notes.OF_STORED_BYTES.contains(name));
+        return options.notes().pairs().entrySet().containsAll(inherited.entrySet())
+                ? options.withInheritance()
+                        .withNotes(options.notes()
+                                .with(S3Notes.ENCRYPTION, Objects.requireNonNull(notes.get(S3Notes.ENCRYPTION))))
+                : options;
     }
 
     private long wholePartsIn(long sharedBytes) {
@@ -57,15 +89,12 @@ record CopyExtension(Bucket bucket, Site.Entry old, Site.Description description
         return end;
     }
 
-    /** An append would mix the old description into the new one. So the new bytes are a file of their own until they are joined. */
-    private void join(Piece kept, InputStream rest) throws IOException {
+    /** Unlike an append, a join inherits nothing from the old description. The new bytes are a file of their own until they are joined. */
+    private void join(Piece kept, InputStream rest, PutOptions options) throws IOException {
         String name = tailOf(old.key());
         FileInfo tail = bucket.put(name, rest, PutOptions.defaults());
         try {
-            bucket.join(
-                    old.key(),
-                    List.of(kept, Piece.of(tail)),
-                    StoredContent.optionsOf(description, Optional.of(old.etag())));
+            bucket.join(old.key(), List.of(kept, Piece.of(tail)), options);
         } finally {
             try {
                 bucket.versions().delete(name, tail.version(), DeleteOptions.defaults());

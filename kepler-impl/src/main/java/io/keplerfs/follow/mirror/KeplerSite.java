@@ -283,7 +283,13 @@ public final class KeplerSite implements Site {
                                 SaltedTag.parse(part.tag()).name().replace("%20", " ")))
                         .toList()
                 : copy.parts();
-        Description plain = new Description(copy.contentType(), copy.metadata(), notes, parts);
+        // An original with parts has a seal. Without one, these parts come from the appends that have extended the
+        // copy.
+        boolean hasOwnParts = StoredContent.isEncrypted(copy)
+                && entry.origin().orElseThrow().seal() == Origin.Seal.NONE
+                && parts.stream().allMatch(part -> part.tag().equals(SaltedTag.APPENDED));
+        Description plain =
+                new Description(copy.contentType(), copy.metadata(), notes, hasOwnParts ? List.of() : parts);
         return Fingerprint.describeAlike(entry.origin().orElseThrow().fingerprint(), Fingerprint.of(plain))
                 ? Optional.of(new StoredContent(content.file(), plain))
                 : Optional.empty();

@@ -23,6 +23,7 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /** One version of a file in a cluster, as a site takes and gives it. */
@@ -74,25 +75,29 @@ record StoredContent(FileSnapshot file, Site.Description description) implements
         if (description.parts().isEmpty()) {
             return bucket.put(key, bytes, withId.apply(options));
         }
-        return writeParts(bucket, key, description, Optional.empty(), bytes, seen, withId);
+        return writeParts(
+                bucket.beginParts(key, options),
+                key,
+                description,
+                Optional.empty(),
+                bytes,
+                () -> withId.apply(options));
     }
 
     /**
      * As {@link #write}, for a file with parts.
      *
      * @param kept stored bytes that make up the first parts. The stream has the other parts
+     * @param completion gives the options of the new version, after the last part
      */
     static FileInfo writeParts(
-            Bucket bucket,
+            PartUpload upload,
             String key,
             Site.Description description,
             Optional<Piece> kept,
             InputStream bytes,
-            Optional<String> seen,
-            UnaryOperator<PutOptions> withId)
+            Supplier<PutOptions> completion)
             throws IOException {
-        PutOptions options = BucketRules.forBytesOf(description.notes(), optionsOf(description, seen));
-        PartUpload upload = bucket.beginParts(key, options);
         try {
             long offset = 0;
             List<PartChoice> parts = new ArrayList<>();
@@ -108,7 +113,7 @@ record StoredContent(FileSnapshot file, Site.Description description) implements
             if (bytes.read() >= 0) {
                 throw new CorruptFileException("'" + key + "' has more bytes than its table of parts");
             }
-            return upload.complete(parts, withId.apply(options));
+            return upload.complete(parts, completion.get());
         } catch (IOException failure) {
             try {
                 upload.abort();

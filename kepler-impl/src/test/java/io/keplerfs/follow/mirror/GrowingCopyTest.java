@@ -4,7 +4,9 @@ import static io.keplerfs.follow.mirror.TwoSites.deliver;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.GetOptions;
 import io.keplerfs.InMemoryNetwork;
+import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.Notes;
@@ -15,13 +17,18 @@ import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.follow.s3.LoopbackS3Server;
 import io.keplerfs.follow.s3.S3Site;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.text.S3Notes;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -35,6 +42,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The cost of a log follows its new bytes, at both kinds of targets. {@code -Dserver=minio} chooses another S3 server. */
 @Tag("long")
 class GrowingCopyTest {
+    private static final String SSE_S3 = "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault>"
+            + "<SSEAlgorithm>AES256</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>";
+
     private static KeplerNode node;
     private static LoopbackS3Server server;
     private static TargetLink link;
@@ -48,6 +58,7 @@ class GrowingCopyTest {
     @BeforeAll
     static void start(@TempDir Path home) throws IOException {
         node = KeplerNode.start(KeplerOptions.inMemory("a", InMemoryNetwork.create())
+                .httpPort(0)
                 .encryptionKeys(() -> Map.of("default", List.of(new SecretKeySpec(new byte[32], "AES"))))
                 .build());
         server = LoopbackS3Server.start(System.getProperty("server", "kepler"), home);
@@ -136,6 +147,70 @@ class GrowingCopyTest {
         two.source.append("log", bytes(100));
 
         assertThat(send("log")).isEqualTo(300_100);
+        assertRestores("log");
+    }
+
+    /** Equal cipher text is stored once. A source without keys sends an encrypted log as a plain file in parts. */
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void aTargetThatEncryptsKeepsTheCipherTextOfTheOldLines(boolean hasParts, boolean isRemote) throws IOException {
+        encrypt(two.copies);
+        try (KeplerNode keyless = KeplerNode.start(
+                        KeplerOptions.inMemory("b", InMemoryNetwork.create()).build());
+                KeplerCluster remote =
+                        KeplerCluster.connect(node.httpUri().orElseThrow().toString())) {
+            TwoSites first = new TwoSites(keyless.cluster());
+            if (hasParts) {
+                first.cluster.changeBucket(
+                        first.source.name(), settings -> settings.withNote(S3Notes.ENCRYPTION, SSE_S3));
+            }
+            site = new KeplerSite(isRemote ? remote : two.cluster, two.copies.name());
+            MirrorDelivery mirror = first.begin(first.source, MirrorOptions.defaults(), site, 1);
+            Set<Integer> beginnings = new HashSet<>();
+            for (int size : new int[] {300_000, 100, 100, 20_000, 100_000, 100}) {
+                first.source.append(
+                        "app.log", bytes(size), PutOptions.defaults().withMetadata("last", "" + size));
+                deliver(mirror, "app.log");
+                try (InputStream stored =
+                        two.copies.open("app.log", GetOptions.defaults().withStoredBytes())) {
+                    beginnings.add(Arrays.hashCode(stored.readNBytes(300_000)));
+                }
+            }
+            mirror.afterChanges(true, false);
+
+            assertThat(beginnings).hasSizeLessThanOrEqualTo(2);
+            assertThat(two.copies.find("app.log").orElseThrow().isEncrypted()).isTrue();
+            assertThat(first.copyOf(first.source.name(), site)
+                            .verify(true, found -> {})
+                            .isClean())
+                    .isTrue();
+            Bucket restored = first.cluster.bucket(TwoSites.newName());
+            first.copyOf(restored.name(), site).restore(MirrorCopy.RestoreOptions.defaults(), found -> {});
+            assertThat(restored.get("app.log")).isEqualTo(first.source.get("app.log"));
+            assertThat(restored.snapshot("app.log", GetOptions.defaults()).parts())
+                    .hasSameSizeAs(first.source
+                            .snapshot("app.log", GetOptions.defaults())
+                            .parts());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"type", "metadata", "acl"})
+    void aLongerCopyInheritsNothingThatItsFileHasLost(String lost) throws IOException {
+        encrypt(two.copies);
+        PutOptions plain = PutOptions.defaults();
+        two.source.put(
+                "log",
+                new byte[100_000],
+                switch (lost) {
+                    case "type" -> plain.withContentType("text/csv");
+                    case "metadata" -> plain.withMetadata("open", "yes");
+                    default -> plain.withNotes(Notes.NONE.with(S3Notes.ACL, "READ:*all"));
+                });
+        send("log");
+        two.source.put("log", new byte[100_001]);
+
+        assertThat(send("log")).isEqualTo(1);
         assertRestores("log");
     }
 
