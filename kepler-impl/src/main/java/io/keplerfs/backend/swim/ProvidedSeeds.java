@@ -24,6 +24,7 @@ final class ProvidedSeeds {
 
     private final SeedProvider provider;
     private final ThreadFactory threads;
+    private final Runnable changed;
     private volatile List<GossipAddress> last = List.of();
     private volatile @Nullable Thread call;
     private volatile boolean failing;
@@ -31,6 +32,12 @@ final class ProvidedSeeds {
     private long askedNanos;
 
     ProvidedSeeds(SeedProvider provider, ThreadFactory threads) {
+        this(provider, threads, () -> {});
+    }
+
+    /** @param changed runs on the thread of a call, when {@link #last} has changed */
+    ProvidedSeeds(SeedProvider provider, ThreadFactory threads, Runnable changed) {
+        this.changed = changed;
         this.provider = provider;
         this.threads = threads;
     }
@@ -68,12 +75,16 @@ final class ProvidedSeeds {
         try {
             List<GossipAddress> answer =
                     provider.seeds().stream().map(GossipAddress::parse).toList();
-            if (failing || !answer.equals(last)) {
+            boolean isNew = !answer.equals(last);
+            if (failing || isNew) {
                 log.info("the seed provider names {}", answer);
             }
             last = answer;
             failing = false;
             problem = "";
+            if (isNew) {
+                changed.run();
+            }
         } catch (Throwable failure) { // An error of the application must not fail the node.
             problem = "failed: " + (failure instanceof IOException ? failure.getMessage() : "see the log");
             warnOnce("failed", failure);

@@ -96,7 +96,7 @@ final class SwimRunner implements AutoCloseable {
         protocol = new SwimProtocol(local, timings, host::card, codec, nanoClock.getAsLong());
         members = protocol.members();
         seeds = local.seeds().stream().map(GossipAddress::parse).toList();
-        provided = seedProvider.map(provider -> new ProvidedSeeds(provider, local.threads()));
+        provided = seedProvider.map(provider -> new ProvidedSeeds(provider, local.threads(), this::seedsChanged));
         registry = seedProvider.filter(SeedProvider::registersNodes).flatMap(provider -> provided);
         resolveSeedsAtNanos = nanoClock.getAsLong();
         exchanges = new TcpExchanges(codec, resolver, counters, nanoClock, local.threads());
@@ -286,6 +286,11 @@ final class SwimRunner implements AutoCloseable {
     }
 
     // ---- from other threads
+
+    /** Wakes the protocol, whose next tick uses the new answer of the provider. */
+    private void seedsChanged() {
+        events.add(() -> resolveSeedsAtNanos = nanoClock.getAsLong());
+    }
 
     private void receive(Envelope packet) {
         if (waitingPackets.incrementAndGet() > MAX_WAITING_PACKETS) {

@@ -13,11 +13,15 @@ import org.junit.jupiter.api.Test;
 
 class ProvidedSeedsTest {
     private final List<Thread> calls = new ArrayList<>();
+    private final List<List<GossipAddress>> reported = new ArrayList<>();
     private volatile SeedProvider provider = () -> List.of("a:4000");
-    private final ProvidedSeeds seeds = new ProvidedSeeds(() -> provider.seeds(), task -> {
-        calls.add(new Thread(task));
-        return calls.get(calls.size() - 1);
-    });
+    private final ProvidedSeeds seeds = new ProvidedSeeds(
+            () -> provider.seeds(),
+            task -> {
+                calls.add(new Thread(task));
+                return calls.get(calls.size() - 1);
+            },
+            () -> reported.add(this.seeds.last()));
 
     private void tickAndWait(boolean alone, long second) throws InterruptedException {
         seeds.tick(alone, SECONDS.toNanos(second));
@@ -34,6 +38,17 @@ class ProvidedSeedsTest {
         provider = () -> List.of("b:4000");
         tickAndWait(false, 31);
         assertThat(seeds.last()).containsExactly(new GossipAddress("b", 4000));
+    }
+
+    @Test
+    void eachNewAnswerIsReportedOnceWithoutAFurtherTick() throws Exception {
+        tickAndWait(true, 0);
+        tickAndWait(true, 1);
+        provider = () -> List.of("b:4000");
+        tickAndWait(true, 2);
+
+        assertThat(reported)
+                .containsExactly(List.of(new GossipAddress("a", 4000)), List.of(new GossipAddress("b", 4000)));
     }
 
     @Test
