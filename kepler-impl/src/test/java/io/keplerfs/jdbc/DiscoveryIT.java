@@ -106,6 +106,7 @@ class DiscoveryIT {
     /** The processes stay, and each starts a new node with an empty directory for each round. */
     private void runRounds(List<String> deadRows) throws Exception {
         List<Long> millis = new ArrayList<>();
+        long begun = System.nanoTime();
         for (int round = 0; round < ROUNDS; round++) {
             if (!deadRows.isEmpty()) {
                 database.sql("DELETE FROM kepler_seeds");
@@ -119,6 +120,8 @@ class DiscoveryIT {
             assertThat(numbers("bootstraps")).containsExactlyInAnyOrder(1L, 0L, 0L);
         }
         System.out.println("ms until all were ready, with " + deadRows.size() + " dead rows: " + millis);
+        System.out.println(
+                "ms for each whole round: " + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun) / ROUNDS);
     }
 
     @Test
