@@ -77,9 +77,13 @@ public final class Ring {
         int copies = Math.min(replication, members.size());
         Map<List<NodeId>, List<NodeId>> seen = new HashMap<>();
         List<List<NodeId>> table = new ArrayList<>(partitions());
-        for (long partition = 0; partition < partitions(); partition++) {
-            List<NodeId> picked = walk.pick(partition << (Long.SIZE - partitionBits), copies);
-            table.add(seen.computeIfAbsent(picked, same -> same));
+        while (table.size() < partitions()) {
+            long start = (long) table.size() << (Long.SIZE - partitionBits);
+            List<NodeId> picked = seen.computeIfAbsent(walk.pick(start, copies), same -> same);
+            int last = partitionAt(walk.lastWithSameWalk(start));
+            while (table.size() <= last) {
+                table.add(picked);
+            }
         }
         return table;
     }
@@ -95,7 +99,11 @@ public final class Ring {
 
     private Map<NodeId, Double> shares() {
         Map<NodeId, Integer> copies = new HashMap<>();
-        owners.forEach(list -> list.forEach(owner -> copies.merge(owner, 1, Integer::sum)));
+        for (int first = 0; first < partitions(); first = rangeEnd(first)) {
+            for (NodeId owner : owners.get(first)) {
+                copies.merge(owner, rangeEnd(first) - first, Integer::sum);
+            }
+        }
         double all = (double) partitions() * owners.get(0).size();
         return members.stream()
                 .collect(Collectors.toMap(RingMember::id, member -> copies.getOrDefault(member.id(), 0) / all));

@@ -13,7 +13,7 @@ import java.util.Map;
  * computed.
  *
  * <p>For maintainers: members and zones are small numbers here. A mark is the number of the walk or round that set it, so that
- * nothing has to be cleared between the 16,384 walks of a ring.
+ * nothing has to be cleared between the walks of a ring.
  */
 final class RingWalk {
     private final List<RingMember> members;
@@ -99,6 +99,12 @@ final class RingWalk {
             }
         }
         return List.of(picked);
+    }
+
+    /** Returns the position of the next virtual node, or the end of the hash space. All walks up to there pick the same members. */
+    long lastWithSameWalk(long position) {
+        long next = positions[firstAtOrAfter(position)];
+        return Long.compareUnsigned(next, position) >= 0 ? next : -1L;
     }
 
     private int zonesWithMembersLeft() {

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class RingTest {
@@ -28,6 +29,25 @@ class RingTest {
         assertThat(ring.partitions()).isEqualTo(16384);
         for (int partition = 0; partition < ring.partitions(); partition++) {
             assertThat(ring.owners(partition)).hasSize(3).doesNotHaveDuplicates();
+        }
+    }
+
+    @Test
+    void partitionsThatShareAWalkHaveTheOwnersAndSharesOfTheirOwnWalks() {
+        for (int bits : List.of(1, 8, BITS)) {
+            for (int size : List.of(3, 4, 40)) {
+                Ring ring = Ring.of(members(size, 2), 3, bits);
+                RingWalk walk = new RingWalk(ring.members());
+                List<List<NodeId>> walked = LongStream.range(0, ring.partitions())
+                        .mapToObj(partition -> walk.pick(partition << (Long.SIZE - bits), 3))
+                        .toList();
+                NodeId first = ring.members().get(0).id();
+                long copies =
+                        walked.stream().filter(owners -> owners.contains(first)).count();
+
+                assertThat(table(ring)).isEqualTo(walked);
+                assertThat(ring.share(first)).isEqualTo(copies / (3.0 * ring.partitions()));
+            }
         }
     }
 
