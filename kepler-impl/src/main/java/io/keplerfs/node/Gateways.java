@@ -15,7 +15,6 @@ import io.keplerfs.gateway.web.message.GatewayLimits;
 import io.keplerfs.gateway.web.message.TrustedProxies;
 import io.keplerfs.node.host.LibraryFamily;
 import io.keplerfs.node.host.LibraryMismatchException;
-import io.keplerfs.node.host.NodeThreads;
 import io.keplerfs.node.host.OptionalLibrary;
 import io.keplerfs.settings.Settings;
 import io.keplerfs.values.Measure;
@@ -70,12 +69,15 @@ public final class Gateways {
         this.server = new WebServer(web, monitor.traffic());
     }
 
-    /** Whether a port is on and can run. The HTTP gateway is on by default, so a node starts without it if Netty is missing. */
-    static boolean areWanted(KeplerOptions options, NodeThreads threads) {
+    /**
+     * Whether a port is on and can run. The HTTP gateway is on by default, so a node starts without it if Netty is missing.
+     * Netty leaves a thread-local value behind, so this must not run on a thread of the application.
+     */
+    static boolean areWanted(KeplerOptions options) {
         if (options.httpPort() == KeplerOptions.NO_HTTP && !options.s3().isOn()) {
             return false;
         } else if (OptionalLibrary.NETTY.isUsable()) {
-            return nettyFits(options, threads);
+            return nettyFits(options);
         } else if (options.s3().isOn()) {
             throw new IllegalStateException("the S3 endpoint cannot start, because Netty is missing or too old. "
                     + OptionalLibrary.NETTY.advice());
@@ -89,12 +91,10 @@ public final class Gateways {
     }
 
     /** An application that has chosen no port may have Netty only through other libraries, and never use the gateway. */
-    private static boolean nettyFits(KeplerOptions options, NodeThreads threads) {
+    private static boolean nettyFits(KeplerOptions options) {
         try {
-            threads.check(
-                    LibraryFamily.NETTY,
-                    nameOf(options),
-                    () -> NettyTrial.run(options.httpTls().isPresent()));
+            LibraryFamily.NETTY.check(
+                    nameOf(options), () -> NettyTrial.run(options.httpTls().isPresent()));
             return true;
         } catch (LibraryMismatchException mismatch) {
             if (options.s3().isOn() || options.find(Settings.HTTP_PORT).orElse(0) > 0) {

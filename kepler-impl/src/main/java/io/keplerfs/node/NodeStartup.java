@@ -2,6 +2,7 @@ package io.keplerfs.node;
 
 import static com.google.common.base.Preconditions.checkState;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.TlsFiles;
@@ -63,6 +64,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -139,6 +142,7 @@ final class NodeStartup {
     private KeplerNode build() throws IOException {
         String host = AdvertisedHost.of(options.advertiseHost());
         Map<String, Target> targets = targets();
+        Future<Boolean> hasGateways = beginNettyTrial();
         Opened opened = open();
         Store store = opened.environment().store();
         Membership membership = opened.environment().membership();
@@ -174,7 +178,9 @@ final class NodeStartup {
                 Optional.of(secrets),
                 backups::start,
                 access.forGateway(host, membership));
-        Gateways.Ports ports = startGateways(gateway, parts, monitor, membership);
+        Gateways.Ports ports = NodeThreads.resultOf(hasGateways)
+                ? startGateways(gateway, parts, monitor, membership)
+                : Gateways.Ports.NONE;
         int httpPort = ports.http() == 0 ? 0 : advertised(options.advertiseHttpPort(), ports.http());
         NodeAddress address = new NodeAddress(host, httpPort, gossipPort, transferPort);
         EmbeddedNode.uri(options, address, ports.s3()).ifPresent(parts::reportS3Uri);
@@ -197,6 +203,20 @@ final class NodeStartup {
             access.keepKeysFresh();
         }
         return node;
+    }
+
+    /**
+     * Loads and tries Netty while this thread opens the store. Beyond the JDK and the log, which is set up by now, the two
+     * must initialise no class in common: classes that initialise each other can deadlock on two threads.
+     *
+     * <p>A start that fails waits for the trial, so that it leaves no thread behind.
+     */
+    private Future<Boolean> beginNettyTrial() {
+        FutureTask<Boolean> trial = new FutureTask<>(() -> Gateways.areWanted(options));
+        Thread thread = threads.of("trial").newThread(trial);
+        thread.start();
+        closeStack.add(() -> Uninterruptibles.joinUninterruptibly(thread));
+        return trial;
     }
 
     private void startWatchdog(NodeParts.Environment node) {
@@ -382,9 +402,6 @@ final class NodeStartup {
 
     private Gateways.Ports startGateways(
             GatewayOptions gateway, NodeParts parts, ClusterMonitor monitor, Membership membership) throws IOException {
-        if (!Gateways.areWanted(options, threads)) {
-            return Gateways.Ports.NONE;
-        }
         var tls = watch(
                 parts.environment().loop(), "http", options.httpTls(), "HTTP_TLS_CERT and HTTP_TLS_KEY (httpTls)");
         // Netty leaves a thread-local map on each thread that calls it.

@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -31,6 +32,11 @@ public final class NodeThreads {
     public <T> T aside(String role, Callable<T> work) throws IOException {
         FutureTask<T> task = new FutureTask<>(work);
         of(role).newThread(task).start();
+        return resultOf(task);
+    }
+
+    /** Waits for the work of another thread, also through an interrupt, and throws what that work has thrown. */
+    public static <T> T resultOf(Future<T> task) throws IOException {
         try {
             return Objects.requireNonNull(Uninterruptibles.getUninterruptibly(task));
         } catch (ExecutionException failed) {

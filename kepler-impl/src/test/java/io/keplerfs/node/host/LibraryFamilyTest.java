@@ -17,6 +17,9 @@ import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -70,6 +73,33 @@ class LibraryFamilyTest {
 
     @Test
     @Tag("long")
+    void nettyLoadsWhileTheStoreOpensAndAFailedStartWaitsForIt() throws Exception {
+        CompletableFuture<Thread> trial = new CompletableFuture<>();
+        Consumer<String> findTrial = name -> {
+            if (name.equals(NettyTrial.class.getName())) {
+                trial.complete(Thread.currentThread());
+            }
+        };
+        try (URLClassLoader loader = lacking("", findTrial)) {
+            KeplerProvider provider = providerOf(loader);
+            KeplerOptions failing = options(provider)
+                    .httpPort(0)
+                    .wrapStore(store -> {
+                        trial.orTimeout(1, TimeUnit.MINUTES).join();
+                        throw new IllegalStateException("no store");
+                    })
+                    .build();
+
+            assertThatIllegalStateException()
+                    .isThrownBy(() -> provider.start(failing))
+                    .withMessage("no store");
+
+            assertThat(trial.join().isAlive()).isFalse();
+        }
+    }
+
+    @Test
+    @Tag("long")
     void aMixedOkioStopsTheClientBeforeItsFirstCall() throws Exception {
         try (URLClassLoader loader = lacking("okio.RealBufferedSink")) {
             KeplerProvider provider = providerOf(loader);
@@ -91,6 +121,10 @@ class LibraryFamilyTest {
 
     /** Loads kepler-impl and its optional libraries anew. */
     private static URLClassLoader lacking(String hidden) throws IOException {
+        return lacking(hidden, name -> {});
+    }
+
+    private static URLClassLoader lacking(String hidden, Consumer<String> beforeLoad) throws IOException {
         List<URL> path = new ArrayList<>();
         path.add(NodeProvider.class.getProtectionDomain().getCodeSource().getLocation());
         for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
@@ -101,6 +135,7 @@ class LibraryFamilyTest {
         return new URLClassLoader(path.toArray(URL[]::new), NodeProvider.class.getClassLoader()) {
             @Override
             protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+                beforeLoad.accept(name);
                 if (name.equals(hidden)) {
                     throw new ClassNotFoundException(name);
                 } else if (findResource(name.replace('.', '/') + ".class") == null) {
