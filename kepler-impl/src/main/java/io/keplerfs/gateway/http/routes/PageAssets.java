@@ -12,6 +12,7 @@ import java.io.UncheckedIOException;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -54,8 +55,9 @@ final class PageAssets {
             hasher.putString(name, UTF_8).putBytes(plain);
             byName.put(name, new Asset(contentType(name), plain, gzip(plain)));
         }
-        byte[] styles = Bytes.concat(
-                STYLE_SHEETS.stream().map(name -> shortened(read(name))).toArray(byte[][]::new));
+        byte[] styles = Bytes.concat(STYLE_SHEETS.stream()
+                .map(name -> Objects.requireNonNull(byName.get(name), name).plain())
+                .toArray(byte[][]::new));
         hasher.putBytes(styles);
         byName.put(ALL_STYLES, new Asset(contentType(ALL_STYLES), styles, gzip(styles)));
         hash = hasher.hash().toString().substring(0, 12);
