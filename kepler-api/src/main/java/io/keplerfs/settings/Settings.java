@@ -312,9 +312,9 @@ public final class Settings {
         return setting;
     }
 
-    /** A record of the API that holds several settings. Variables and properties set only its parts. */
+    /** A record of the API that holds several settings. Variables and properties set only its parts, so it has no text. */
     private static <T> Setting<T> group(String name, T fallback) {
-        return new Setting<>(name, NONE, Kind.of(fallback.getClass(), text -> fallback, String::valueOf), fallback);
+        return new Setting<>(name, NONE, Kind.of(fallback.getClass(), text -> fallback, value -> ""), fallback);
     }
 
     private static int readS3Port(String text) {

@@ -10,7 +10,11 @@ import java.util.function.Supplier;
 
 /** Writes results to stdout as text or JSON, and notes and progress to stderr. */
 public final class Output {
-    private static final Gson GSON = new GsonBuilder().disableHtmlEscaping().create();
+    /** Gson loads a hundred classes, which a command without --json does not need. */
+    private static final class Json {
+        static final Gson GSON = new GsonBuilder().disableHtmlEscaping().create();
+    }
+
     private static final int BUFFER_BYTES = 256 * 1024;
 
     private final CommandEnvironment environment;
@@ -48,7 +52,7 @@ public final class Output {
     /** Prints one result as text or JSON, and flushes it for readers of a pipe. */
     public void result(Supplier<String> text, Supplier<? extends JsonElement> object) {
         if (!ended) {
-            environment.out().println(Visible.text(json ? GSON.toJson(object.get()) : text.get()));
+            environment.out().println(Visible.text(json ? Json.GSON.toJson(object.get()) : text.get()));
             environment.out().flush();
         }
     }
@@ -113,7 +117,7 @@ public final class Output {
     /** Prints a note for programs to stderr, if --json is set and --quiet is not. */
     public void jsonNote(JsonElement note) {
         if (json && !quiet && !ended) {
-            environment.err().println(Visible.name(GSON.toJson(note)));
+            environment.err().println(Visible.name(Json.GSON.toJson(note)));
         }
     }
 

@@ -113,7 +113,19 @@ public final class DiskStore implements Store {
         } else if (lacksBytes) {
             ofBytes.takeHalf();
         }
-        log.info("opened {} as node {} ({}): {}", directory.root(), nodeId(), options.label(), usage());
+        // The first toString of a record makes the JVM generate dozens of classes.
+        Usage usage = usage();
+        log.info(
+                "opened {} as node {} ({}): {} chunks with {} bytes, {} bytes of registers, {} bytes saved, {} of {} bytes free",
+                directory.root(),
+                nodeId(),
+                options.label(),
+                usage.chunks(),
+                usage.chunkBytes(),
+                usage.registerBytes(),
+                usage.savedBytes(),
+                usage.freeBytes(),
+                usage.totalBytes());
     }
 
     private ThreadPoolExecutor pool(String role, int threads, DiskOptions options) {

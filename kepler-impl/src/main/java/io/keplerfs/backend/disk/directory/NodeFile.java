@@ -1,12 +1,13 @@
 package io.keplerfs.backend.disk.directory;
 
-import com.google.gson.GsonBuilder;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
+import com.google.gson.stream.JsonWriter;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.JsonTrees;
 import io.keplerfs.values.NodeId;
 import java.io.IOException;
+import java.io.StringWriter;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -85,17 +86,27 @@ public record NodeFile(NodeId nodeId, String label, long createdMillis, int form
 
     /** Writes the file under its temporary name. {@link #publish} renames it. */
     public void prepare(Path directory, Disk disk) throws IOException {
-        JsonObject json = new JsonObject();
-        json.addProperty("format", format);
-        json.addProperty("nodeId", nodeId.toString());
-        json.addProperty("label", label);
-        json.addProperty("createdMillis", createdMillis);
-        String text = new GsonBuilder().setPrettyPrinting().create().toJson(json) + "\n";
         try (Disk.Output out = disk.create(directory.resolve(UNPUBLISHED))) {
-            out.write(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)));
+            out.write(ByteBuffer.wrap(toJson().getBytes(StandardCharsets.UTF_8)));
             out.force();
         }
         disk.forceDirectory(directory);
+    }
+
+    /** An instance of Gson would load a hundred classes while the node starts. */
+    private String toJson() throws IOException {
+        StringWriter text = new StringWriter();
+        try (JsonWriter json = new JsonWriter(text)) {
+            json.setIndent("  ");
+            json.setHtmlSafe(true);
+            json.beginObject();
+            json.name("format").value(format);
+            json.name("nodeId").value(nodeId.toString());
+            json.name("label").value(label);
+            json.name("createdMillis").value(createdMillis);
+            json.endObject();
+        }
+        return text + "\n";
     }
 
     static void publish(Path directory, Disk disk) throws IOException {

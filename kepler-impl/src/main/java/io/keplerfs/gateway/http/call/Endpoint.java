@@ -2,7 +2,7 @@ package io.keplerfs.gateway.http.call;
 
 import com.google.common.collect.ImmutableMap;
 import com.google.common.collect.Maps;
-import com.google.common.collect.Multimaps;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -40,7 +40,10 @@ public final class Endpoint {
 
     /** Groups routes by their paths, and keeps their order. */
     public static List<Endpoint> group(List<Route> routes) {
-        return Multimaps.asMap(Multimaps.index(routes, Route::path)).entrySet().stream()
+        return routes.stream()
+                .collect(Collectors.groupingBy(Route::path, LinkedHashMap::new, Collectors.toUnmodifiableList()))
+                .entrySet()
+                .stream()
                 .map(path -> new Endpoint(path.getKey(), path.getValue()))
                 .toList();
     }
