@@ -6,6 +6,7 @@ import io.keplerfs.Waiting;
 import io.keplerfs.work.Interrupts;
 import java.io.File;
 import java.io.IOException;
+import java.lang.ref.SoftReference;
 import java.net.URI;
 import java.nio.file.InvalidPathException;
 import java.nio.file.LinkOption;
@@ -36,6 +37,9 @@ final class BucketPath implements Path {
 
     /** What the listing of a walk knows of this entry, while the walk is at it. */
     volatile DirectoryListing.@Nullable Listed listed;
+
+    /** The first page of this directory, from when a walk reads its attributes until it opens it. A walk of depth 0 never does that. */
+    volatile @Nullable SoftReference<DirectoryPage> firstPage;
 
     private BucketPath(BucketFileSystem fileSystem, boolean absolute, List<String> names) {
         this.fileSystem = fileSystem;

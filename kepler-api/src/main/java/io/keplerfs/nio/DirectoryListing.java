@@ -9,6 +9,7 @@ import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Interrupts;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
+import java.lang.ref.SoftReference;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.NoSuchFileException;
@@ -28,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * Lists a directory, and reads one page at a time. It leaves out keys that no path can name. Thread-safe.
  *
  * <p>A walk of the JDK asks for the attributes of each entry. It gets them from the page, for as long as it is at that entry. Other
- * callers, and those that keep a path for later, get fresh attributes.
+ * callers, and those that keep a path for later, get fresh attributes. A walk opens a directory right after it has asked for its
+ * attributes, so the first page of that directory serves both calls.
  */
 final class DirectoryListing implements DirectoryStream<Path> {
     /** As long as an NFS client trusts attributes at least. Beside the work of a slower walk, a lookup does not count. */
@@ -57,13 +59,16 @@ final class DirectoryListing implements DirectoryStream<Path> {
     private boolean iterated;
     private boolean open = true;
 
+    /** Whether the walk has opened one of the entries. Until then, it may be at its greatest depth, and need none of their pages. */
+    private volatile boolean walkDescends;
+
     /**
      * An entry as its page shows it.
      *
      * @param file empty for a directory
      * @param changeCount that of the file system before the page was read
      */
-    record Listed(BucketPath path, Optional<FileInfo> file, long changeCount, long readNanos) {
+    record Listed(DirectoryListing parent, BucketPath path, Optional<FileInfo> file, long changeCount, long readNanos) {
         boolean isTrusted() {
             BucketFileSystem fileSystem = path.getFileSystem();
             return fileSystem.isOpen()
@@ -72,23 +77,38 @@ final class DirectoryListing implements DirectoryStream<Path> {
         }
     }
 
-    private DirectoryListing(BucketPath directory, Filter<? super Path> filter) {
+    private DirectoryListing(BucketPath directory, Filter<? super Path> filter, boolean isOfWalk) {
         this.directory = directory;
         this.fileSystem = directory.getFileSystem();
         this.filter = filter;
-        this.options = ListOptions.prefix(directory.prefix()).withDelimiter("/");
-        this.isOfWalk = StackWalker.getInstance()
+        this.options = entriesOf(directory);
+        this.isOfWalk = isOfWalk;
+    }
+
+    private static ListOptions entriesOf(BucketPath directory) {
+        return ListOptions.prefix(directory.prefix()).withDelimiter("/");
+    }
+
+    private static boolean isCalledByWalk() {
+        return StackWalker.getInstance()
                 .walk(frames -> frames.limit(FRAMES_TO_WALKER)
                         .anyMatch(frame -> frame.getClassName().equals(WALKER)));
     }
 
     static DirectoryListing open(BucketPath directory, Filter<? super Path> filter) throws IOException {
-        boolean isListedAsDirectory =
-                trusted(directory).filter(listed -> listed.file.isEmpty()).isPresent();
+        DirectoryListing listing = new DirectoryListing(directory, filter, isCalledByWalk());
+        Optional<DirectoryPage> first = Optional.ofNullable(directory.firstPage)
+                .map(SoftReference::get)
+                .filter(page -> listing.isOfWalk && page.reader().equals(Thread.currentThread()));
+        directory.firstPage = null;
+        Optional<Listed> asDirectory = trusted(directory).filter(listed -> listed.file.isEmpty());
+        if (listing.isOfWalk && asDirectory.isPresent()) {
+            asDirectory.get().parent.walkDescends = true;
+        }
         Retry.Call<Optional<FileInfo>> ofSameName =
-                isListedAsDirectory ? Optional::empty : ParallelReads.file(directory);
-        DirectoryListing listing = new DirectoryListing(directory, filter);
-        boolean hasKeys = listing.read(listing.options);
+                asDirectory.isPresent() || first.isPresent() ? Optional::empty : ParallelReads.file(directory);
+        boolean hasKeys =
+                first.isPresent() ? listing.addPage(first.get(), listing.options) : listing.read(listing.options);
         Optional<FileInfo> file = ofSameName.run();
         if (file.isPresent() && FileTree.settle(directory, file.get()).isPresent()) {
             throw new NotDirectoryException(directory.toString());
@@ -101,11 +121,38 @@ final class DirectoryListing implements DirectoryStream<Path> {
 
     /** Finds an entry, without a lookup if a walk is at it. A page does not have the attributes of a directory. */
     static Entry attributesOf(BucketPath path) throws IOException {
+        path.firstPage = null;
         Optional<Listed> listed = trusted(path);
+        boolean mayBeOpened = listed.isPresent()
+                ? listed.get().file.isEmpty() && listed.get().parent.walkDescends
+                : path.isRoot() || path.getFileSystem().hints().wasDirectory(path);
+        if (mayBeOpened && isCalledByWalk()) {
+            return Interrupts.deferred(() -> findWithFirstPage(path, listed.isPresent()));
+        }
         Optional<Entry> known = listed.isPresent() && listed.get().file.isEmpty()
                 ? Interrupts.deferred(() -> FileTree.findDirectory(path))
                 : listed.flatMap(Listed::file).map(file -> Entry.file(path, file));
         return known.isPresent() ? known.get() : Interrupts.deferred(() -> FileTree.require(path));
+    }
+
+    /** Finds what is probably a directory. If it is none, an ordinary lookup decides. */
+    private static Entry findWithFirstPage(BucketPath path, boolean isListedAsDirectory) throws IOException {
+        Retry.Call<Optional<FileInfo>> ofSameName = isListedAsDirectory ? Optional::empty : ParallelReads.file(path);
+        DirectoryPage first;
+        try {
+            first = DirectoryPage.read(path, entriesOf(path));
+        } catch (IOException failure) {
+            if (ofSameName.run().isEmpty()) {
+                throw failure;
+            }
+            return FileTree.require(path);
+        }
+        Optional<Entry> directory = FileTree.directoryIn(first, path);
+        if (directory.isEmpty() || ofSameName.run().isPresent()) {
+            return FileTree.require(path);
+        }
+        path.firstPage = new SoftReference<>(first);
+        return directory.get();
     }
 
     private static Optional<Listed> trusted(BucketPath path) {
@@ -114,9 +161,12 @@ final class DirectoryListing implements DirectoryStream<Path> {
 
     /** Reads one page, and returns whether it had a key. */
     private synchronized boolean read(ListOptions wanted) throws IOException {
-        long changeCount = fileSystem.changeCount();
-        ListPage page = FileTree.list(directory, wanted);
-        boolean hasKeys = !page.files().isEmpty() || !page.commonPrefixes().isEmpty();
+        return addPage(DirectoryPage.read(directory, wanted), wanted);
+    }
+
+    private synchronized boolean addPage(DirectoryPage found, ListOptions wanted) throws IOException {
+        long changeCount = found.changeCount();
+        ListPage page = found.keys();
         Set<VersionId> moved = completeMoves(page);
         if (!moved.isEmpty()) {
             // Their targets may belong on this page.
@@ -140,7 +190,7 @@ final class DirectoryListing implements DirectoryStream<Path> {
         nextPage = page.next();
         // Every key between "a" and "a/" begins with "a".
         files.removeIf(key -> !nextPage.orElse("").startsWith(key));
-        return hasKeys;
+        return found.hasKeys();
     }
 
     /** Returns the versions of the page that have moved away, and left nothing in their place. */
@@ -163,7 +213,7 @@ final class DirectoryListing implements DirectoryStream<Path> {
     private void add(String key, Optional<FileInfo> file, long changeCount, long readNanos) {
         String name = nameOf(key);
         if (BucketPath.isName(name)) {
-            entries.add(new Listed(directory.child(name), file, changeCount, readNanos));
+            entries.add(new Listed(this, directory.child(name), file, changeCount, readNanos));
         }
     }
 

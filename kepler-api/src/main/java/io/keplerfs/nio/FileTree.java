@@ -161,6 +161,15 @@ final class FileTree {
         return Optional.of(new Entry(path, true, marker, first.size() > (marker.isPresent() ? 1 : 0)));
     }
 
+    /** Finds a directory in the first page of its entries. */
+    static Optional<Entry> directoryIn(DirectoryPage first, BucketPath path) {
+        List<FileInfo> files = first.keys().files();
+        if (files.isEmpty() && first.hasKeys()) {
+            return Optional.of(new Entry(path, true, Optional.empty(), true));
+        }
+        return directoryIn(files, path).map(found -> new Entry(path, true, found.stored(), true));
+    }
+
     /** A key that ends with a slash and has content is somebody's data, and must not be deleted as a marker. */
     private static boolean isMarkerOf(BucketPath directory, FileInfo file) {
         return file.key().equals(directory.prefix()) && file.sizeBytes() == 0;

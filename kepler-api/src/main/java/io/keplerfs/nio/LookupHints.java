@@ -32,6 +32,10 @@ final class LookupHints {
         return witnesses.getOrDefault(directory.prefix(), directory.prefix());
     }
 
+    synchronized boolean wasDirectory(BucketPath path) {
+        return witnesses.containsKey(path.prefix());
+    }
+
     synchronized boolean hadMarker(BucketPath directory) {
         return directory.prefix().equals(witnesses.get(directory.prefix()));
     }

@@ -28,7 +28,11 @@ public record MoveNote(boolean isOpen, String sourceKey, String source, String t
 
     /** Empty if the note is missing, or if somebody has written something else into it. */
     public static Optional<MoveNote> in(Map<String, String> notes) {
-        Matcher fields = FORMAT.matcher(notes.getOrDefault(NAME, ""));
+        String note = notes.get(NAME);
+        if (note == null) {
+            return Optional.empty();
+        }
+        Matcher fields = FORMAT.matcher(note);
         try {
             return fields.matches()
                     ? Optional.of(new MoveNote(

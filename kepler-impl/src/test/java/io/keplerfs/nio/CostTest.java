@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.FileSnapshot;
@@ -25,9 +26,11 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -248,7 +251,66 @@ class CostTest {
 
         assertThat(calls).hasSizeLessThanOrEqualTo(4 * 4);
         assertThat(callsOf(() -> Files.walkFileTree(root.resolve("top"), new SimpleFileVisitor<>() {})))
-                .hasSize(4 + 3 * 2);
+                .hasSize(2 + 2 + 1 + 1);
+    }
+
+    @Test
+    void aWalkOfAKnownDirectoryIsOneRoundTrip() throws IOException {
+        Path top = Files.createDirectory(root.resolve("top"));
+        Files.setLastModifiedTime(top, FileTime.fromMillis(7000));
+        bucket.put("top/a", new byte[1]);
+
+        assertThat(callsOf(() -> {
+                    try (Stream<Path> found = Files.find(
+                            top,
+                            9,
+                            (path, attributes) -> attributes.lastModifiedTime().toMillis() == 7000)) {
+                        assertThat(found).containsExactly(top);
+                    }
+                }))
+                .containsExactly("findAsync", "listPage");
+    }
+
+    @Test
+    void aWalkReadsNoEntriesBelowItsGreatestDepth() throws IOException {
+        for (String key : List.of("a/1", "b/1", "c/1")) {
+            bucket.put(key, new byte[1]);
+        }
+
+        assertThat(walk(root, 1)).hasSize(4).allMatch(path -> BucketPath.of(path).firstPage == null);
+    }
+
+    @Test
+    void aPageThatAWalkHasNotUsedServesNoLaterCall() throws IOException {
+        Path top = Files.createDirectory(root.resolve("top"));
+        walk(top, 0);
+        bucket.put("top/a", new byte[1]);
+        try (Stream<Path> files = Files.list(top)) {
+            assertThat(files).hasSize(1);
+        }
+
+        walk(top, 0);
+        bucket.put("top/b", new byte[1]);
+        assertThat(walk(top, 1)).hasSize(3);
+    }
+
+    @Test
+    void aWalkNoticesThatAKnownDirectoryIsAFileOrGone() throws IOException {
+        Path top = Files.createDirectory(root.resolve("top"));
+        bucket.put("top/a", new byte[1]);
+        bucket.put("top", new byte[1]);
+        assertThat(walk(top, 1)).containsExactly(top);
+
+        for (String key : List.of("top", "top/", "top/a")) {
+            bucket.delete(key);
+        }
+        assertThatThrownBy(() -> walk(top, 0)).isInstanceOf(NoSuchFileException.class);
+    }
+
+    private static List<Path> walk(Path top, int depth) throws IOException {
+        try (Stream<Path> paths = Files.walk(top, depth)) {
+            return paths.toList();
+        }
     }
 
     @Test

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Measures the same calls of one thread on a bucket, through the remote client, and on a {@link SeaweedMount}. Each has three nodes.
- * The two alternate within each round. It needs the program {@code weed}, Linux and FUSE, and takes more than five minutes.
+ * The two alternate within each round. It needs the program {@code weed}, Linux and FUSE, and takes more than five minutes for all rows.
  *
  * <p>Options: {@code -Drounds=5 -Dcalls=150 -Dwarmups=5 -Drows=write,append}. A round makes so many calls for each row. The bucket gets
  * so many rounds to warm up, and the mount, which has no JIT compiler, gets one. All rows run by default. {@code -Djvm} adds options
@@ -96,6 +96,8 @@ class MountFigures {
         private static final int SMALL_BYTES = 4096;
         private static final int LARGE_BYTES = 100_000_000;
         private static final int LISTED_FILES = 100;
+        private static final int WALKED_FILES = 150;
+        private static final int WALKED_DIRECTORIES = 10;
         private static final int LOG_BYTES = 1_000_000;
         private static final int LINE_BYTES = 1000;
 
@@ -174,6 +176,16 @@ class MountFigures {
                         }
                     }),
                     new Row(
+                            "walk",
+                            "walk 150 files",
+                            this::fillFlatOnce,
+                            (directory, number) -> walk(directory.resolveSibling("flat"))),
+                    new Row(
+                            "tree",
+                            "walk 150 files in 10 directories",
+                            this::fillTreeOnce,
+                            (directory, number) -> walk(directory.resolveSibling("tree"))),
+                    new Row(
                             "open",
                             "open 100 MB and read the first 4 KiB",
                             this::writeLargeOnce,
@@ -234,6 +246,32 @@ class MountFigures {
         private void fillSharedOnce(Path directory) throws IOException {
             if (Files.notExists(directory.resolveSibling("shared"))) {
                 fill(Files.createDirectory(directory.resolveSibling("shared")), LISTED_FILES);
+            }
+        }
+
+        private void fillFlatOnce(Path directory) throws IOException {
+            if (Files.notExists(directory.resolveSibling("flat"))) {
+                fill(Files.createDirectory(directory.resolveSibling("flat")), WALKED_FILES);
+            }
+        }
+
+        private void fillTreeOnce(Path directory) throws IOException {
+            Path tree = directory.resolveSibling("tree");
+            if (Files.notExists(tree)) {
+                for (int number = 0; number < WALKED_DIRECTORIES; number++) {
+                    fill(
+                            Files.createDirectories(tree.resolve("directory-" + number)),
+                            WALKED_FILES / WALKED_DIRECTORIES);
+                }
+            }
+        }
+
+        private static void walk(Path top) throws IOException {
+            try (Stream<Path> files = Files.find(
+                    top,
+                    Integer.MAX_VALUE,
+                    (path, attributes) -> attributes.isRegularFile() && attributes.size() == SMALL_BYTES)) {
+                require(files.count() == WALKED_FILES);
             }
         }
 
