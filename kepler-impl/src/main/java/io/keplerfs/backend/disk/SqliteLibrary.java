@@ -16,6 +16,7 @@ import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteConnection;
 import org.sqlite.SQLiteJDBCLoader;
+import org.sqlite.SQLiteOpenMode;
 import org.sqlite.jdbc4.JDBC4Connection;
 
 /** Loads sqlite-jdbc and checks its version, which the build of the host application may have chosen. */
@@ -118,6 +119,8 @@ final class SqliteLibrary {
 
     /** Avoids the class {@code org.sqlite.JDBC}. It registers with the DriverManager, which would hold our class loader. */
     static SQLiteConnection connect(String file, SQLiteConfig config) throws SQLException {
+        // The driver locks the connection for each call, so SQLite need not lock it too.
+        config.setOpenMode(SQLiteOpenMode.NOMUTEX);
         return new JDBC4Connection("jdbc:sqlite:" + file, file, config.toProperties());
     }
 

@@ -1,6 +1,5 @@
 package io.keplerfs.backend.disk.tables;
 
-import com.google.common.collect.Lists;
 import com.google.common.primitives.Bytes;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
@@ -16,11 +15,12 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
- * Finds the registers of a {@link RegisterRange} in the table {@code files}, with one statement that walks the index {@code
+ * Finds the registers of a {@link RegisterRange} in the table {@code files}, by walking the index {@code
  * files_live}, or {@code files_hidden} for the {@linkplain RegisterRow#hidden hidden} ones. The index has all that a listing shows, in the column {@code listed}:
  *
  * <pre>
@@ -33,7 +33,7 @@ import java.util.zip.CRC32C;
  * ?1 bucket
  * ?2 the key to begin at or above
  * ?3 above every key with the prefix
- * ?4 one byte for each shard, 1 if the range has it
+ * ?4 one byte for each shard, 1 if the range has it, and then a zero
  * ?5 limit
  * ?6 first byte where the delimiter may begin, counted from 1
  * ?7 the delimiter
@@ -46,6 +46,12 @@ final class RegisterListing {
 
     private static final String BELOW_END_BY_KEY = " AND key < CAST(?3 AS TEXT) ORDER BY key LIMIT ";
 
+    /** With a bare parameter as its limit, SQLite compiles a statement again for each run. */
+    private static final String LIMIT = "?5 + 0";
+
+    /** SQLite finds the first gap only once. So a range with all shards needs no function call for each row. */
+    private static final String IN_SHARDS = "(shard + 1 < instr(?4, x'00') OR substr(?4, shard + 1, 1) = x'01')";
+
     /** As bytes, because SQLite counts characters in text and ends it at U+0000. */
     private static final String BYTES = "CAST(found.key AS BLOB)";
 
@@ -54,7 +60,6 @@ final class RegisterListing {
     private static final String BEYOND = "CASE " + DELIMITER_AT + " WHEN 0 THEN found.key ELSE CAST(substr(" + BYTES
             + ", 1, ?6 + " + DELIMITER_AT + " + ?8 - 2) || x'ff' AS TEXT) END";
 
-    private static final int FOLDED_COLUMN = 4;
     private static final int BALLOT_BYTES = 24;
     private static final int MAX_COLUMN_BYTES = 4096;
 
@@ -76,12 +81,12 @@ final class RegisterListing {
 
     /** Names the index, because SQLite may otherwise scan the whole table with every tombstone in it. */
     private String from(String begin) {
-        return " FROM files INDEXED BY " + index + " WHERE bucket = ?1 AND " + inIndex
-                + " AND substr(?4, shard + 1, 1) = x'01' AND " + begin + BELOW_END_BY_KEY;
+        return " FROM files INDEXED BY " + index + " WHERE bucket = ?1 AND " + inIndex + " AND " + IN_SHARDS + " AND "
+                + begin + BELOW_END_BY_KEY;
     }
 
     private String plain(String begin) {
-        return "SELECT shard, key, listed" + from(begin) + "?5";
+        return "SELECT shard, key, listed" + from(begin) + LIMIT;
     }
 
     /**
@@ -91,8 +96,8 @@ final class RegisterListing {
     private String folded(String begin) {
         return "WITH RECURSIVE found(key) AS (SELECT (SELECT key" + from(begin) + "1)"
                 + " UNION ALL SELECT (SELECT key" + from("key > " + BEYOND) + "1)"
-                + " FROM found WHERE found.key IS NOT NULL LIMIT ?5)"
-                + " SELECT named.shard, named.key, named.listed, " + DELIMITER_AT
+                + " FROM found WHERE found.key IS NOT NULL LIMIT " + LIMIT + ")"
+                + " SELECT named.shard, named.key, named.listed"
                 + " FROM found CROSS JOIN files AS named INDEXED BY " + index
                 + " WHERE named.bucket = ?1 AND named.key = found.key AND named." + inIndex
                 + " AND substr(?4, named.shard + 1, 1) = x'01'";
@@ -126,7 +131,7 @@ final class RegisterListing {
     private static RegisterRow fromRow(SqlRow row, RegisterTable table, RegisterRange range) throws SQLException {
         byte[] name = row.bytes(2);
         RegisterKey key = new RegisterKey(range.bucket(), row.int32(1), new String(name, StandardCharsets.UTF_8));
-        if (!range.fold().delimiter().isEmpty() && row.int64(FOLDED_COLUMN) > 0) {
+        if (range.fold().of(key.key()).isPresent()) {
             return RegisterRow.folded(key);
         }
         byte[] listed = row.bytes(3);
@@ -158,6 +163,7 @@ final class RegisterListing {
                 .toList();
     }
 
+    /** Scans up to the first folder, and seeks from there on. A seek costs several times as much as a step of a scan. */
     List<RegisterRow> of(RegisterTable table, RegisterRange range) {
         SqlConnection sql = table.sql();
         SqlConnection.RowMapper<RegisterRow> shown = row -> fromRow(row, table, range);
@@ -168,17 +174,40 @@ final class RegisterListing {
         String begin = fromPrefix ? prefix : String.valueOf(after);
         byte[] utf8 = prefix.getBytes(StandardCharsets.UTF_8);
         byte[] aboveAll = Bytes.concat(utf8, new byte[] {(byte) 0xff});
-        List<Object> values = Lists.newArrayList(range.bucket(), begin, aboveAll, map(range.shards()), range.limit());
-        byte[] delimiter = range.fold().delimiter().getBytes(StandardCharsets.UTF_8);
-        if (delimiter.length == 0) {
-            return sql.list(fromPrefix ? listFrom : listAbove, shown, values.toArray());
+        byte[] shards = map(range.shards());
+        Predicate<RegisterRow> isFolder =
+                row -> range.fold().of(row.key().key()).isPresent();
+        List<RegisterRow> rows = sql.listUntil(
+                fromPrefix ? listFrom : listAbove,
+                shown,
+                isFolder,
+                range.bucket(),
+                begin,
+                aboveAll,
+                shards,
+                range.limit());
+        if (!rows.isEmpty() && isFolder.test(rows.get(rows.size() - 1))) {
+            rows.remove(rows.size() - 1);
+            String last =
+                    rows.isEmpty() ? begin : rows.get(rows.size() - 1).key().key();
+            byte[] delimiter = range.fold().delimiter().getBytes(StandardCharsets.UTF_8);
+            rows.addAll(sql.list(
+                    rows.isEmpty() && fromPrefix ? foldedFrom : foldedAbove,
+                    shown,
+                    range.bucket(),
+                    last,
+                    aboveAll,
+                    shards,
+                    range.limit() - rows.size(),
+                    utf8.length + 1,
+                    delimiter,
+                    delimiter.length));
         }
-        Collections.addAll(values, utf8.length + 1, delimiter, delimiter.length);
-        return sql.list(fromPrefix ? foldedFrom : foldedAbove, shown, values.toArray());
+        return rows;
     }
 
     private static byte[] map(Collection<Integer> shards) {
-        byte[] map = new byte[shards.isEmpty() ? 0 : Collections.max(shards) + 1];
+        byte[] map = new byte[shards.isEmpty() ? 1 : Collections.max(shards) + 2];
         for (int shard : shards) {
             map[shard] = 1;
         }

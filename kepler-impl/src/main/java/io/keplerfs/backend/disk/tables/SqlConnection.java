@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -170,6 +171,24 @@ public final class SqlConnection implements AutoCloseable {
     public <T> List<T> list(String query, RowMapper<T> mapper, Object... values) {
         List<T> list = new ArrayList<>();
         forEach(query, row -> list.add(mapper.map(row)), values);
+        return list;
+    }
+
+    /** As {@link #list}, but ends the query at the first value that meets the condition. That value is the last of the list. */
+    <T> List<T> listUntil(String query, RowMapper<T> mapper, Predicate<T> isLast, Object... values) {
+        List<T> list = new ArrayList<>();
+        try (ResultSet results = bind(query, columns(values)).executeQuery()) {
+            SqlRow row = new SqlRow(results);
+            while (results.next()) {
+                T value = mapper.map(row);
+                list.add(value);
+                if (isLast.test(value)) {
+                    break;
+                }
+            }
+        } catch (SQLException failed) {
+            throw remember(query, failed);
+        }
         return list;
     }
 
