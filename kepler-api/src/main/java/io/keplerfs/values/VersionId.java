@@ -81,6 +81,6 @@ public record VersionId(UUID uuid) implements Comparable<VersionId> {
     @Override
     public String toString() {
         HexFormat hex = HexFormat.of();
-        return hex.toHexDigits(uuid.getMostSignificantBits()) + hex.toHexDigits(uuid.getLeastSignificantBits());
+        return hex.toHexDigits(uuid.getMostSignificantBits()).concat(hex.toHexDigits(uuid.getLeastSignificantBits()));
     }
 }

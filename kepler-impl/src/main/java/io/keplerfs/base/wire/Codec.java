@@ -3,11 +3,9 @@ package io.keplerfs.base.wire;
 import com.google.common.collect.Maps;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
-import com.google.gson.stream.JsonWriter;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -15,12 +13,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /** Writes and reads the JSON of one type. Writing builds no tree, because a page has a thousand files. Immutable. */
 public final class Codec<T> {
-    public static final Codec<String> TEXT = new Codec<>(JsonWriter::value, JsonElement::getAsString);
-    public static final Codec<Boolean> BOOLEAN = new Codec<>(JsonWriter::value, JsonElement::getAsBoolean);
+    public static final Codec<String> TEXT = new Codec<>(JsonOutput::value, JsonElement::getAsString);
+    public static final Codec<Boolean> BOOLEAN = new Codec<>(JsonOutput::value, JsonElement::getAsBoolean);
     public static final Codec<Integer> INT =
             new Codec<>((out, number) -> out.value(number.longValue()), JsonElement::getAsInt);
     public static final Codec<Long> LONG =
@@ -29,7 +26,7 @@ public final class Codec<T> {
             new Codec<>((out, number) -> out.jsonValue(number.toString()), JsonElement::getAsDouble);
     public static final Codec<Map<String, String>> PAIRS = new Codec<>(Codec::writePairs, Codec::readPairs);
     public static final Codec<Map<String, String>> SORTED_PAIRS = PAIRS.map(TreeMap::new, pairs -> pairs);
-    public static final Codec<Instant> TIME = TEXT.map(JsonTime::format, Instant::parse);
+    public static final Codec<Instant> TIME = TEXT.map(JsonTime::format, JsonTime::parse);
     public static final Codec<NodeId> NODE_ID = TEXT.map(NodeId::toString, NodeId::parse);
     public static final Codec<VersionId> VERSION_ID = TEXT.map(VersionId::toString, VersionId::parse);
 
@@ -38,7 +35,7 @@ public final class Codec<T> {
 
     /** Writes one value. */
     public interface Writer<T> {
-        void write(JsonWriter out, T value) throws IOException;
+        void write(JsonOutput out, T value);
     }
 
     public Codec(Writer<T> writer, Function<JsonElement, T> reader) {
@@ -104,10 +101,14 @@ public final class Codec<T> {
 
     /** Returns the JSON as one line, with its line feed. */
     public String write(T value) {
-        TextWriter text = new TextWriter();
-        write(new JsonWriter(text), null, value);
-        text.write('\n');
-        return text.toString();
+        return new String(bytes(value), StandardCharsets.UTF_8);
+    }
+
+    /** As {@link #write(Object)}, in UTF-8. */
+    public byte[] bytes(T value) {
+        JsonOutput out = new JsonOutput();
+        writer.write(out, value);
+        return out.toLine();
     }
 
     /** As {@link #write(Object)}, without the line feed. */
@@ -134,16 +135,11 @@ public final class Codec<T> {
         return reader.apply(json);
     }
 
-    /** @param name of the field, or null for a value that stands alone */
-    void write(JsonWriter out, @Nullable String name, T value) {
-        try {
-            writer.write(name == null ? out : out.name(name), value);
-        } catch (IOException impossible) {
-            throw new UncheckedIOException("text in memory cannot fail to be written", impossible);
-        }
+    void write(JsonOutput out, String name, T value) {
+        writer.write(out.name(name), value);
     }
 
-    private static void writePairs(JsonWriter out, Map<String, String> pairs) throws IOException {
+    private static void writePairs(JsonOutput out, Map<String, String> pairs) {
         out.beginObject();
         for (Map.Entry<String, String> pair : pairs.entrySet()) {
             out.name(pair.getKey()).value(pair.getValue());
@@ -152,6 +148,9 @@ public final class Codec<T> {
     }
 
     private static Map<String, String> readPairs(JsonElement json) {
-        return Map.copyOf(Maps.transformValues(JsonTrees.members(json.getAsJsonObject()), JsonElement::getAsString));
+        JsonObject pairs = json.getAsJsonObject();
+        return pairs.size() == 0
+                ? Map.of()
+                : Map.copyOf(Maps.transformValues(JsonTrees.members(pairs), JsonElement::getAsString));
     }
 }

@@ -1,7 +1,7 @@
 package io.keplerfs.base.wire;
 
 import com.google.gson.JsonObject;
-import com.google.gson.stream.JsonWriter;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -38,7 +38,7 @@ public interface Fields<T> {
         }
     }
 
-    record Writing<T>(JsonWriter out, T value) implements Fields<T> {
+    record Writing<T>(JsonOutput out, T value) implements Fields<T> {
         @Override
         public <V> V field(String name, Function<T, V> getter, Codec<V> codec) {
             V part = getter.apply(value);
@@ -50,6 +50,15 @@ public interface Fields<T> {
         public <V> Optional<V> optional(String name, Function<T, Optional<V>> getter, Codec<V> codec) {
             Optional<V> part = getter.apply(value);
             part.ifPresent(present -> codec.write(out, name, present));
+            return part;
+        }
+
+        @Override
+        public <V> V fieldUnless(V usual, String name, Function<T, V> getter, Codec<V> codec) {
+            V part = getter.apply(value);
+            if (!Objects.equals(part, usual)) {
+                codec.write(out, name, part);
+            }
             return part;
         }
 

@@ -1,18 +1,19 @@
 package io.keplerfs.base.wire;
 
+import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
+import com.google.gson.JsonNull;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
 import com.google.gson.JsonSyntaxException;
 import io.keplerfs.text.Excerpt;
-import java.util.HashSet;
 import java.util.HexFormat;
-import java.util.List;
-import java.util.Set;
 
 /**
  * Reads JSON that comes from outside. It takes the grammar of RFC 8259 and no more, and no name twice in one object. Of two such
  * members Gson would keep the last, and so drop a condition without a word.
  *
- * <p>This class checks the text, and then Gson builds the tree. Only the newest versions of Gson can be strict themselves.
+ * <p>This class builds Gson's tree itself, because only the newest versions of Gson can be strict.
  */
 public final class StrictJson {
     /** A policy has seven levels, and an answer of the gateway hardly more. */
@@ -24,7 +25,9 @@ public final class StrictJson {
     /** The time to convert a number grows faster than its length. */
     static final int MAX_NUMBER_LENGTH = 100;
 
-    private static final List<String> WORDS = List.of("true", "false", "null");
+    /** So many digits always fit into a long. */
+    private static final int LONG_DIGITS = 18;
+
     private static final char BYTE_ORDER_MARK = '\uFEFF';
 
     private final String text;
@@ -48,34 +51,40 @@ public final class StrictJson {
     }
 
     private static JsonElement parse(String text, int mostValues) {
-        new StrictJson(text, mostValues).document();
-        return JsonTrees.parse(text);
+        return new StrictJson(text, mostValues).document();
     }
 
-    private void document() {
+    private JsonElement document() {
         skip(BYTE_ORDER_MARK);
-        value(0);
+        JsonElement value = value(0);
         if (position < text.length()) {
             throw expected("the end");
         }
+        return value;
     }
 
     /** Also passes the white space on both sides. */
-    private void value(int depth) {
+    private JsonElement value(int depth) {
         if (++values > mostValues) {
             throw new JsonSyntaxException("JSON may have " + mostValues + " values");
         }
         skipSpace();
+        JsonElement value;
         if (skip('{')) {
-            members(deeper(depth));
+            value = members(deeper(depth));
         } else if (skip('[')) {
-            elements(deeper(depth));
+            value = elements(deeper(depth));
         } else if (skip('"')) {
-            restOfString();
-        } else if (!skipWord()) {
-            number();
+            value = new JsonPrimitive(restOfString());
+        } else if (skipWord("true")) {
+            value = new JsonPrimitive(true);
+        } else if (skipWord("false")) {
+            value = new JsonPrimitive(false);
+        } else {
+            value = skipWord("null") ? JsonNull.INSTANCE : number();
         }
         skipSpace();
+        return value;
     }
 
     private static int deeper(int depth) {
@@ -85,90 +94,103 @@ public final class StrictJson {
         return depth + 1;
     }
 
-    private void members(int depth) {
+    private JsonObject members(int depth) {
+        JsonObject members = new JsonObject();
         skipSpace();
         if (skip('}')) {
-            return;
+            return members;
         }
-        Set<String> names = new HashSet<>();
         do {
             String name = name();
-            if (!names.add(name)) {
+            require(':', "a colon");
+            int before = members.size();
+            members.add(name, value(depth));
+            if (members.size() == before) {
                 throw new JsonSyntaxException("the name '" + Excerpt.of(name) + "' occurs twice in one JSON object");
             }
-            require(':', "a colon");
-            value(depth);
         } while (skip(','));
         require('}', "a comma or }");
+        return members;
     }
 
     private String name() {
         skipSpace();
-        int start = position;
         require('"', "a name in double quotes");
-        boolean hasEscapes = restOfString();
-        String name = hasEscapes
-                ? JsonTrees.parse(text.substring(start, position)).getAsString()
-                : text.substring(start + 1, position - 1);
+        String name = restOfString();
         skipSpace();
         return name;
     }
 
-    private void elements(int depth) {
+    private JsonArray elements(int depth) {
+        JsonArray elements = new JsonArray();
         skipSpace();
         if (skip(']')) {
-            return;
+            return elements;
         }
         do {
-            value(depth);
+            elements.add(value(depth));
         } while (skip(','));
         require(']', "a comma or ]");
+        return elements;
     }
 
-    /** Returns whether it has escapes. */
-    private boolean restOfString() {
-        boolean hasEscapes = false;
-        while (!skip('"')) {
-            if (skip('\\')) {
-                restOfEscape();
-                hasEscapes = true;
-            } else if (peek() < ' ') {
-                throw expected("a closing quote, or an escape for a control character");
-            } else {
-                position++;
-            }
+    private String restOfString() {
+        String begin = plainCharacters();
+        if (skip('"')) {
+            return begin;
         }
-        return hasEscapes;
+        StringBuilder whole = new StringBuilder(begin);
+        do {
+            require('\\', "a closing quote, or an escape for a control character");
+            whole.append(restOfEscape()).append(plainCharacters());
+        } while (!skip('"'));
+        return whole.toString();
     }
 
-    private void restOfEscape() {
+    private String plainCharacters() {
+        int start = position;
+        int end = start;
+        while (end < text.length() && isPlain(text.charAt(end))) {
+            end++;
+        }
+        position = end;
+        return text.substring(start, end);
+    }
+
+    private static boolean isPlain(char next) {
+        return next >= ' ' && next != '"' && next != '\\';
+    }
+
+    private char restOfEscape() {
         if (skip('u')) {
             for (int i = 0; i < 4; i++, position++) {
                 if (!HexFormat.isHexDigit(peek())) {
                     throw expected("a hexadecimal digit");
                 }
             }
-        } else if (!skipAny("\"\\/bfnrt")) {
+            return (char) HexFormat.fromHexDigits(text, position - 4, position);
+        }
+        int known = "\"\\/bfnrt".indexOf(peek());
+        if (known < 0) {
             throw expected("an escape of JSON");
         }
+        position++;
+        return "\"\\/\b\f\n\r\t".charAt(known);
     }
 
-    private boolean skipWord() {
-        for (String word : WORDS) {
-            if (text.startsWith(word, position)) {
-                position += word.length();
-                return true;
-            }
-        }
-        return false;
+    private boolean skipWord(String word) {
+        boolean isThere = text.startsWith(word, position);
+        position += isThere ? word.length() : 0;
+        return isThere;
     }
 
-    private void number() {
+    private JsonElement number() {
         int start = position;
-        skip('-');
+        boolean isNegative = skip('-');
         if (!skip('0')) {
             digits(position == start ? "a value" : "a digit");
         }
+        int endOfInteger = position;
         if (skip('.')) {
             digits("a digit");
         }
@@ -179,6 +201,10 @@ public final class StrictJson {
         if (position - start > MAX_NUMBER_LENGTH) {
             throw new JsonSyntaxException("a number in JSON may have " + MAX_NUMBER_LENGTH + " characters");
         }
+        // Only Gson's parser makes a number that keeps its spelling, such as -0 or 1e3.
+        return isNegative || position > endOfInteger || position - start > LONG_DIGITS
+                ? JsonTrees.parse(text.substring(start, position))
+                : new JsonPrimitive(Long.parseLong(text, start, position, 10));
     }
 
     private void digits(String what) {

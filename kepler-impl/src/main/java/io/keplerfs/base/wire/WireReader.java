@@ -38,7 +38,7 @@ public final class WireReader {
     }
 
     public WireReader(byte[] bytes) {
-        this(ByteBuffer.wrap(bytes));
+        this.bytes = ByteBuffer.wrap(bytes);
     }
 
     public int u8() {
@@ -89,17 +89,35 @@ public final class WireReader {
 
     public byte[] raw(int length) {
         need(length);
+        if (bytes.hasArray()) {
+            int start = skipInArray(length);
+            return Arrays.copyOfRange(bytes.array(), start, start + length);
+        }
         byte[] value = new byte[length];
         bytes.get(value);
         return value;
     }
 
     public String text() {
-        byte[] encoded = bytes();
-        if (!Utf8.isWellFormed(encoded)) {
-            throw new MalformedMessageException("text of " + encoded.length + " bytes is not UTF-8");
+        int length = uint();
+        need(length);
+        return bytes.hasArray() ? decode(bytes.array(), skipInArray(length), length) : decode(raw(length), 0, length);
+    }
+
+    /** Returns the index in the array at which the skipped bytes begin. */
+    private int skipInArray(int length) {
+        int position = bytes.position();
+        bytes.position(position + length);
+        return bytes.arrayOffset() + position;
+    }
+
+    /** The JDK replaces malformed bytes, so a text without the replacement character needs no further check. */
+    private static String decode(byte[] encoded, int start, int length) {
+        String text = new String(encoded, start, length, StandardCharsets.UTF_8);
+        if (text.indexOf('\uFFFD') >= 0 && !Utf8.isWellFormed(encoded, start, length)) {
+            throw new MalformedMessageException("text of " + length + " bytes is not UTF-8");
         }
-        return new String(encoded, StandardCharsets.UTF_8);
+        return text;
     }
 
     public UUID uuid() {
@@ -107,8 +125,12 @@ public final class WireReader {
     }
 
     public Map<String, String> pairs() {
+        int count = count();
+        if (count == 0) {
+            return Map.of();
+        }
         Map<String, String> pairs = new HashMap<>();
-        for (int left = count(); left > 0; left--) {
+        for (int left = count; left > 0; left--) {
             pairs.put(text(), text());
         }
         return pairs;
@@ -127,7 +149,7 @@ public final class WireReader {
     }
 
     public Ballot ballot() {
-        return value(() -> new Ballot(int64(), node()));
+        return new Ballot(int64(), node());
     }
 
     public NodeAddress address() {

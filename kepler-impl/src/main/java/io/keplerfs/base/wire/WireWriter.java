@@ -169,7 +169,8 @@ public final class WireWriter {
     }
 
     /** Leaves room after a large value, so that the few bytes that follow it cause no further copy. */
-    private void room(int more) {
+    /** Makes room for so many further bytes. A caller that knows the size of a long message spares its copies. */
+    public void room(int more) {
         if (more > bytes.length - size) {
             bytes = Arrays.copyOf(
                     bytes, Math.max(Math.addExact(size + FIRST_SIZE, more), Math.multiplyExact(bytes.length, 2)));

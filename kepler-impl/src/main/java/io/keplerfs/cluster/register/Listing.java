@@ -200,9 +200,9 @@ final class Listing {
         private final Map<NodeId, List<Integer>> plan;
         private final Fold fold = foldsNow ? task.fold() : new Fold(task.fold().prefix(), "");
         private final Map<Integer, List<NodeId>> asked = new HashMap<>();
-        private final Map<String, KeyAnswers> keys = new LinkedHashMap<>();
+        private final Map<String, KeyAnswers> keys = new HashMap<>();
 
-        /** The keys up to {@link #completeUpTo}, in their order. */
+        /** The keys as they arrive. Once all nodes have answered, those up to {@link #completeUpTo}, in their order. */
         private final List<KeyAnswers> complete = new ArrayList<>();
 
         private int waiting;
@@ -212,8 +212,15 @@ final class Listing {
         Step(long stage, Map<NodeId, List<Integer>> plan) {
             this.stage = stage;
             this.plan = plan;
-            plan.forEach((node, shards) -> shards.forEach(shard ->
-                    asked.computeIfAbsent(shard, unknown -> new ArrayList<>()).add(node)));
+        }
+
+        private List<NodeId> askedFor(int shard) {
+            if (asked.isEmpty()) {
+                plan.forEach((node, shards) ->
+                        shards.forEach(each -> asked.computeIfAbsent(each, unknown -> new ArrayList<>())
+                                .add(node)));
+            }
+            return asked.getOrDefault(shard, List.of());
         }
 
         void ask() {
@@ -268,9 +275,9 @@ final class Listing {
         }
 
         private void merge(NodeId node, Rows rows) {
+            int position = 0;
             for (Row row : rows.rows()) {
-                keys.computeIfAbsent(row.key(), key -> new KeyAnswers(fold, row))
-                        .add(node, row);
+                answersAbout(row, position++).add(node, row);
             }
             if (rows.more()) {
                 String last = rows.rows().get(rows.rows().size() - 1).key();
@@ -278,6 +285,21 @@ final class Listing {
                     completeUpTo = last;
                 }
             }
+        }
+
+        /** Owners of the same shards usually list the same keys, so the position in the answer finds a key without its hash. */
+        private KeyAnswers answersAbout(Row row, int position) {
+            if (position < complete.size()
+                    && complete.get(position).newest.key().equals(row.key())) {
+                return complete.get(position);
+            }
+            KeyAnswers first = new KeyAnswers(fold, row);
+            KeyAnswers known = keys.putIfAbsent(row.key(), first);
+            if (known != null) {
+                return known;
+            }
+            complete.add(first);
+            return first;
         }
 
         private void mergeNamed(Rows rows) {
@@ -313,7 +335,6 @@ final class Listing {
 
         /** Asks owners for the keys that they have not listed but another owner has. */
         private void askByName() {
-            complete.addAll(keys.values());
             complete.sort((a, b) -> RegisterKey.compareKeys(a.newest.key(), b.newest.key()));
             if (completeUpTo != null) {
                 complete.subList(complete.lastIndexOf(keys.get(completeUpTo)) + 1, complete.size())
@@ -321,7 +342,10 @@ final class Listing {
             }
             Map<NodeId, List<Row>> questions = new LinkedHashMap<>();
             for (KeyAnswers key : complete) {
-                for (NodeId node : key.ownersToAskByName(asked.getOrDefault(key.newest.shard(), List.of()))) {
+                if (key.listedBy.size() == plan.size()) {
+                    continue;
+                }
+                for (NodeId node : key.ownersToAskByName(askedFor(key.newest.shard()))) {
                     questions
                             .computeIfAbsent(node, unknown -> new ArrayList<>())
                             .add(key.newest);
@@ -398,7 +422,9 @@ final class Listing {
         }
 
         void add(NodeId node, Row row) {
-            listedBy.add(node);
+            if (!listedBy.contains(node)) {
+                listedBy.add(node);
+            }
             if (row.accepted().compareTo(newest.accepted()) > 0) {
                 newest = row;
             }

@@ -280,6 +280,11 @@ sealed interface RegisterAnswer {
     record Rows(boolean more, List<Row> rows) implements RegisterAnswer {
         @Override
         public void write(WireWriter out) {
+            int bytes = 0;
+            for (Row row : rows) {
+                bytes += row.key().length() + row.value().length + Row.OVERHEAD_BYTES;
+            }
+            out.room(bytes);
             out.u8(8).bool(more).list(rows, (writer, row) -> row.write(writer));
         }
     }

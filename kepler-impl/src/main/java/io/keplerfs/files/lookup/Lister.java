@@ -9,7 +9,6 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.Futures;
-import io.keplerfs.base.async.Lazy;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.register.value.ListResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
@@ -91,10 +90,16 @@ public record Lister(
     }
 
     private static void add(ListingPageBuilder page, String bucket, Fold fold, ListResult.Entry entry) {
-        Supplier<StoredVersion> newest =
-                Lazy.of(() -> HistoryFormat.listed(entry.value()).newest());
-        if (fold.of(entry.key()).isPresent() || !isLeftOut(fold, entry.key(), newest.get())) {
-            page.add(entry.key(), () -> newest.get().info(new RegisterKey(bucket, 0, entry.key())));
+        String key = entry.key();
+        if (fold.of(key).isPresent()) {
+            page.add(key, () -> {
+                throw new IllegalStateException("a folder has no version");
+            });
+            return;
+        }
+        StoredVersion newest = HistoryFormat.listed(entry.value()).newest();
+        if (!isLeftOut(fold, key, newest)) {
+            page.add(key, () -> newest.info(new RegisterKey(bucket, 0, key)));
         }
     }
 

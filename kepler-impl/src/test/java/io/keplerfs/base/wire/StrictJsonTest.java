@@ -60,6 +60,23 @@ class StrictJsonTest {
         assertRefused(text, "not valid JSON at line 1");
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "-0",
+                "1.0",
+                "1e3",
+                "999999999999999999",
+                "9999999999999999999",
+                "\"a\\\"\\\\\\/\\b\\f\\n\\r\\tb\\u00E9\\ud83d\\ude00\\u0000c\"",
+                "{\"b\":null,\"a\":[4294967297]}"
+            })
+    void theTreeIsThatOfGson(String text) {
+        assertThat(StrictJson.parse(text))
+                .isEqualTo(JsonTrees.parse(text))
+                .hasToString(JsonTrees.parse(text).toString());
+    }
+
     @Test
     void aMistakeIsNamedWithItsPlace() {
         assertRefused("{\"secret\":1\n ;", "not valid JSON at line 2 column 2: expected a comma or }");

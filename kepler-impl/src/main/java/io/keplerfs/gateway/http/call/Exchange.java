@@ -161,7 +161,7 @@ public final class Exchange extends WebExchange {
     }
 
     public static <T> Reply json(HttpResponseStatus status, Codec<T> codec, T value) {
-        return Reply.text(status, "application/json", codec.write(value));
+        return Reply.text(status, "application/json", codec.bytes(value));
     }
 
     public Reply describe(HttpResponseStatus status, FileInfo file) {

@@ -32,10 +32,13 @@ public record Reply(HttpResponseStatus status, HttpHeaders headers, ByteBuffer b
     }
 
     public static Reply text(HttpResponseStatus status, String contentType, String text) {
+        return text(status, contentType, text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    public static Reply text(HttpResponseStatus status, String contentType, byte[] body) {
         HttpHeaders headers = newHeaders()
                 .set(HttpHeaderNames.CONTENT_TYPE, contentType)
                 .set(HttpHeaderNames.CACHE_CONTROL, "no-store");
-        byte[] body = text.getBytes(StandardCharsets.UTF_8);
         return new Reply(status, headers, ByteBuffer.wrap(body), body.length);
     }
 
