@@ -25,6 +25,11 @@ final class Pacing {
     /** After so many copies in a row that only add bytes, a file counts as a log. */
     static final int GROWTHS_OF_A_LOG = 5;
 
+    /** A large file counts as a log sooner, because each copy until then may cost its whole size. */
+    private static final int GROWTHS_OF_A_LARGE_LOG = 2;
+
+    private static final long LARGE_BYTES = 1 << 20;
+
     /** A file that has not changed for so long after its copy begins to count anew. */
     private static final Duration LONGEST_GAP = LONGEST_WAIT.multipliedBy(2);
 
@@ -146,7 +151,7 @@ final class Pacing {
     }
 
     private Duration timeLeft(BusyFile busy, long sizeBytes) {
-        if (busy.growths < GROWTHS_OF_A_LOG) {
+        if (busy.growths < (busy.sentBytes < LARGE_BYTES ? GROWTHS_OF_A_LOG : GROWTHS_OF_A_LARGE_LOG)) {
             return Duration.ZERO;
         }
         long repeatedBytes = Math.min(sizeBytes, busy.sentBytes);

@@ -4,6 +4,7 @@ import static io.keplerfs.follow.mirror.TwoSites.deliver;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.Change;
 import io.keplerfs.GetOptions;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
@@ -18,6 +19,7 @@ import io.keplerfs.follow.s3.LoopbackS3Server;
 import io.keplerfs.follow.s3.S3Site;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.text.S3Notes;
+import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -212,6 +214,21 @@ class GrowingCopyTest {
 
         assertThat(send("log")).isEqualTo(1);
         assertRestores("log");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"100000, 5", "1100000, 2"})
+    void aLargeLogBeginsToWaitAfterFewerCopies(int sizeBytes, int growths) throws IOException {
+        MirrorDelivery mirror = two.begin(1);
+        Change change = new Change("log", VersionId.NONE, false, "");
+        two.source.append("log", bytes(sizeBytes));
+        for (int copy = 0; copy <= growths; copy++) {
+            assertThat(mirror.delayOf(change)).isZero();
+            deliver(mirror, "log");
+            two.source.append("log", bytes(100));
+        }
+
+        assertThat(mirror.delayOf(change)).isPositive();
     }
 
     @Test
