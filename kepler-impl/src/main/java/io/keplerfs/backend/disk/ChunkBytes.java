@@ -27,6 +27,11 @@ interface ChunkBytes {
     /** Returns when the bytes are durable. */
     void store(ChunkId id, ByteBuffer bytes) throws IOException;
 
+    /** As {@link #store}, for a chunk that has just arrived, and that a client may read soon. */
+    default void storeNew(ChunkId id, ByteBuffer bytes) throws IOException {
+        store(id, bytes);
+    }
+
     /** Whether there is a copy of that length. Its bytes are not checked. */
     boolean seemsComplete(ChunkId id, int sizeBytes) throws IOException;
 

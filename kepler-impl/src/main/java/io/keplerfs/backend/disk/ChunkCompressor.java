@@ -98,6 +98,7 @@ final class ChunkCompressor {
     }
 
     private void rewrite(ChunkId id, int size) throws IOException {
+        files.beginRewrite(id);
         try (LentBuffer room = BufferPool.SHARED.take(CompressedChunk.headerBytes(size) + size)) {
             CompressedChunk.Writer writer = new CompressedChunk.Writer(id, size, room.bytes());
             for (int at = 0; at < size; at += WINDOW_BYTES) {

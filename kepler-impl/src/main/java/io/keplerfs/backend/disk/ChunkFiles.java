@@ -54,6 +54,7 @@ final class ChunkFiles implements ChunkBytes {
     private final Disk disk;
     private final ChunkFolders folders;
     private final RecentReads recentReads = new RecentReads();
+    private final RecentWrites recentWrites = new RecentWrites();
 
     ChunkFiles(DataDirectory directory, Disk disk) throws IOException {
         this.directory = directory;
@@ -70,11 +71,19 @@ final class ChunkFiles implements ChunkBytes {
      */
     @Override
     public void store(ChunkId id, ByteBuffer bytes) throws IOException {
+        store(id, bytes, false);
+    }
+
+    private void store(ChunkId id, ByteBuffer bytes, boolean cached) throws IOException {
         Path temporary = directory.temporaryChunks().resolve(id.toString());
 
         try {
             try (Disk.Output out = disk.create(temporary)) {
-                out.writeUncached(bytes);
+                if (cached) {
+                    out.write(bytes);
+                } else {
+                    out.writeUncached(bytes);
+                }
                 out.force();
             }
             Path folder = folders.durableFolderOf(id);
@@ -85,6 +94,16 @@ final class ChunkFiles implements ChunkBytes {
             Files.deleteIfExists(temporary);
             throw failed;
         }
+    }
+
+    @Override
+    public void storeNew(ChunkId id, ByteBuffer bytes) throws IOException {
+        store(id, bytes, recentWrites.noteWrite(id, bytes.remaining()));
+    }
+
+    /** Keeps the reads of compression from counting as a client's interest in new chunks. */
+    void beginRewrite(ChunkId id) {
+        recentWrites.forget(id);
     }
 
     private Path fileOf(ChunkId id) {
@@ -194,21 +213,30 @@ final class ChunkFiles implements ChunkBytes {
         int end = Math.min(row.sizeBytes(), pieces * PIECE_BYTES);
         // A caller that wants no bytes checks the disk, so the page cache must not answer.
         boolean cached = end - start < DirectIo.MIN_BYTES
+                || (open.hasher == null && recentWrites.noteRead(row.id()))
                 || (into.hasRemaining() && recentReads.noteAndIsPopular(row.id(), start));
         if (into.remaining() == end - start) {
             open.fill(into.slice(), start, cached);
             return;
         }
-        for (int at = start; at < end; at += WINDOW_BYTES) {
-            try (LentBuffer window = BufferPool.SHARED.take(Math.min(WINDOW_BYTES, end - at))) {
+        for (int at = start; at < end; at += windowBytes(end - at)) {
+            try (LentBuffer window = BufferPool.SHARED.take(windowBytes(end - at))) {
                 open.fill(window.bytes(), at, cached);
                 int from = Math.max(at, offset);
-                int to = Math.min(at + WINDOW_BYTES, wantedEnd);
+                int to = Math.min(at + window.bytes().limit(), wantedEnd);
                 if (from < to) {
                     into.put(into.position() + from - offset, window.bytes(), from - at, to - from);
                 }
             }
         }
+    }
+
+    /** Leaves no last window that is too small for direct I/O, because the page cache would answer for it. */
+    private static int windowBytes(int leftBytes) {
+        if (leftBytes <= WINDOW_BYTES) {
+            return leftBytes;
+        }
+        return leftBytes - WINDOW_BYTES < DirectIo.MIN_BYTES ? WINDOW_BYTES - DirectIo.MIN_BYTES : WINDOW_BYTES;
     }
 
     private record OpenChunk(

@@ -202,7 +202,7 @@ final class Chunks {
         }
         boolean placed = false;
         try {
-            files.store(id, bytes);
+            files.storeNew(id, bytes);
             placed = true;
             recordLive(id, bytes, wasLive, 0);
         } catch (IOException failed) {

@@ -4,7 +4,7 @@
  *
  * <pre>
  * DiskStore → Chunks → ChunkLocks, Trash
- *                    → ChunkFiles → ChunkFolders, RecentReads, DirectIo, Disk (every step of a durable write)
+ *                    → ChunkFiles → ChunkFolders, RecentReads, RecentWrites, DirectIo, Disk (every step of a durable write)
  *                    → or ExternalChunks → WatchedStorage (the ChunkStorage of the application), StorageClaim
  *                    → DamagedRows (removes rows that cannot be read)
  *                    → MetadataDatabase
