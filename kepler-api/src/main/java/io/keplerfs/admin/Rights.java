@@ -71,7 +71,12 @@ public record Rights(List<Grant> grants) {
 
     /** Whether the key has this right in the bucket. Pass {@link #EVERY_BUCKET} to ask about the whole cluster. */
     public boolean allows(Right right, String bucket) {
-        return grants.stream().anyMatch(grant -> grant.right() == right && grant.covers(bucket));
+        for (Grant grant : grants) {
+            if (grant.right() == right && grant.covers(bucket)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** The patterns of the buckets in which the key has this right. */

@@ -74,6 +74,7 @@ public final class ReadConditions {
     }
 
     private Optional<Instant> date(String header) {
-        return headers.apply(header).stream().findFirst().flatMap(HttpDate::parse);
+        List<String> values = headers.apply(header);
+        return values.isEmpty() ? Optional.empty() : HttpDate.parse(values.get(0));
     }
 }

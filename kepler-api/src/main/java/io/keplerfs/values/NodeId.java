@@ -29,6 +29,17 @@ public record NodeId(UUID uuid) implements Comparable<NodeId> {
         return new NodeId(uuid);
     }
 
+    // The generated methods use method handles, which are slow until they are fully compiled.
+    @Override
+    public final boolean equals(Object other) {
+        return this == other || (other instanceof NodeId id && uuid.equals(id.uuid));
+    }
+
+    @Override
+    public final int hashCode() {
+        return uuid.hashCode();
+    }
+
     @Override
     public int compareTo(NodeId other) {
         int high = Long.compareUnsigned(uuid.getMostSignificantBits(), other.uuid.getMostSignificantBits());

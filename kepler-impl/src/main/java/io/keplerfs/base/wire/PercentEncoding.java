@@ -85,6 +85,10 @@ public enum PercentEncoding {
 
     /** Converts text to UTF-8. Refuses half a surrogate pair, for which {@link String#getBytes} writes a question mark. */
     public static byte[] utf8(String text) {
+        byte[] plain = text.getBytes(StandardCharsets.UTF_8);
+        if (new String(plain, StandardCharsets.UTF_8).equals(text)) {
+            return plain;
+        }
         try {
             ByteBuffer bytes = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
             byte[] exact = new byte[bytes.remaining()];

@@ -8,6 +8,7 @@ import io.keplerfs.access.SignedLink;
 import io.keplerfs.access.UploadLink;
 import io.keplerfs.admin.AccessKey;
 import io.keplerfs.admin.Right;
+import io.keplerfs.admin.Rights;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.wire.Codec;
 import io.keplerfs.gateway.web.HttpConnection;
@@ -28,6 +29,7 @@ import io.netty.handler.codec.http.HttpUtil;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -222,13 +224,21 @@ public final class Exchange extends WebExchange {
     @Override
     protected void addHeaders(HttpHeaders response) {
         response.set("X-Kepler-Time", Long.toString(gateway.clusterMillis()));
-        boolean mayChangePaths = !caller.rights().patterns(Right.READ).isEmpty()
-                && !caller.rights().patterns(Right.WRITE).isEmpty();
+        boolean mayChangePaths = hasAnywhere(Right.READ) && hasAnywhere(Right.WRITE);
         response.set(
                 GatewayFeatures.HEADER,
                 new GatewayFeatures(gateway.options.allNodesAppend().getAsBoolean(), mayChangePaths).asHeader());
         response.set("X-Content-Type-Options", "nosniff");
         gateway.browsers.addHeaders(this, response);
+    }
+
+    private boolean hasAnywhere(Right right) {
+        for (Rights.Grant grant : caller.rights().grants()) {
+            if (grant.right() == right) {
+                return true;
+            }
+        }
+        return false;
     }
 
     @Override
@@ -243,6 +253,21 @@ public final class Exchange extends WebExchange {
 
     /** What requests are counted by. */
     public record Kind(Endpoint endpoint, String method, int status) {
+        // Every request is counted, and the generated methods use method handles, which are slow until they are fully
+        // compiled.
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Kind kind
+                    && Objects.equals(kind.endpoint, endpoint)
+                    && kind.status == status
+                    && kind.method.equals(method);
+        }
+
+        @Override
+        public int hashCode() {
+            return 31 * (31 * endpoint.template().hashCode() + method.hashCode()) + status;
+        }
+
         String labels() {
             return "route=\"" + endpoint.template() + "\",method=\"" + method + "\",status=\"" + outcome(status) + "\"";
         }
