@@ -107,16 +107,22 @@ final class Kubelet implements AutoCloseable {
 
     private void start(Manifest object, String path) throws IOException, InterruptedException {
         Optional<Map<String, Path>> claims = claims(object);
-        if (claims.isEmpty()) {
+        if (claims.isEmpty() || !bind(object, path)) {
             return;
         }
-        write("POST", path + "/binding", """
-                {"metadata": {"name": "%s"}, "target": {"kind": "Node", "name": "%s"}}
-                """.formatted(
-                        object.at("metadata.name").text(), NODE));
         Pod pod = new Pod(object, network.add(), claims.get(), secrets(), home);
         podsByUid.put(object.at("metadata.uid").text(), pod);
         report("starts", pod);
+    }
+
+    /** Kubernetes deletes an unbound pod at once, so no later round would stop its process. */
+    private boolean bind(Manifest object, String path) throws IOException, InterruptedException {
+        String binding = """
+                {"metadata": {"name": "%s", "uid": "%s"}, "target": {"kind": "Node", "name": "%s"}}
+                """;
+        String name = object.at("metadata.name").text();
+        String uid = object.at("metadata.uid").text();
+        return write("POST", path + "/binding", binding.formatted(name, uid, NODE));
     }
 
     /** Returns a folder for each volume with a claim. Empty while a claim is missing or being deleted, as the scheduler waits then. */
@@ -170,10 +176,11 @@ final class Kubelet implements AutoCloseable {
         write("DELETE", path, "{\"gracePeriodSeconds\": 0, \"preconditions\": {\"uid\": \"%s\"}}".formatted(uid));
     }
 
-    /** A controller may have deleted the pod since it was listed. The next round sees that. */
-    private void write(String method, String path, String json) throws IOException, InterruptedException {
+    /** Returns false if a controller has deleted the pod since it was listed. */
+    private boolean write(String method, String path, String json) throws IOException, InterruptedException {
         HttpResponse<String> response = plane.send(method, path, json);
         assertThat(response.statusCode()).as(response.body()).isIn(200, 201, 404, 409);
+        return response.statusCode() < 300;
     }
 
     /** The name of a headless service has the addresses of its pods. */

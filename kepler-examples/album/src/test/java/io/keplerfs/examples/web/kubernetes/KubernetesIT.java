@@ -14,6 +14,8 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.util.FileSystemUtils;
 
 /**
@@ -26,6 +28,13 @@ class KubernetesIT {
     /** The promise of docs/operating/deploying.md. */
     private static final Duration LONGEST_GAP = Duration.ofSeconds(10);
 
+    /** Each test takes minutes, and Maven reports only after the last one. */
+    @RegisterExtension
+    static final AfterEachCallback PROGRESS = test -> System.out.println(test.getDisplayName()
+            + test.getExecutionException()
+                    .map(failure -> " has failed: " + failure)
+                    .orElse(" has passed"));
+
     private static ControlPlane plane;
 
     @BeforeAll
@@ -34,6 +43,7 @@ class KubernetesIT {
         plane = ControlPlane.start(Files.createDirectories(HOME));
         String node = "{\"metadata\": {\"name\": \"%s\"}}".formatted(Kubelet.NODE);
         assertThat(plane.send("POST", "/api/v1/nodes", node).statusCode()).isEqualTo(201);
+        Pod.prepareAlbum(plane);
     }
 
     @AfterAll

@@ -23,6 +23,8 @@ import java.util.concurrent.TimeUnit;
 final class Pod {
     private static final Path JAVA_BIN = Path.of(System.getProperty("java.home"), "bin");
     private static final Path ALBUM = Path.of("target", "album.jar").toAbsolutePath();
+    private static final Path UNPACKED = ALBUM.resolveSibling("unpacked").resolve("album.jar");
+    private static final Path CLASS_ARCHIVE = UNPACKED.resolveSibling("album.jsa");
     private static final Path KEPLER = Path.of("..", "target", "kepler").toAbsolutePath();
 
     /** Many pods share two cores. */
@@ -69,8 +71,18 @@ final class Pod {
         knowHosts("");
         mountSecrets();
         process = exec(
-                image().startsWith("album:") ? List.of("java", "-jar", ALBUM.toString()) : List.of("kepler", "node"));
+                image().startsWith("album:")
+                        ? List.of("java", "-XX:SharedArchiveFile=" + CLASS_ARCHIVE, "-jar", UNPACKED.toString())
+                        : List.of("kepler", "node"));
         kubelet.scheduleWithFixedDelay(() -> guarded(this::probe), 0, 100, TimeUnit.MILLISECONDS);
+    }
+
+    /** Unpacks the album, and records its classes. Nine albums that start on two cores would otherwise nearly miss their startup probe. */
+    static void prepareAlbum(ControlPlane plane) throws IOException, InterruptedException {
+        String java = JAVA_BIN.resolve("java") + " " + JVM_OPTIONS;
+        plane.run(java + " -Djarmode=tools -jar " + ALBUM + " extract --force --destination " + UNPACKED.getParent());
+        plane.run(java + " -Dspring.context.exit=onRefresh -XX:ArchiveClassesAtExit=" + CLASS_ARCHIVE + " -jar "
+                + UNPACKED);
     }
 
     private void mountSecrets() throws IOException {
