@@ -2,7 +2,6 @@ package io.keplerfs.base.wire;
 
 import com.google.common.base.CharMatcher;
 import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
@@ -85,19 +84,11 @@ public enum PercentEncoding {
 
     /** Converts text to UTF-8. Refuses half a surrogate pair, for which {@link String#getBytes} writes a question mark. */
     public static byte[] utf8(String text) {
-        byte[] plain = text.getBytes(StandardCharsets.UTF_8);
-        if (new String(plain, StandardCharsets.UTF_8).equals(text)) {
-            return plain;
+        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+        if (!new String(bytes, StandardCharsets.UTF_8).equals(text)) {
+            throw new IllegalArgumentException("the text has half a surrogate pair, so it has no UTF-8 form");
         }
-        try {
-            ByteBuffer bytes = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
-            byte[] exact = new byte[bytes.remaining()];
-            bytes.get(exact);
-            return exact;
-        } catch (CharacterCodingException halfAPair) {
-            throw new IllegalArgumentException(
-                    "the text has half a surrogate pair, so it has no UTF-8 form", halfAPair);
-        }
+        return bytes;
     }
 
     private boolean isPlain(byte character) {
