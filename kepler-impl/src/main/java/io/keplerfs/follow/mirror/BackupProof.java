@@ -35,7 +35,7 @@ final class BackupProof implements AutoCloseable {
     private final Optional<Instant> time;
     private Optional<IndexTable> index = Optional.empty();
 
-    /** The index as it was when the first copy was missed. Null until then. */
+    /** The index as it was when a copy was missed. Null until then, and after it has missed a delete. */
     private @Nullable List<IndexTable> later;
 
     /** @param time of the state to prove, or empty for the current one */
@@ -196,8 +196,11 @@ final class BackupProof implements AutoCloseable {
             return isAbsent(key);
         }
         Optional<IndexLine> line = currentLine(key);
-        boolean isLost = line.isPresent()
-                && isAbsent(key)
+        if (line.isEmpty()) {
+            forgetLater();
+            return false;
+        }
+        boolean isLost = isAbsent(key)
                 && currentLine(key)
                         .filter(next -> next.equals(line.get())
                                 || next.isRefused()
@@ -211,7 +214,7 @@ final class BackupProof implements AutoCloseable {
         return site.stat(SiteKeys.ofCopy(key), Optional.empty()).isEmpty();
     }
 
-    /** Empty if the mirror has deleted the copy. If the index cannot tell, the file counts as refused, which excuses no absence. */
+    /** Empty if the mirror has deleted the copy. If the index is lost, the file counts as refused, which excuses no absence. */
     private Optional<IndexLine> currentLine(String key) throws IOException {
         IndexLine noExcuse = IndexLine.refused(key, 0);
         try (IndexTable now = new IndexSearch(search.objects(), new KeySelection(key, true))
@@ -221,7 +224,14 @@ final class BackupProof implements AutoCloseable {
                     ? Optional.of(noExcuse)
                     : now.find(key).filter(line -> !line.isLeaving());
         } catch (IndexException unknown) {
+            rethrowOutage(unknown);
             return Optional.of(noExcuse);
+        }
+    }
+
+    private static void rethrowOutage(IndexException failure) throws IndexException {
+        if (!failure.isLoss()) {
+            throw failure;
         }
     }
 
@@ -231,6 +241,7 @@ final class BackupProof implements AutoCloseable {
             try {
                 later = search.current().stream().toList();
             } catch (IndexException unknown) {
+                rethrowOutage(unknown);
                 later = List.of();
             }
         }
@@ -239,13 +250,19 @@ final class BackupProof implements AutoCloseable {
                 && later.get(0).find(key).map(IndexLine::isLeaving).orElse(true);
     }
 
+    private synchronized void forgetLater() throws IOException {
+        List<IndexTable> outdated = later;
+        later = null;
+        if (outdated != null && !outdated.isEmpty()) {
+            outdated.get(0).close();
+        }
+    }
+
     @Override
     public synchronized void close() throws IOException {
         try (Closer tables = Closer.create()) {
             index.ifPresent(table -> tables.register(table));
-            if (later != null) {
-                later.forEach(tables::register);
-            }
+            forgetLater();
         }
     }
 }

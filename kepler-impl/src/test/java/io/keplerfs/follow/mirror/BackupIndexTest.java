@@ -41,6 +41,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -323,6 +324,55 @@ class BackupIndexTest {
                     assertThat(proof.isLost(key)).as(key).isFalse();
                 }
                 return assertThat(proof.isLost("lost")).isTrue();
+            }
+        });
+    }
+
+    @Test
+    void anOutageOfTheIndexProvesNoLoss() throws IOException {
+        write("a", "b");
+        AtomicInteger failuresLeft = new AtomicInteger();
+        Site site = two.siteWith((method, arguments) -> {
+            if (method.equals("listBelow") && failuresLeft.getAndDecrement() > 0) {
+                throw new UnavailableException("503");
+            }
+        });
+
+        FileWalk.execute(two.link(), 1, found -> {}, walk -> {
+            try (BackupProof proof = new BackupProof(site, walk, Optional.empty())) {
+                // The outage hits the read for all keys, and then the read for one key.
+                for (String key : List.of("a", "b")) {
+                    two.source.delete(key);
+                    page(key);
+                    failuresLeft.set(100);
+                    assertThatThrownBy(() -> proof.isLost(key)).hasMessageContaining("503");
+                    failuresLeft.set(0);
+                    assertThat(proof.isLost(key)).isFalse();
+                }
+                return true;
+            }
+        });
+    }
+
+    @Test
+    void aFolderThatIsDeletedLateCostsNoRequestsForEachFile() throws IOException {
+        String[] keys = IntStream.range(0, 41).mapToObj(number -> "k" + number).toArray(String[]::new);
+        write(keys);
+        AtomicInteger calls = new AtomicInteger();
+        Site site = two.siteWith((method, arguments) -> calls.incrementAndGet());
+
+        FileWalk.execute(two.link(), 1, found -> {}, walk -> {
+            try (BackupProof proof = new BackupProof(site, walk, Optional.empty())) {
+                assertThat(proof.isLost("gone")).isFalse();
+                for (String key : keys) {
+                    two.source.delete(key);
+                }
+                page(keys);
+                calls.set(0);
+                for (String key : keys) {
+                    assertThat(proof.isLost(key)).isFalse();
+                }
+                return assertThat(calls).hasValueLessThanOrEqualTo(6);
             }
         });
     }
