@@ -129,6 +129,30 @@ class LogSalvageTest {
     }
 
     @Test
+    void aLongerVersionGetsNoTypeFromItsName() throws IOException {
+        try (KeplerNode lost = start("lost")) {
+            lost.cluster().createBucket("logs", BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));
+            lost.cluster().bucket("logs").put("a.log", new byte[300_000]);
+            lost.cluster().bucket("logs").put("a.log", new byte[300_001]);
+        }
+
+        try (Salvage salvage = Salvage.open(List.of(home.resolve("lost")));
+                KeplerNode fresh = start("fresh")) {
+            fresh.cluster()
+                    .createBucket(
+                            "logs",
+                            BucketSettings.DEFAULTS
+                                    .withVersioning(BucketSettings.Versioning.ON)
+                                    .withEncryption());
+            salvage.restoreInto(fresh.cluster(), result -> {});
+
+            assertThat(fresh.cluster().bucket("logs").versions().list(""))
+                    .extracting(version -> version.file().contentType())
+                    .containsExactly(FileInfo.DEFAULT_CONTENT_TYPE, FileInfo.DEFAULT_CONTENT_TYPE);
+        }
+    }
+
+    @Test
     void anEncryptedLogIsNotSentAgainWhereItsEndWasEncryptedAnew() throws IOException {
         List<Object> expected;
         try (KeplerNode lost = start("lost")) {

@@ -14,7 +14,9 @@ public final class AppendInheritance {
         String type = options.contentType();
         boolean keepsType = !type.equals(FileInfo.DEFAULT_CONTENT_TYPE)
                 || (type.equals(present.contentType())
-                        && type.equals(options.withContentTypeOf(present.key()).contentType()));
+                        && type.equals(PutOptions.defaults()
+                                .withContentTypeOf(present.key())
+                                .contentType()));
         return keepsType
                 && options.metadata().keySet().containsAll(present.metadata().keySet())
                 && Collections.disjoint(options.notes().pairs().keySet(), S3Notes.OF_STORED_BYTES)

@@ -6,10 +6,12 @@ import io.keplerfs.Bucket;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.GetOptions;
+import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.PartUpload;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
+import io.keplerfs.base.encryption.WrappedKey;
 import io.keplerfs.base.rules.AppendInheritance;
 import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.text.S3Notes;
@@ -31,7 +33,8 @@ import org.slf4j.LoggerFactory;
  *
  * @param description of the next copy, with its origin
  */
-record CopyExtension(Bucket bucket, Site.Entry old, Site.Description description, Site.Content content) {
+record CopyExtension(
+        KeplerCluster cluster, Bucket bucket, Site.Entry old, Site.Description description, Site.Content content) {
     private static final Logger log = LoggerFactory.getLogger(CopyExtension.class);
 
     /** Returns the number of bytes that were sent. */
@@ -58,12 +61,16 @@ record CopyExtension(Bucket bucket, Site.Entry old, Site.Description description
         return content.sizeBytes() - keptBytes;
     }
 
-    /** The old copy, if it is encrypted although its file is plain. If it was replaced since, the write fails by its condition. */
+    /** The old copy, if its file is plain and it is under the key that its bucket names now. If it was replaced since, the write fails by its condition. */
     private Optional<FileInfo> encryptedByTarget() throws KeplerException {
-        return StoredContent.isEncrypted(description)
-                ? Optional.empty()
-                : Optional.of(bucket.head(old.key(), GetOptions.defaults().withStoredBytes()))
-                        .filter(FileInfo::isEncrypted);
+        if (StoredContent.isEncrypted(description)) {
+            return Optional.empty();
+        }
+        FileInfo copy = bucket.head(old.key(), GetOptions.defaults().withStoredBytes());
+        Optional<String> keyName = WrappedKey.in(copy.notes()).map(WrappedKey::name);
+        boolean followsRule = keyName.isPresent()
+                && keyName.equals(cluster.bucketInfo(bucket.name()).settings().encryptionKey());
+        return followsRule ? Optional.of(copy) : Optional.empty();
     }
 
     /** An upload inherits the data key only together with the other notes of S3. So it gets a new key if one of those has changed. */

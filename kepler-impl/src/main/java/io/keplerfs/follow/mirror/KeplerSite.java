@@ -408,7 +408,7 @@ public final class KeplerSite implements Site {
         }
         long sentBytes;
         try {
-            sentBytes = new CopyExtension(bucket, entry, copy, content).write(sharedBytes);
+            sentBytes = new CopyExtension(cluster, bucket, entry, copy, content).write(sharedBytes);
         } catch (InvalidRequestException
                 | ForbiddenException
                 | NotFoundException

@@ -15,6 +15,7 @@ import io.keplerfs.PartUpload;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorOptions;
+import io.keplerfs.base.encryption.WrappedKey;
 import io.keplerfs.follow.s3.LoopbackS3Server;
 import io.keplerfs.follow.s3.S3Site;
 import io.keplerfs.follow.targets.TargetLink;
@@ -61,7 +62,11 @@ class GrowingCopyTest {
     static void start(@TempDir Path home) throws IOException {
         node = KeplerNode.start(KeplerOptions.inMemory("a", InMemoryNetwork.create())
                 .httpPort(0)
-                .encryptionKeys(() -> Map.of("default", List.of(new SecretKeySpec(new byte[32], "AES"))))
+                .encryptionKeys(() -> Map.of(
+                        "default",
+                        List.of(new SecretKeySpec(new byte[32], "AES")),
+                        "two",
+                        List.of(new SecretKeySpec(Arrays.copyOf(new byte[] {2}, 32), "AES"))))
                 .build());
         server = LoopbackS3Server.start(System.getProperty("server", "kepler"), home);
         link = TwoSites.linkTo(server.target());
@@ -229,6 +234,49 @@ class GrowingCopyTest {
         }
 
         assertThat(mirror.delayOf(change)).isPositive();
+    }
+
+    @Test
+    void aLongerCopyGetsNoTypeFromItsName() throws IOException {
+        encrypt(two.copies);
+        for (int size : new int[] {70_000, 70_001}) {
+            two.source.put("a.log", new byte[size]);
+            send("a.log");
+        }
+
+        assertThat(two.copyOf(two.source.name(), site).verify(true, found -> {}).counts())
+                .containsOnlyKeys(MirrorCopy.Outcome.EQUAL);
+        assertRestores("a.log");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, two", "true, two", "false, none", "true, none"})
+    void aLongerCopyFollowsTheNewRuleOfItsBucket(boolean hasParts, String next) throws IOException {
+        int parts = 0;
+        for (String keyName : List.of("default", "default", next, next)) {
+            two.cluster.changeBucket(
+                    two.copies.name(),
+                    settings ->
+                            keyName.equals("none") ? settings.withoutEncryption() : settings.withEncryption(keyName));
+            parts++;
+            if (hasParts) {
+                PartUpload upload = two.source.beginParts("log", PutOptions.defaults());
+                for (int number = 1; number <= parts; number++) {
+                    upload.put(number, new byte[70_000]);
+                }
+                upload.complete(PutOptions.defaults());
+            } else {
+                two.source.append("log", bytes(70_000));
+            }
+
+            assertThat(send("log")).isEqualTo(70_000);
+            Notes notes = two.copies
+                    .head("log", GetOptions.defaults().withStoredBytes())
+                    .notes();
+            assertThat(WrappedKey.in(notes).map(WrappedKey::name).orElse("none"))
+                    .isEqualTo(keyName);
+            assertRestores("log");
+        }
     }
 
     @Test

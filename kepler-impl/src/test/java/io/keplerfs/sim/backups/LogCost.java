@@ -1,5 +1,8 @@
 package io.keplerfs.sim.backups;
 
+import io.keplerfs.BucketSettings;
+import io.keplerfs.FileInfo;
+import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
@@ -37,6 +40,26 @@ record LogCost(MirroredBucket scene) {
         World rebuilt = scene.clusters.newCluster(1, true);
         scene.rebuild(scene.image(List.of(LOG)), scene.clusters.connect(rebuilt));
         requireLog("a rebuild", rebuilt);
+        if (scene.targetNodes.isPresent()) {
+            growByPuts(scene.clusters.connect(scene.targetNodes.get()));
+        }
+    }
+
+    /** What saves bytes must change neither the type of a copy nor its encryption. A put gives a file no type, unlike an append. */
+    private void growByPuts(KeplerCluster target) throws IOException {
+        scene.source.changeBucket(scene.name, BucketSettings::withoutEncryption);
+        for (int line = 0; line < 6; line++) {
+            boolean encrypts = line < 2 || scene.random.nextBoolean();
+            target.changeBucket(
+                    scene.name, encrypts ? BucketSettings::withEncryption : BucketSettings::withoutEncryption);
+            for (String key : List.of("put.log", "put")) {
+                FileInfo file = scene.bucket.put(key, new byte[FIRST_BYTES + line]);
+                scene.mirror.send(List.of(key));
+                FileInfo copy = target.bucket(scene.name).find(key).orElseThrow();
+                scene.require(1, copy.contentType().equals(file.contentType()), "a longer copy has another type");
+                scene.require(4, copy.isEncrypted() == encrypts, "a longer copy ignores the rule of its bucket");
+            }
+        }
     }
 
     private void requireLog(String tool, World nodes) throws IOException {
