@@ -106,7 +106,10 @@ public final class Codec<T> {
 
     /** As {@link #write(Object)}, in UTF-8. */
     public byte[] bytes(T value) {
-        JsonOutput out = new JsonOutput();
+        return bytes(value, new JsonOutput(false));
+    }
+
+    private byte[] bytes(T value, JsonOutput out) {
         writer.write(out, value);
         return out.toLine();
     }
@@ -127,7 +130,8 @@ public final class Codec<T> {
 
     /** Returns the JSON of an object, for a caller that adds fields. */
     public JsonObject tree(T value) {
-        return JsonTrees.parse(write(value)).getAsJsonObject();
+        return JsonTrees.parse(new String(bytes(value, new JsonOutput(true)), StandardCharsets.UTF_8))
+                .getAsJsonObject();
     }
 
     /** Ignores unknown fields, so that gateways can be newer. Throws a RuntimeException for a missing or malformed one. */

@@ -22,11 +22,15 @@ public final class JsonOutput {
     /** A comma before a text, its quotes, and a colon behind it. */
     private static final int PUNCTUATION_BYTES = 4;
 
+    private final boolean escapesSurrogates;
     private byte[] bytes = new byte[512];
     private int size;
     private boolean needsComma;
 
-    JsonOutput() {}
+    /** Half a surrogate pair has no UTF-8 form, so it becomes a question mark unless surrogates are escaped. */
+    JsonOutput(boolean escapesSurrogates) {
+        this.escapesSurrogates = escapesSurrogates;
+    }
 
     public JsonOutput beginArray() {
         return open('[');
@@ -93,12 +97,17 @@ public final class JsonOutput {
         return line;
     }
 
-    private static String quoted(String text) {
+    private String quoted(String text) {
         StringBuilder quoted = new StringBuilder(text.length() + PUNCTUATION_BYTES).append('"');
         int copied = 0;
         for (int at = 0; at < text.length(); at++) {
             char next = text.charAt(at);
-            if (next < ' ' || next == '"' || next == '\\' || next == LINE_SEPARATOR || next == PARAGRAPH_SEPARATOR) {
+            if (next < ' '
+                    || next == '"'
+                    || next == '\\'
+                    || next == LINE_SEPARATOR
+                    || next == PARAGRAPH_SEPARATOR
+                    || (escapesSurrogates && Character.isSurrogate(next))) {
                 quoted.append(text, copied, at).append('\\');
                 copied = at + 1;
                 int known = WITH_SHORT_ESCAPE.indexOf(next);

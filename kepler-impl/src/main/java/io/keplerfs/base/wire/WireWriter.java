@@ -168,8 +168,7 @@ public final class WireWriter {
         return Message.of(toBuffer());
     }
 
-    /** Leaves room after a large value, so that the few bytes that follow it cause no further copy. */
-    /** Makes room for so many further bytes. A caller that knows the size of a long message spares its copies. */
+    /** Makes room for so many further bytes and a few more, so that the bytes after a large value cause no further copy. */
     public void room(int more) {
         if (more > bytes.length - size) {
             bytes = Arrays.copyOf(

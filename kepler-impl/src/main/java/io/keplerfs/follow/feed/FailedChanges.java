@@ -75,7 +75,7 @@ public final class FailedChanges {
     }
 
     byte[] toBytes() {
-        return JSON.write(List.copyOf(byKey.values())).getBytes(UTF_8);
+        return JSON.bytes(List.copyOf(byKey.values()));
     }
 
     /** Empty if somebody has put another file in its place. */

@@ -126,7 +126,7 @@ public final class FollowerState {
     }
 
     byte[] toBytes() {
-        return JSON.write(this).getBytes(UTF_8);
+        return JSON.bytes(this);
     }
 
     /** Empty if somebody has put another file in its place. */

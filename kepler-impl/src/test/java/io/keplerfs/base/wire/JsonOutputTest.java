@@ -26,6 +26,15 @@ class JsonOutputTest {
                 .isEqualTo(-1);
     }
 
+    /** The remote client refuses such a text in a request, which it cannot do with a question mark. */
+    @Test
+    void aTreeKeepsHalfASurrogatePair() {
+        String cut = "😀😀".substring(0, 3);
+
+        assertThat(Codec.PAIRS.tree(Map.of("prefix", cut)).get("prefix").getAsString())
+                .isEqualTo(cut);
+    }
+
     @Test
     void punctuationFitsWhereverTheBufferEnds() {
         for (int length = 0; length < 1100; length++) {
