@@ -16,6 +16,7 @@ import org.junit.platform.engine.UniqueId;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.engine.support.descriptor.ClassSource;
 import org.junit.platform.engine.support.descriptor.MethodSource;
+import org.junit.platform.launcher.Launcher;
 import org.junit.platform.launcher.PostDiscoveryFilter;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
@@ -39,16 +40,17 @@ public final class TestOutcomes implements TestExecutionListener {
         PostDiscoveryFilter filter =
                 test -> FilterResult.includedIf(!leftOut.contains(name(test.getSource(), test.getDisplayName())));
         TestOutcomes outcomes = new TestOutcomes();
-        LauncherFactory.create()
-                .execute(
-                        LauncherDiscoveryRequestBuilder.request()
-                                .selectors(Arrays.stream(arguments)
-                                        .skip(2)
-                                        .map(DiscoverySelectors::selectClass)
-                                        .toList())
-                                .filters(filter)
-                                .build(),
-                        outcomes);
+        Launcher launcher = LauncherFactory.create();
+        // In one request, a class with concurrent tests would run beside the others, and write to the logs that they
+        // check.
+        for (String name : Arrays.copyOfRange(arguments, 2, arguments.length)) {
+            launcher.execute(
+                    LauncherDiscoveryRequestBuilder.request()
+                            .selectors(DiscoverySelectors.selectClass(name))
+                            .filters(filter)
+                            .build(),
+                    outcomes);
+        }
         Files.write(Path.of(arguments[0]), outcomes.lines, StandardOpenOption.CREATE_NEW);
         System.exit(0); // a failed test may have left threads
     }
