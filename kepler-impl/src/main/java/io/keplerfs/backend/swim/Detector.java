@@ -340,14 +340,12 @@ final class Detector {
         });
     }
 
+    private boolean isLeaveConfirmed() {
+        return leaveHeardBy.size() >= Math.min(LEAVE_ACKS_WANTED, roster.living() - 1);
+    }
+
     private void announceLeave(long nowNanos) {
-        int wanted = Math.min(LEAVE_ACKS_WANTED, roster.living() - 1);
-        if (leaveHeardBy.size() >= wanted) {
-            if (!departed) {
-                departed = true;
-                outbox.add(new Effect.Departed());
-            }
-        } else if (nextLeavePingNanos - nowNanos <= 0) {
+        if (!isLeaveConfirmed() && nextLeavePingNanos - nowNanos <= 0) {
             nextLeavePingNanos = nowNanos + timings.probeTimeout().toNanos();
             for (MemberRecord member : roster.pick(
                     2 * LEAVE_ACKS_WANTED, member -> member.isLiving() && !leaveHeardBy.contains(member.info.id()))) {
@@ -369,6 +367,10 @@ final class Detector {
     }
 
     private List<Effect> drain(long nowNanos) {
+        if (isLeaving() && !departed && isLeaveConfirmed()) {
+            departed = true;
+            outbox.add(new Effect.Departed());
+        }
         wakeNanos = nextWake(nowNanos);
         stats.localHealth = prober.health().score();
         stats.broadcasts = broadcasts.size();

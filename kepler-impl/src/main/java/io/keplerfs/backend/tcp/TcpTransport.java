@@ -218,8 +218,9 @@ public final class TcpTransport implements Transport {
             return;
         }
         stopped.acceptor.close();
-        stopped.dialing.close();
+        // A link that is still open would blame its peer for the dial that is cut.
         links.values().forEach(Link::close);
+        stopped.dialing.close();
         stopped.ticker.close();
         List<Thread> left = stopped.context.threads().join(JOIN_TIMEOUT);
         left.stream()

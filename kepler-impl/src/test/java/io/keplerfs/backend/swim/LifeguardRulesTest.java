@@ -241,6 +241,30 @@ class LifeguardRulesTest {
     }
 
     @Test
+    void aLeaveEndsWithItsLastAckAndNeedsNoTick() {
+        knows(3);
+        List<Boolean> hasEnded = new ArrayList<>();
+
+        for (GossipMessage.Ping ping : sent(GossipMessage.Ping.class, detector.leave(now))) {
+            GossipMessage ack = new GossipMessage.Ack(known(ping.target()), ping.sequence(), ping.target(), List.of());
+            hasEnded.add(detector.receive(ack, now).contains(new Effect.Departed()));
+        }
+
+        assertThat(hasEnded).containsExactly(false, true);
+        assertThat(until(now + 10 * SECOND)).doesNotContain(new Effect.Departed());
+    }
+
+    @Test
+    void aLeaveEndsWhenTheLastOtherMemberLeavesToo() {
+        knows(2);
+        detector.leave(now);
+        MemberInfo left = NumberedMembers.member(1).withState(MemberState.LEFT);
+
+        assertThat(detector.receive(new GossipMessage.Gossip(left, List.of()), now))
+                .contains(new Effect.Departed());
+    }
+
+    @Test
     void aNodeThatLeavesDoesNotWakeForSuspicions() {
         knows(8);
         detector.receive(accusing(1, 2), now);

@@ -34,6 +34,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -191,6 +192,21 @@ class BrokenPeersTest {
         assertThat(failureOf(call).maybeDelivered()).isFalse();
         assertThat(failureOf(call)).hasMessageContaining("does not greet");
         assertThat(caller.transport().reachable(raw.peer())).isFalse();
+    }
+
+    @RepeatedTest(20)
+    void aDialThatClosingCutsDoesNotBlameThePeer() throws Exception {
+        List<CompletableFuture<Message>> calls = new ArrayList<>();
+        for (Lane lane : List.of(Lane.CONTROL, Lane.BULK)) {
+            calls.add(caller.call(raw.peer(), lane, message("?")));
+            RawPeer.opening(raw.accept());
+        }
+
+        caller.transport().close();
+
+        for (CompletableFuture<Message> call : calls) {
+            assertThat(failureOf(call)).hasMessageContaining("this node is closing");
+        }
     }
 
     @Test
