@@ -176,6 +176,7 @@ class RepeatedRequestsTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aFirstAttemptThatIsOnlyLateIsAppended(boolean ownersAnswer) {
+        cluster = new VirtualCluster(3, ownersAnswer ? FormatLevel.NEWEST : FormatLevel.FIVE);
         cluster.network.courier((from, to, kind) -> !ownersAnswer && kind == MessageKind.RECALL ? Courier.LOST : 0);
         put("start;");
         PutOptions options = firstAttempt();
@@ -228,6 +229,7 @@ class RepeatedRequestsTest {
     @ParameterizedTest
     @CsvSource({"2, 3", "3, 2"})
     void aLateFirstAttemptIsAppendedDuringARollingUpdate(int restarted, int silent) {
+        cluster = new VirtualCluster(3, FormatLevel.FIVE);
         cluster.network.courier((from, to, kind) ->
                 kind == MessageKind.RECALL && to.equals(cluster.node(silent).id()) ? Courier.LOST : 0);
         put("start;");
@@ -238,6 +240,29 @@ class RepeatedRequestsTest {
         cluster.await(append(1, "paid;", options));
 
         assertThat(content()).isEqualTo("start;" + ".".repeat(MANY) + "paid;");
+    }
+
+    /** The third owner has missed all writes, so it is sure that it has never accepted the append. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aLateRepetitionAppendsNothingIfOwnersThatHaveForgottenAreSilent(boolean areAllSilent) {
+        NodeId second = cluster.node(2).id();
+        NodeId third = cluster.node(3).id();
+        put("start;");
+        cluster.network.courier((from, to, kind) -> {
+            boolean isLost = kind == MessageKind.RECALL
+                    ? areAllSilent || to.equals(second)
+                    : to.equals(third) || from.equals(third);
+            return isLost ? Courier.LOST : 0;
+        });
+        PutOptions options = firstAttempt();
+        cluster.await(append(1, "paid;", options));
+        appendOthers(MANY);
+        restart(1, 2);
+
+        assertDoneOrInDoubt(append(1, "paid;", options));
+
+        assertThat(new String(cluster.get(1, KEY), UTF_8)).isEqualTo("start;paid;" + ".".repeat(MANY));
     }
 
     @Test

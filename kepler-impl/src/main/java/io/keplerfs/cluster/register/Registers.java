@@ -67,7 +67,7 @@ public final class Registers {
     public enum Recollection {
         /** Nothing points to one. */
         NONE,
-        /** No owner remembers one, but a majority has forgotten writes that are as young as its id. */
+        /** No owner remembers one, but a majority may have forgotten writes that are as young as its id. */
         FORGOTTEN,
         /** The value names the write, or an owner may have accepted it. This is a reason not to write again, but no proof of success. */
         REMEMBERED
@@ -181,9 +181,12 @@ public final class Registers {
     /** Asks the owners what they know about an earlier attempt of a write, and changes nothing. */
     public CompletableFuture<Recollection> recall(RegisterKey key, VersionId write, Duration timeout) {
         long deadline = acceptors.deadline(timeout);
-        return onLoop(new WriteRecall(acceptors, key, write, deadline)::start)
+        WriteRecall recall = new WriteRecall(acceptors, key, write, deadline);
+        Recollection unremembered = recall.doubtsSilence() ? Recollection.FORGOTTEN : Recollection.NONE;
+        return onLoop(recall::start)
                 .thenCompose(told -> told.map(CompletableFuture::completedFuture)
-                        .orElseGet(() -> recallByPromises(key, write, timeout, deadline)));
+                        .orElseGet(() -> recallByPromises(key, write, timeout, deadline)
+                                .thenApply(known -> known == Recollection.NONE ? unremembered : known)));
     }
 
     /** Asks who remembers a write. Unlike {@link #recall}, it counts no doubt as a memory. */

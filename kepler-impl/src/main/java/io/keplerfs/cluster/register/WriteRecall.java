@@ -1,6 +1,7 @@
 package io.keplerfs.cluster.register;
 
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.RegisterAnswer.Behind;
 import io.keplerfs.cluster.register.RegisterAnswer.Recalled;
 import io.keplerfs.cluster.register.RegisterAnswer.Stale;
@@ -18,8 +19,8 @@ import java.util.function.Predicate;
 
 /**
  * Asks the owners of a register whether a write may have happened. It has not if a majority is sure that it has never accepted the write.
- * Without such a majority, one owner that remembers the write is enough for a doubt, but owners that have forgotten must be a majority. An
- * owner that is silent, or of an older release, counts for neither side. If no majority answers, the result is empty. Confined to the loop.
+ * Without such a majority, one owner that remembers the write is enough for a doubt, but owners that have forgotten must be a majority. A
+ * silent owner may have forgotten too, see {@link #doubtsSilence}. If no majority answers, the result is empty. Confined to the loop.
  */
 final class WriteRecall {
     private final AcceptorClient acceptors;
@@ -45,6 +46,15 @@ final class WriteRecall {
     /** Asks how many owners remember the write. */
     CompletableFuture<Witnesses> count() {
         return start().thenApply(told -> witnesses);
+    }
+
+    /**
+     * Whether a silent owner counts as one that has forgotten the write. Below format level 6 it counts for neither side, because its
+     * release may not know the question. Only an id with a time counts as forgotten. Any thread may ask.
+     */
+    boolean doubtsSilence() {
+        return acceptors.ownerLookup().level().has(FormatLevel.SIX)
+                && write.notBeforeMillis().isPresent();
     }
 
     private void ask() {
@@ -77,9 +87,12 @@ final class WriteRecall {
             result.complete(Optional.of(Recollection.REMEMBERED));
         } else if (owners.isMajorityOfAny(told(answers, Recalled::mayHaveAccepted))) {
             result.complete(Optional.of(Recollection.FORGOTTEN));
+        } else if (!owners.isMajority(told(answers, any -> true))) {
+            result.complete(Optional.empty());
         } else {
-            result.complete(
-                    Optional.of(Recollection.NONE).filter(none -> owners.isMajority(told(answers, any -> true))));
+            Predicate<NodeId> isSure = told(answers, recalled -> !recalled.mayHaveAccepted());
+            boolean inDoubt = doubtsSilence() && owners.isMajorityOfAny(isSure.negate());
+            result.complete(Optional.of(inDoubt ? Recollection.FORGOTTEN : Recollection.NONE));
         }
     }
 
