@@ -13,6 +13,10 @@ public final class PathText {
     private static final Pattern FOR_A_SHELL = Pattern.compile(
             "^~|^%\\w+%|\\$\\{[\\w.-]+([:?+=][^}]*)?}|\\$\\([A-Z][A-Z0-9_]+\\)|\\{\\{[^{}]+}}|(^|/)\\$[A-Z][A-Z_]+(/|$)|^[\"'][^\"']*$");
 
+    /** An access key, a PEM block, JSON, or a long word of base64 or hex. */
+    private static final Pattern PASTED = Pattern.compile(
+            "kfs_[^_/]+_|-----BEGIN|\\{\\s*\"|[A-Za-z0-9+/]{20}=|^(?!/)[A-Za-z0-9+/]{32,}$|[A-Za-z0-9+]{32}$");
+
     private PathText() {}
 
     /** Reads a setting, which no shell may have seen. It drops quotes, blanks and a comment, and replaces {@code ~}. */
@@ -46,6 +50,11 @@ public final class PathText {
         } catch (InvalidPathException noName) {
             return false;
         }
+    }
+
+    /** Whether a secret may stand in the place of a path. This is a guess, so it may decide only what a message shows. */
+    public static boolean mayBeSecret(String text) {
+        return PASTED.matcher(text).find() && !exists(text);
     }
 
     private static String home() {

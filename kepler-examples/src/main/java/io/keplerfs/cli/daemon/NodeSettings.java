@@ -6,6 +6,7 @@ import io.keplerfs.cli.console.Visible;
 import io.keplerfs.settings.Setting;
 import io.keplerfs.settings.Settings;
 import io.keplerfs.settings.StoredLabel;
+import io.keplerfs.text.PathText;
 import io.keplerfs.text.SecretText;
 import io.keplerfs.text.Words;
 import java.nio.file.Path;
@@ -105,7 +106,10 @@ record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> e
             String named = "";
             try {
                 String text = variable.read(source);
-                boolean isWholeKey = text.contains("kfs_");
+                boolean namesFile = variable.setting().kind().type() == Path.class
+                        && !variable.setting().equals(Settings.DATA_DIRECTORY);
+                boolean isPasted = namesFile && PathText.mayBeSecret(text);
+                boolean isWholeKey = isPasted || text.contains("kfs_");
                 named = variable.name() + "=" + (variable.isSecret() || isWholeKey ? "(hidden)" : text) + ": ";
                 String shown = variable.setting().equals(Settings.CLUSTER_SECRETS)
                         ? set(Settings.CLUSTER_SECRETS, secrets(source), text)
@@ -113,8 +117,8 @@ record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> e
                 String file = variable.fileIn(source);
                 effective.add(new Effective(
                         variable.name(),
-                        variable.isSecret() ? "(set)" : shown,
-                        file.isEmpty() ? origin : "file " + Words.clean(file)));
+                        variable.isSecret() || isPasted ? "(set)" : shown,
+                        file.isEmpty() || isPasted ? origin : "file " + Words.clean(file)));
             } catch (IllegalArgumentException refused) {
                 problems.add(named + refused.getMessage());
             }

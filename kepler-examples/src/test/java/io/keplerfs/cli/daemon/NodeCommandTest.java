@@ -119,6 +119,14 @@ class NodeCommandTest {
     }
 
     @Test
+    void aKeyInPlaceOfTheKeyFileIsNotPrinted() {
+        Result result = terminal.with("S3_KEY_FILE", "default " + "q7hunter2x".repeat(4) + "abc=")
+                .run("node", "--print-config");
+
+        assertThat(result.out() + result.err()).contains("S3_KEY_FILE").doesNotContain("hunter2");
+    }
+
+    @Test
     void aPrivateKeyInPlaceOfItsPathIsNotPrinted() {
         Result result = terminal.with("HTTP_TLS_CERT", "cert.pem")
                 .with("HTTP_TLS_KEY", "-----BEGIN PRIVATE KEY-----\nMIGH")

@@ -7,6 +7,7 @@ import com.google.common.collect.Multimaps;
 import io.keplerfs.spi.EncryptionKeyProvider;
 import io.keplerfs.text.EncryptionRule;
 import io.keplerfs.text.KeyNames;
+import io.keplerfs.text.PathText;
 import io.keplerfs.text.TextFile;
 import io.keplerfs.text.Words;
 import java.io.IOException;
@@ -41,7 +42,8 @@ public record KeyFile(Path file) implements EncryptionKeyProvider {
             return parse(TextFile.readAscii(file).lines().toList(), "S3_KEY_FILE " + file);
         } catch (IOException unreadable) {
             checkArgument(
-                    KeyNames.withoutKeys(file.toString()).equals(file.toString()),
+                    KeyNames.withoutKeys(file.toString()).equals(file.toString())
+                            && !PathText.mayBeSecret(file.toString()),
                     "S3_KEY_FILE needs the path of a file with the keys, and has what looks like a key");
             throw new IllegalArgumentException("S3_KEY_FILE " + file + " cannot be read: " + unreadable, unreadable);
         }

@@ -1,5 +1,6 @@
 package io.keplerfs.base.net;
 
+import io.keplerfs.text.PathText;
 import io.keplerfs.text.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -28,6 +29,10 @@ record Pem(Path file, String text) {
         try {
             text = TextFile.readAscii(file);
         } catch (IOException failed) {
+            if (PathText.mayBeSecret(file.toString())) {
+                throw new IOException(
+                        "the path of a PEM file is needed, but the value names no file and looks like a key or a certificate");
+            }
             throw new IOException("cannot read " + file + " (" + failed + ")", failed);
         }
         if (text.lastIndexOf("-----BEGIN") > text.lastIndexOf("-----END")) {

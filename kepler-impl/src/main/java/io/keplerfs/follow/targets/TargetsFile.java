@@ -5,10 +5,12 @@ import com.google.gson.JsonParseException;
 import io.keplerfs.base.wire.JsonTrees;
 import io.keplerfs.base.wire.StrictJson;
 import io.keplerfs.text.FileKinds;
+import io.keplerfs.text.PathText;
 import io.keplerfs.text.TextFile;
 import io.keplerfs.text.Words;
 import io.keplerfs.values.Target;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -65,13 +67,14 @@ public final class TargetsFile {
                 log.warn("other users can read the secrets in {}. Run: chmod 600 {}", file, file);
             }
             return targets;
-        } catch (NoSuchFileException missing) {
-            // The value may be the JSON itself.
-            throw new IllegalArgumentException(
-                    file.toString().contains("{")
-                            ? "TARGETS_FILE (targetsFile) takes the path of a file, and not its content"
-                            : setting + "there is no such file");
         } catch (IOException unreadable) {
+            // The value may be the JSON itself, which can also be too long for a name.
+            if (PathText.mayBeSecret(file.toString()) || (file.toString().contains("{") && !Files.exists(file))) {
+                throw new IllegalArgumentException(
+                        "TARGETS_FILE (targetsFile) takes the path of a file, and not its content");
+            } else if (unreadable instanceof NoSuchFileException) {
+                throw new IllegalArgumentException(setting + "there is no such file");
+            }
             throw new IllegalArgumentException(setting + "it cannot be read (" + unreadable + ")", unreadable);
         } catch (JsonParseException | IllegalArgumentException refused) {
             throw new IllegalArgumentException(setting + refused.getMessage(), refused);
