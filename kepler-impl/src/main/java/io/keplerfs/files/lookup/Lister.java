@@ -28,6 +28,7 @@ import io.keplerfs.text.ReservedKeys;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -91,15 +92,14 @@ public record Lister(
 
     private static void add(ListingPageBuilder page, String bucket, Fold fold, ListResult.Entry entry) {
         String key = entry.key();
-        if (fold.of(key).isPresent()) {
-            page.add(key, () -> {
-                throw new IllegalStateException("a folder has no version");
-            });
+        Optional<String> folder = fold.of(key);
+        if (folder.isPresent()) {
+            page.addFolder(folder.get());
             return;
         }
         StoredVersion newest = HistoryFormat.listed(entry.value()).newest();
         if (!isLeftOut(fold, key, newest)) {
-            page.add(key, () -> newest.info(new RegisterKey(bucket, 0, key)));
+            page.addFile(newest.info(new RegisterKey(bucket, 0, key)));
         }
     }
 

@@ -10,11 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds one page of a listing from files in key order. It folds keys at the delimiter, stops at the limit, and tells where the
+ * Builds one page of a listing from files in key order. It names each folder once, stops at the limit, and tells where the
  * next page begins. Not thread-safe.
  */
 public final class ListingPageBuilder {
@@ -46,30 +45,28 @@ public final class ListingPageBuilder {
         return overflowed;
     }
 
-    /**
-     * Adds the next key in order. Does nothing if the page is full.
-     *
-     * @param file asked only if the key is not folded
-     */
-    void add(String key, Supplier<FileInfo> file) {
-        Optional<String> folded = fold.of(key);
-        String name = folded.orElse(key);
-        if (overflowed || (folded.isPresent() && isShown(name))) {
-            return;
+    /** Adds the next file in order, whose key does not fold. Does nothing if the page is full. */
+    void addFile(FileInfo file) {
+        if (admit(file.key())) {
+            files.add(file);
+            weight += weight(file);
         }
-        if (files.size() + prefixes.size() == options.pageSize() || weight >= FULL_WEIGHT) {
-            overflowed = true;
-            return;
+    }
+
+    /** Adds the folder of the next key in order. Does nothing if the page is full, or if the folder was shown before. */
+    void addFolder(String folder) {
+        if (!isShown(folder) && admit(folder)) {
+            prefixes.add(folder);
+            weight += folder.length();
         }
-        lastName = name;
-        if (folded.isPresent()) {
-            prefixes.add(name);
-            weight += name.length();
-        } else {
-            FileInfo info = file.get();
-            files.add(info);
-            weight += weight(info);
+    }
+
+    private boolean admit(String name) {
+        overflowed = files.size() + prefixes.size() == options.pageSize() || weight >= FULL_WEIGHT;
+        if (!overflowed) {
+            lastName = name;
         }
+        return !overflowed;
     }
 
     private boolean isShown(String folder) {

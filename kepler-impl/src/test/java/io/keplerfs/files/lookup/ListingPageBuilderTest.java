@@ -7,6 +7,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.sim.SeedReplay;
 import io.keplerfs.sim.Seeds;
+import io.keplerfs.spi.Fold;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.time.Instant;
@@ -39,7 +40,9 @@ class ListingPageBuilderTest {
             if (next.isEmpty()) {
                 break;
             }
-            folding.add(next.get(), () -> file(next.get()));
+            new Fold(options.prefix(), options.delimiter().orElse(""))
+                    .of(next.get())
+                    .ifPresentOrElse(folding::addFolder, () -> folding.addFile(file(next.get())));
             after = folding.resumeAfter(next.get());
         }
         return folding.page();
