@@ -11,6 +11,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.Hold;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.admin.Salvage;
@@ -208,6 +209,37 @@ class SetAsideSalvageTest {
 
             assertThat(restore(node, "log")).containsExactly("RESTORED");
             assertThat(files.get("log")).asString(UTF_8).isEqualTo("ab");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, true", "20, false"})
+    void aShorterLogStaysWhileItHasOtherNotes(int lostLines, boolean adds) throws IOException {
+        Notes first = Notes.NONE.with("reader", "ann");
+        Notes changed = adds ? first.with("reviewed", "yes") : Notes.NONE;
+        try (KeplerNode node = start()) {
+            node.cluster()
+                    .createBucket("files")
+                    .put("log", new byte[1], PutOptions.defaults().withNotes(first));
+        }
+        RegisterRow earlier = inUse("log");
+        try (KeplerNode node = start()) {
+            for (int i = 0; i < lostLines; i++) {
+                node.cluster()
+                        .bucket("files")
+                        .append("log", new ByteArrayInputStream(new byte[1]), PutOptions.defaults());
+            }
+        }
+        goBackTo(earlier);
+
+        try (KeplerNode node = start()) {
+            Bucket files = node.cluster().bucket("files");
+            files.annotate("log", Optional.empty(), notes -> changed);
+            assertThat(restore(node, "log")).containsExactly("OTHER_VERSION_PRESENT");
+            assertThat(files.get("log")).hasSize(1);
+
+            files.annotate("log", Optional.empty(), notes -> first);
+            assertThat(restore(node, "log")).containsExactly("RESTORED");
         }
     }
 

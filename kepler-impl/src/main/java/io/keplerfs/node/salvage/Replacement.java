@@ -1,14 +1,19 @@
 package io.keplerfs.node.salvage;
 
+import com.google.common.collect.Maps;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.GetOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.files.lookup.SalvagedVersion;
+import io.keplerfs.restore.UserFiles;
+import io.keplerfs.text.AttributeNotes;
+import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.function.BiPredicate;
 
 /** Decides whether a rebuild may write a version that the cluster lacks on top of the cluster's current version. */
@@ -34,12 +39,20 @@ interface Replacement {
                         && !file.versioned()
                         && !salvaged.isMarker()
                         && (isLost
-                                || wasBuiltOn.test(file, current.version())
-                                || isBeginningOf(bucket, current, salvaged));
+                                || (lastingNotes(current).equals(lastingNotes(file))
+                                        && (wasBuiltOn.test(file, current.version())
+                                                || isBeginningOf(bucket, current, salvaged))));
             } catch (NotFoundException replacedMeanwhile) {
                 return false;
             }
         };
+    }
+
+    /** The notes that an append keeps. A change of them leaves the version as it is, so nothing tells which of two sets is newer. */
+    private static Map<String, String> lastingNotes(FileInfo file) {
+        return Maps.filterKeys(
+                UserFiles.withoutOwnNotes(file.notes()).pairs(),
+                name -> AttributeNotes.outlivesChange(name) && !S3Notes.OF_STORED_BYTES.contains(name));
     }
 
     /** A log forgets its ancestors after a few appends. */
