@@ -29,6 +29,7 @@ public interface SeedProvider {
      *
      * <ul>
      *   <li>Each address stands for one node, which may have crashed. So the node calls up to 64 of them at once.
+     *   <li>After a call has failed, the node asks once a second, also among members.
      *   <li>While the node is alone and not ready, its health shows the message of an IOException of {@link #seeds}. Keep secrets out of it.
      *   <li>An empty node that expects only itself founds no cluster while another address is silent. So entries must expire.
      *   <li>In Spring, the default label of a new data directory gets a random suffix. Set {@code kepler.label} if a node with a new disk

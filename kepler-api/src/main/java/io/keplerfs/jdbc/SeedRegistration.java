@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.locks.Lock;
@@ -24,6 +25,9 @@ final class SeedRegistration {
 
     /** It is just below the 30 s between the calls of a node that has met other members. */
     private static final Duration REST_ALONE = Duration.ofSeconds(29);
+
+    /** Each running member writes its row again within this time after an outage of the database. */
+    private static final Duration ROWS_RETURN_WITHIN = Duration.ofSeconds(35);
 
     private static final Duration CLEAN_EVERY = Duration.ofHours(1);
     private static final System.Logger log = System.getLogger(JdbcSeeds.class.getName());
@@ -42,6 +46,8 @@ final class SeedRegistration {
     private boolean hasAnswered;
     private boolean mayHaveRow;
     private boolean ended;
+    private boolean isInOutage;
+    private OptionalLong outageEndedNanos = OptionalLong.empty();
     private long askedNanos;
     private long cleanedNanos;
 
@@ -59,15 +65,26 @@ final class SeedRegistration {
             if (!ended && !rests(nowNanos)) {
                 ask(nowNanos);
             }
-            return answer;
+            // A node that is not among its seeds joins a cluster, but founds none.
+            return mayLackRows()
+                    ? answer.stream().filter(seed -> !seed.equals(address)).toList()
+                    : answer;
         } finally {
             lock.unlock();
         }
     }
 
+    /** Whether the last answer may lack running members, because their rows have expired or got lost during an outage. */
+    private boolean mayLackRows() {
+        return isInOutage
+                || (outageEndedNanos.isPresent()
+                        && askedNanos - outageEndedNanos.getAsLong() < ROWS_RETURN_WITHIN.toNanos());
+    }
+
     /** A cluster of one node asks every second for ever. It need not look that often, because a new node reads its row and calls it. */
     private boolean rests(long nowNanos) {
         return hasAnswered
+                && !mayLackRows()
                 && node.ownsData()
                 && node.expectedNodes() == 1
                 && nowNanos - askedNanos < REST_ALONE.toNanos();
@@ -89,11 +106,19 @@ final class SeedRegistration {
             answer = seedsAmong(table.fresh(cluster, MOST_SEEDS));
             hasAnswered = true;
             askedNanos = nowNanos;
+            if (isInOutage) {
+                outageEndedNanos = OptionalLong.of(nowNanos);
+            }
+            // The node interrupts a call that hangs. If the driver ignores that, a whole outage can pass without an
+            // error.
+            isInOutage = Thread.currentThread().isInterrupted();
             if (node.ownsData() && (!hasWorked || nowNanos - cleanedNanos >= CLEAN_EVERY.toNanos())) {
                 cleanedNanos = nowNanos;
                 clean(table);
             }
         } catch (SQLException | RuntimeException failed) {
+            // A first start often comes before the migration, and should not wait longer than that.
+            isInOutage |= !(failed instanceof SQLException refused && SeedTable.isMissing(refused));
             String advice = createsTable
                     ? ""
                     : ". If it is missing, create it with a migration, with JdbcSeeds.createTable,"
@@ -170,6 +195,7 @@ final class SeedRegistration {
         try {
             return database.getConnection();
         } catch (SQLException | RuntimeException failed) {
+            isInOutage = true;
             throw new IOException("no connection to the database: " + describe(failed), failed);
         }
     }

@@ -83,6 +83,15 @@ final class SeedTable implements AutoCloseable {
         return "(written_millis BETWEEN %1$s - %2$s AND %1$s + %2$s)".formatted(now(), time.toMillis());
     }
 
+    /** Knows the errors of PostgreSQL, of MariaDB, MySQL and H2, of SQL Server, and of Oracle, in this order. */
+    static boolean isMissing(SQLException failure) {
+        String state = String.valueOf(failure.getSQLState());
+        return state.equals("42P01")
+                || state.startsWith("42S0")
+                || state.equals("S0002")
+                || (state.equals("42000") && failure.getErrorCode() == 942);
+    }
+
     void create() throws SQLException {
         TableCreation.unlessPresent(
                 () -> run(

@@ -128,6 +128,32 @@ class JdbcNodesTest {
     }
 
     @Test
+    void aNodeNeedNotReachItsOwnMappedPort() throws Exception {
+        try (SilentPorts mapped = new SilentPorts(1)) {
+            int port = Integer.parseInt(mapped.addresses().get(0).replace("127.0.0.1:", ""));
+
+            assertThat(start(options("a", 1).advertiseGossipPort(port)).awaitReady(PATIENCE))
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void anInstanceThatHasWaitedForTheDatabaseJoinsTheRunningCluster() throws Exception {
+        KeplerNode owner = start(options("a", 1));
+        assertThat(owner.awaitReady(PATIENCE)).isTrue();
+        owner.cluster().createBucket("files").put("key", CONTENT);
+        pool.sql("UPDATE kepler_seeds SET written_millis = written_millis - 180000");
+        pool.down = true;
+        KeplerNode empty = start(options("b", 1));
+        awaitReason(empty, "no connection");
+
+        pool.down = false;
+
+        assertThat(empty.awaitReady(PATIENCE.multipliedBy(2))).isTrue();
+        assertThat(empty.cluster().bucket("files").get("key")).isEqualTo(CONTENT);
+    }
+
+    @Test
     void aWaitingNodeSaysWhy() throws Exception {
         pool.sql("DROP TABLE kepler_seeds");
         pool.down = true;
@@ -141,6 +167,8 @@ class JdbcNodesTest {
         try (SilentPorts dead = new SilentPorts(1)) {
             JdbcSeeds.createTable(pool.source());
             pool.addRows(Duration.ZERO, dead.addresses());
+            awaitReason(node, "does not name this node");
+            assertThat(node.awaitReady(Duration.ofSeconds(20))).isFalse();
             awaitReason(
                     node,
                     "waiting for 2 of 3",

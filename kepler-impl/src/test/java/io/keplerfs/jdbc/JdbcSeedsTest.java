@@ -80,6 +80,21 @@ class JdbcSeedsTest extends SeedTableSuite {
     }
 
     @Test
+    void afterAnOutageANodeIsNoSeedUntilRunningMembersHaveWrittenAgain() throws Exception {
+        SeedRegistration waiting = new SeedRegistration(
+                pool.source(), "shop", true, options().expectedNodes(1).build(), "a:1");
+        pool.sql("DROP TABLE kepler_seeds");
+        pool.down = true;
+        assertThatThrownBy(() -> waiting.refresh(0)).hasMessageContaining("no connection");
+        pool.down = false;
+
+        assertThat(waiting.refresh(TimeUnit.SECONDS.toNanos(200))).isEmpty();
+        assertThat(node("member:1").seeds()).contains("a:1");
+        assertThat(waiting.refresh(TimeUnit.SECONDS.toNanos(234))).containsExactly("member:1");
+        assertThat(waiting.refresh(TimeUnit.SECONDS.toNanos(235))).containsExactly("a:1", "member:1");
+    }
+
+    @Test
     void whatCannotWorkIsRefused() {
         assertThatThrownBy(() -> started(shop(), options().expectedNodes(0), "a:1"))
                 .hasMessageContainingAll("expectedNodes", "may just be down");

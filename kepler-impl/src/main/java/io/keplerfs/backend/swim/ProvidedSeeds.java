@@ -23,6 +23,7 @@ final class ProvidedSeeds {
     private static final Logger log = LoggerFactory.getLogger(ProvidedSeeds.class);
 
     private final SeedProvider provider;
+    private final boolean isRegistry;
     private final ThreadFactory threads;
     private final Runnable changed;
     private volatile List<GossipAddress> last = List.of();
@@ -39,6 +40,7 @@ final class ProvidedSeeds {
     ProvidedSeeds(SeedProvider provider, ThreadFactory threads, Runnable changed) {
         this.changed = changed;
         this.provider = provider;
+        this.isRegistry = provider.registersNodes();
         this.threads = threads;
     }
 
@@ -63,12 +65,17 @@ final class ProvidedSeeds {
                 warnOnce(problem, null);
                 latest.interrupt();
             }
-        } else if (latest == null || age.compareTo(alone ? ASK_ALONE : ASK_AMONG_MEMBERS) >= 0) {
+        } else if (latest == null || age.compareTo(pause(alone)) >= 0) {
             askedNanos = nowNanos;
             Thread next = threads.newThread(this::ask);
             call = next;
             next.start();
         }
+    }
+
+    /** The entry of a member expires while a registry is down. It must be back before new nodes conclude that there is no cluster. */
+    private Duration pause(boolean alone) {
+        return alone || (failing && isRegistry) ? ASK_ALONE : ASK_AMONG_MEMBERS;
     }
 
     private void ask() {

@@ -120,7 +120,20 @@ final class SwimRunner implements AutoCloseable {
     }
 
     String registryProblem() {
-        return registry.filter(any -> isAlone()).map(ProvidedSeeds::problem).orElse("");
+        return registry.filter(any -> isAlone()).map(this::problemOf).orElse("");
+    }
+
+    private String problemOf(ProvidedSeeds provider) {
+        String problem = provider.problem();
+        boolean awaitsEntry = local.self().ownsData()
+                && host.card().clusterId().isEmpty()
+                && knownSeeds.stream()
+                        .noneMatch(seed ->
+                                seed.node().equals(Optional.of(local.self().id())))
+                && !provider.last().contains(GossipAddress.of(local.self().address()));
+        return problem.isEmpty() && awaitsEntry
+                ? "the seed provider does not name this node, so it founds no cluster. After an outage of a database, that gives running members time to register again"
+                : problem;
     }
 
     Membership.Report report() {
@@ -197,7 +210,20 @@ final class SwimRunner implements AutoCloseable {
             resolveSeeds(now);
         }
         perform(protocol.tick(now));
-        knownSeeds = protocol.discovery().seeds();
+        knownSeeds =
+                protocol.discovery().seeds().stream().map(this::recognizeSelf).toList();
+    }
+
+    /** Behind NAT, a node may be unable to reach the address that it has registered. */
+    private Membership.Seed recognizeSelf(Membership.Seed seed) {
+        boolean isOwnAndSilent = registry.isPresent()
+                && seed.node().isEmpty()
+                && !seed.refuses()
+                && seed.address()
+                        .equals(GossipAddress.of(local.self().address()).toString());
+        return isOwnAndSilent
+                ? new Membership.Seed(seed.address(), Optional.of(local.self().id()), false)
+                : seed;
     }
 
     private boolean isAlone() {

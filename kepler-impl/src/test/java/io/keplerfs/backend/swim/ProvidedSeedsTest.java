@@ -66,6 +66,35 @@ class ProvidedSeedsTest {
     }
 
     @Test
+    void aMemberAsksARegistryEachSecondUntilItAnswersAgain() throws Exception {
+        SeedProvider registry = new SeedProvider() {
+            @Override
+            public List<String> seeds() throws IOException {
+                if (calls.size() < 3) {
+                    throw new IOException("the registry is down");
+                }
+                return List.of();
+            }
+
+            @Override
+            public boolean registersNodes() {
+                return true;
+            }
+        };
+        ProvidedSeeds registered = new ProvidedSeeds(registry, task -> {
+            calls.add(new Thread(task));
+            return calls.get(calls.size() - 1);
+        });
+
+        for (int second = 0; second < 10; second++) {
+            registered.tick(false, SECONDS.toNanos(second));
+            calls.get(calls.size() - 1).join(30_000);
+        }
+
+        assertThat(calls).hasSize(3);
+    }
+
+    @Test
     void aCallThatHangsIsInterruptedBeforeTheNextOneBegins() throws Exception {
         CountDownLatch began = new CountDownLatch(1);
         provider = () -> {
