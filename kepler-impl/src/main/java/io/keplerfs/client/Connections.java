@@ -10,9 +10,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import okhttp3.Call;
 import okhttp3.ConnectionPool;
@@ -51,6 +53,9 @@ final class Connections implements AutoCloseable {
     private final Set<Attempt> reading = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
     private volatile boolean closed;
+    /** The optional routes on which a node has answered, for each address. */
+    private final Map<Gateway, Set<String>> provenRoutes = new ConcurrentHashMap<>();
+
     private volatile GatewayFeatures features = GatewayFeatures.NONE;
 
     /** @param clock learns the time from each response */
@@ -103,6 +108,11 @@ final class Connections implements AutoCloseable {
     /** What the last successful response has offered. */
     GatewayFeatures features() {
         return features;
+    }
+
+    /** A live set, to which callers add. */
+    Set<String> provenRoutes(Gateway gateway) {
+        return provenRoutes.computeIfAbsent(gateway, first -> ConcurrentHashMap.newKeySet());
     }
 
     /** The monotonic clock of the client. */

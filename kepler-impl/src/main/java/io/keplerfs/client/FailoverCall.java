@@ -9,6 +9,7 @@ import io.keplerfs.base.async.Deadline;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -18,6 +19,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import okhttp3.MediaType;
+import okhttp3.RequestBody;
 import okhttp3.Response;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +47,10 @@ final class FailoverCall<T> {
 
     /** Too little to take from the timeout that a gateway is told. */
     private static final Duration MOMENT = Duration.ofMillis(50);
+
+    /** Each route with a fallback refuses this body, and changes nothing. */
+    private static final RequestBody PROBE =
+            RequestBody.create("{\"probe\":true}".getBytes(StandardCharsets.UTF_8), MediaType.get("application/json"));
 
     private final Connections connections;
     private final GatewaySelector selector;
@@ -87,6 +94,9 @@ final class FailoverCall<T> {
         }
         while (true) {
             waitBeforeRepeating();
+            if (ProblemResponse.hasFallback(request.http()) && !probeRoute()) {
+                continue;
+            }
             Duration timeout = deadline.age().compareTo(MOMENT) < 0 ? request.timeout() : deadline.left();
             Attempt attempt = new Attempt(candidates.removeFirst(), timeout);
             givenUp.thenRun(attempt::cancel);
@@ -101,6 +111,52 @@ final class FailoverCall<T> {
             } catch (IOException broken) {
                 broken(attempt, broken);
             }
+        }
+    }
+
+    /**
+     * Returns whether the route leads to a node at the next address, and moves on otherwise. A proxy can block a route with any status, or
+     * by closing the connection. After a real write, that would look like a lost response.
+     */
+    private boolean probeRoute() throws KeplerException {
+        Gateway gateway = candidates.getFirst();
+        String route = request.http().url().pathSegments().get(1);
+        if (connections.provenRoutes(gateway).contains(route)) {
+            return true;
+        }
+        Attempt probe = new Attempt(gateway, deadline.left());
+        givenUp.thenRun(probe::cancel);
+        Exception cause;
+        try {
+            Response response = connections.execute(
+                    request.at(probe, false).newBuilder().post(PROBE).build());
+            ProblemResponse answer = ProblemResponse.read(response);
+            if (answer.fromGateway() && !answer.lacksRoute()) {
+                connections.provenRoutes(gateway).add(route);
+                return true;
+            }
+            cause = new UnsupportedOperationException("status " + response.code());
+        } catch (IOException broken) {
+            throwIfCancelled(broken);
+            if (!probe.connected() || broken instanceof SocketTimeoutException) {
+                selector.failed(gateway, String.valueOf(broken.getMessage()));
+            }
+            if (broken instanceof SocketTimeoutException) {
+                deadline.restart();
+            }
+            cause = probe.connected() ? new UnsupportedOperationException(broken.getMessage(), broken) : broken;
+        }
+        candidates.removeFirst();
+        String problem = request.what() + ": no node serves this call at " + gateway + ": " + cause.getMessage();
+        moveOnOrThrow(new UnavailableException(problem, cause), probe.connected(), true);
+        return false;
+    }
+
+    /** The gateway is not to blame for a connection that this side has ended. */
+    private void throwIfCancelled(IOException cause) throws KeplerException {
+        if (Thread.currentThread().isInterrupted() || givenUp.isDone() || connections.isClosed()) {
+            String why = connections.isClosed() ? "the client was closed" : "the calling thread was interrupted";
+            throw outcome(new UnavailableException(request.what() + ": " + why, cause));
         }
     }
 
@@ -169,11 +225,7 @@ final class FailoverCall<T> {
         }
         boolean nothingHappened = request.write().isEmpty() || !attempt.mayHaveArrived();
         mayHaveHappened |= !nothingHappened;
-        boolean interrupted = Thread.currentThread().isInterrupted() || givenUp.isDone();
-        if (interrupted || connections.isClosed()) { // the gateway is not to blame
-            String why = connections.isClosed() ? "the client was closed" : "the calling thread was interrupted";
-            throw outcome(new UnavailableException(request.what() + ": " + why, cause));
-        }
+        throwIfCancelled(cause);
         selector.failed(attempt.gateway(), String.valueOf(cause.getMessage()));
         if (cause instanceof SocketTimeoutException && !request.isLongUpload()) {
             deadline.restart();

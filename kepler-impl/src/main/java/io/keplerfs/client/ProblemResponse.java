@@ -63,7 +63,8 @@ record ProblemResponse(boolean fromGateway, String type, String detail) {
         }
     }
 
-    private static boolean hasFallback(Request request) {
+    /** Whether the client can do without the route of this request. */
+    static boolean hasFallback(Request request) {
         return request.tag(PathChange.class) != null || request.tag(KeyCheck.class) != null;
     }
 

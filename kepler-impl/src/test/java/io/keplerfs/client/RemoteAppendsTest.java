@@ -7,12 +7,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.ForbiddenException;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.KeyCheck;
 import io.keplerfs.inner.OldReleases;
 import io.keplerfs.inner.PathChange;
+import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
+import java.util.List;
 import java.util.Optional;
 import mockwebserver3.MockResponse;
 import mockwebserver3.RecordedRequest;
@@ -48,13 +51,31 @@ class RemoteAppendsTest {
     }
 
     @Test
-    void aRouteThatAProxyDoesNotPassCountsAsMissing() throws Exception {
+    void eachRouteIsProbedOnceAndALaterErrorOfAProxyLeavesTheChangeOpen() throws Exception {
+        InnerBucket bucket = InnerBucket.of(gateways.reports()).orElseThrow();
+        PutOptions retry = PutOptions.defaults().retryOf(VersionId.notBefore(1, 1));
+        for (PathChange change : List.of(new PathChange.Delete(), new PathChange.Move("to", false))) {
+            gateways.a()
+                    .enqueue(problem(400, "invalid-request", "unknown field").build());
+            for (int call = 0; call < 2; call++) {
+                gateways.a().enqueue(new MockResponse.Builder().code(502).build());
+                assertThatThrownBy(() -> bucket.changePath("log", change, retry))
+                        .isInstanceOf(IndeterminateException.class);
+            }
+        }
+        assertThat(gateways.a().getRequestCount()).isEqualTo(6);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {200, 302, 400, 404, 503})
+    void aRouteThatAProxyDoesNotPassCountsAsMissing(int status) throws Exception {
         gateways.a()
                 .enqueue(GatewaysOnLoopback.stored()
                         .addHeader("X-Kepler-Features", "paths")
                         .build());
         gateways.reports().put("q3", new byte[5]);
-        gateways.a().enqueue(new MockResponse.Builder().code(404).body("<html>").build());
+        gateways.a()
+                .enqueue(new MockResponse.Builder().code(status).body("<html>").build());
 
         assertThatThrownBy(() -> InnerBucket.of(gateways.reports())
                         .orElseThrow()
@@ -80,7 +101,7 @@ class RemoteAppendsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {403, 404, 405})
+    @ValueSource(ints = {302, 400, 403, 404, 405, 503})
     void aKeyCheckThatAProxyDoesNotPassCountsAsMissing(int status) {
         gateways.a()
                 .enqueue(new MockResponse.Builder().code(status).body("<html>").build());
