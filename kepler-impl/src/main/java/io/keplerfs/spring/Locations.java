@@ -9,6 +9,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.io.ResourceLoader;
 
 /**
@@ -16,7 +19,7 @@ import org.springframework.core.io.ResourceLoader;
  *
  * <p>A setting loses its comment and its outer blanks, and a name that a program passes is literal. Both arrive through {@code
  * getResource}, and Spring has no hook before that call for static resources or for the locations that Spring Boot resolves itself. So the
- * class that has called the loader decides.
+ * class that has called the loader decides. A program may also pass a setting on, so the exact value of a property counts as one too.
  */
 final class Locations {
     /** Spring adds a slash to the location of static resources, even after its closing quote. */
@@ -43,10 +46,35 @@ final class Locations {
     private Locations() {}
 
     /** For a protocol resolver, on the thread of its loader. Empty if the text is no {@code kepler:} location. */
-    static Optional<String> ofResource(String text) {
+    static Optional<String> ofResource(String text, ConfigurableEnvironment environment) {
         Optional<String> literal = BucketAndKey.literalLocation(text);
         Optional<String> setting = inSetting(text);
-        return literal.isEmpty() || literal.equals(setting) || isCalledForSetting() ? setting : literal;
+        return literal.isEmpty()
+                        || literal.equals(setting)
+                        || isCalledForSetting()
+                        || isValueOfProperty(text, environment)
+                ? setting
+                : literal;
+    }
+
+    private static boolean isValueOfProperty(String text, ConfigurableEnvironment environment) {
+        return environment.getPropertySources().stream()
+                .flatMap(source -> source instanceof EnumerablePropertySource<?> listed
+                        ? Stream.of(listed.getPropertyNames()).map(listed::getProperty)
+                        : Stream.empty())
+                .filter(CharSequence.class::isInstance)
+                .map(value -> resolved(String.valueOf(value), environment))
+                .flatMap(value -> Stream.concat(Stream.of(value), Stream.of(value.split(","))))
+                .anyMatch(value -> text.equals(value) || text.equals(value.trim()));
+    }
+
+    private static String resolved(String value, ConfigurableEnvironment environment) {
+        try {
+            return environment.resolvePlaceholders(value);
+        } catch (IllegalArgumentException circular) {
+            // Spring reports that to the bean which uses this property.
+            return value;
+        }
     }
 
     private static Optional<String> inSetting(String text) {

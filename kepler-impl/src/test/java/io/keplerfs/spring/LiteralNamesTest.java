@@ -90,9 +90,31 @@ class LiteralNamesTest {
     }
 
     @Test
-    void aNameIsLiteralEvenIfAPropertyHasTheSameTextOrSpringCallsTheProgram() {
+    void aPropertyThatTheProgramPassesOnIsASetting() {
+        with(Map.of(
+                        "comment",
+                        "${root}a # the terms",
+                        "blank",
+                        "kepler:docs/a ",
+                        "root",
+                        "kepler:docs/",
+                        "loop",
+                        "${loop}",
+                        "list",
+                        "kepler:docs/b, kepler:docs/a # last"))
+                .run(context -> {
+                    assertThat(List.of("kepler:docs/a # the terms", "kepler:docs/a ", "kepler:docs/a # last"))
+                            .map(text -> context.getResource(text).getDescription())
+                            .containsOnly("kepler:docs/a");
+                    assertThat(context.getResource("kepler:docs/a # 1").getFilename())
+                            .isEqualTo("a # 1");
+                });
+    }
+
+    @Test
+    void aNameIsLiteralEvenIfSpringCallsTheProgram() {
         String name = "kepler:docs/a # 1";
-        with(Map.of("place", name)).withUserConfiguration(Uploads.class).run(context -> {
+        with(Map.of("title", "a # 1")).withUserConfiguration(Uploads.class).run(context -> {
             GenericConversionService requests = new GenericConversionService();
             requests.addConverter(String.class, Resource.class, context.getSourceApplicationContext()::getResource);
             assertThat(List.of(
