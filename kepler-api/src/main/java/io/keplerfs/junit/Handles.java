@@ -26,13 +26,22 @@ import org.jspecify.annotations.Nullable;
 final class Handles {
     private final AtomicBoolean losesNextAnswer = new AtomicBoolean();
 
+    /** Whether the loss can also hit other writes than puts and appends. */
+    private volatile boolean hitsAnyWrite;
+
     private interface Handler {
         @Nullable
         Object call(Method method, Object @Nullable [] arguments) throws Throwable;
     }
 
     void loseNextAnswer(boolean lose) {
+        hitsAnyWrite = false;
         losesNextAnswer.set(lose);
+    }
+
+    void loseNextAnswerOfAnyWrite() {
+        hitsAnyWrite = true;
+        losesNextAnswer.set(true);
     }
 
     /** Whether the caller must lose the answer that it has. Only one caller is told so. */
@@ -67,13 +76,16 @@ final class Handles {
 
     private Bucket bucket(Supplier<KeplerCluster> cluster, String name) {
         Handler handler = (method, arguments) -> {
-            boolean mayLose = losesNextAnswer.get() && method.getName().matches("(put|append|write|copy|join)(Async)?");
+            boolean mayLose = losesNextAnswer.get()
+                    && method.getName()
+                            .matches(hitsAnyWrite ? "(put|append|write|copy|join)(Async)?" : "(put|append)(Async)?");
             Object result = forward(cluster.get().bucket(name), method, arguments);
             if (mayLose && result instanceof CompletableFuture<?> put) {
                 return then(put, this::loseOrDeliver);
             } else if (mayLose && result instanceof FileInfo written && takeLoss()) {
                 throw lost(written);
-            } else if (result instanceof VersionId copy
+            } else if (hitsAnyWrite
+                    && result instanceof VersionId copy
                     && arguments != null
                     && arguments[1] instanceof PathChange.Move move
                     && takeLoss()) {

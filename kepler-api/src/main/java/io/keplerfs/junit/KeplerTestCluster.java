@@ -216,7 +216,7 @@ public final class KeplerTestCluster implements AutoCloseable {
     }
 
     /**
-     * Lets the next successful put, append, write, copy or join of a {@link Bucket} end with an {@link io.keplerfs.IndeterminateException}. The
+     * Lets the next successful put or append of a {@link Bucket} end with an {@link io.keplerfs.IndeterminateException}. The
      * file is written all the same. So a repetition with {@link io.keplerfs.PutOptions#retryOf} returns that version, and one without it
      * writes a second time. This holds for the buckets of {@link #cluster()} and of every {@link #node}.
      *
@@ -226,6 +226,15 @@ public final class KeplerTestCluster implements AutoCloseable {
     public void loseNextAnswer() {
         requireOpen();
         handles.loseNextAnswer(true);
+    }
+
+    /**
+     * As {@link #loseNextAnswer()}, but a write, copy or join of a {@link Bucket} can lose its answer too. So can a {@code Files.move},
+     * which then repeats its request by itself.
+     */
+    public void loseNextAnswerOfAnyWrite() {
+        requireOpen();
+        handles.loseNextAnswerOfAnyWrite();
     }
 
     /**

@@ -191,7 +191,7 @@ class KeplerTestClusterTest {
     @Test
     void aMoveLosesItsAnswerAndRepeatsItself() throws Exception {
         Path source = Files.write(KeplerFileSystems.of(bucket).getPath("/source"), SMALL);
-        cluster.loseNextAnswer();
+        cluster.loseNextAnswerOfAnyWrite();
 
         Files.move(source, source.resolveSibling("target"));
 
@@ -199,14 +199,26 @@ class KeplerTestClusterTest {
     }
 
     @Test
+    void theLossWaitsForAPutOrAnAppend() throws Exception {
+        Path source = Files.write(KeplerFileSystems.of(bucket).getPath("/draft"), SMALL);
+        cluster.loseNextAnswer();
+
+        bucket.copy("draft", "backup", PutOptions.defaults());
+        bucket.write("index", out -> out.write(SMALL));
+        Files.move(source, source.resolveSibling("final"));
+
+        assertThatThrownBy(() -> bucket.put("draft", SMALL)).isInstanceOf(IndeterminateException.class);
+    }
+
+    @Test
     void otherWritesLoseTheirAnswersToo() throws Exception {
         cluster.loseNextAnswer();
         var lost = catchThrowableOfType(IndeterminateException.class, () -> bucket.append("log", SMALL));
         bucket.append("log", SMALL, PutOptions.defaults().retryOf(lost.version()));
-        cluster.loseNextAnswer();
+        cluster.loseNextAnswerOfAnyWrite();
         assertThatThrownBy(() -> bucket.copy("log", "copy", PutOptions.defaults()))
                 .isInstanceOf(IndeterminateException.class);
-        cluster.loseNextAnswer();
+        cluster.loseNextAnswerOfAnyWrite();
         assertThatThrownBy(() -> bucket.write("written", out -> out.write(SMALL)))
                 .isInstanceOf(IndeterminateException.class);
 
