@@ -33,4 +33,9 @@ public interface Environment {
 
     /** Runs a task in the background, with this pause before each run, until it throws or the result is closed. */
     Subscription repeat(Duration pause, Runnable task);
+
+    /** The same for a task that shares a few threads with the others of its group, and may wait for them. */
+    default Subscription repeat(String group, Duration pause, Runnable task) {
+        return repeat(pause, task);
+    }
 }

@@ -45,15 +45,15 @@ final class HeldLease {
 
     /** @param isWanted false once nobody can release the lease any more */
     void keepRenewing(BooleanSupplier isWanted) {
-        Subscription renewing = repeat(() -> {
+        Subscription renewing = repeat("renewals", () -> {
             if (isLost || !isWanted.getAsBoolean()) {
                 release();
             } else {
                 renew();
             }
         });
-        // The removal can wait long for a silent gateway, so it must not share its task with the renewals.
-        Subscription removing = repeat(this::removeOldVersions);
+        // The removal can wait long for a silent gateway, so it must not share its threads with the renewals.
+        Subscription removing = repeat("removals", this::removeOldVersions);
         renewals = () -> {
             renewing.close();
             removing.close();
@@ -64,8 +64,10 @@ final class HeldLease {
         void run() throws IOException;
     }
 
-    private Subscription repeat(Chore chore) {
-        return environment.repeat(LockFile.TTL.dividedBy(3), () -> {
+    private Subscription repeat(String kind, Chore chore) {
+        // Buckets of one name may be in different clusters.
+        String group = kind + " of " + System.identityHashCode(file.bucket());
+        return environment.repeat(group, LockFile.TTL.dividedBy(3), () -> {
             try {
                 chore.run();
             } catch (IOException failure) {
