@@ -94,7 +94,7 @@ class ManifestAuditTest {
     }
 
     private static List<String> warningsOf(String className, Runnable story) {
-        Logger logger = (Logger) LoggerFactory.getLogger("io.keplerfs.cluster.repair.audit." + className);
+        Logger logger = (Logger) LoggerFactory.getLogger("io.keplerfs.cluster.repair." + className);
         ListAppender<ILoggingEvent> heard = new ListAppender<>();
         heard.start();
         logger.addAppender(heard);

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * <p>One thread polls while there are listeners. Listeners run without the lock.
  */
 public final class EventPoller implements AutoCloseable {
-    private static final Logger log = LoggerFactory.getLogger(EventPoller.class);
+    private static final Logger log = LoggerFactory.getLogger("io.keplerfs.client.EventPoller");
 
     private final StatusSource source;
     private final Duration period;

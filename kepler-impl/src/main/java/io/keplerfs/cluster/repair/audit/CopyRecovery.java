@@ -26,7 +26,7 @@ record CopyRecovery(RepairContext node) {
     /** Limit for copies that are queued for this node, so that the queue stays short. */
     static final int MAX_HINTS = 1_000;
 
-    private static final Logger log = LoggerFactory.getLogger(CopyRecovery.class);
+    private static final Logger log = LoggerFactory.getLogger("io.keplerfs.cluster.repair.CopyRecovery");
 
     /** What was done about a lost copy. */
     enum Outcome {

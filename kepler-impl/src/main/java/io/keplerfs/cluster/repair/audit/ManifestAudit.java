@@ -44,7 +44,7 @@ public final class ManifestAudit extends PeriodicWalk<RegisterKey> {
     /** The audit waits for a longer queue, which may hold the very copies that it would find missing. */
     private static final long LONG_QUEUE = 10_000;
 
-    private static final Logger log = LoggerFactory.getLogger(ManifestAudit.class);
+    private static final Logger log = LoggerFactory.getLogger("io.keplerfs.cluster.repair.ManifestAudit");
 
     private final RepairContext node;
 

@@ -45,7 +45,7 @@ final class OldReferenceCheck {
     private static final Duration POSTPONE = Duration.ofMinutes(10);
 
     private static final int MAX_POSTPONED = 1000;
-    private static final Logger log = LoggerFactory.getLogger(OldReferenceCheck.class);
+    private static final Logger log = LoggerFactory.getLogger("io.keplerfs.cluster.repair.OldReferenceCheck");
 
     private final RepairContext node;
     private final Loop loop;

@@ -49,7 +49,7 @@ public final class Scrub extends PeriodicWalk<ChunkId> {
     /** After this wait for a queue that makes no progress, the scrub continues with the rest of the disk. */
     private static final Duration MAX_QUEUE_WAIT = Duration.ofDays(1);
 
-    private static final Logger log = LoggerFactory.getLogger(Scrub.class);
+    private static final Logger log = LoggerFactory.getLogger("io.keplerfs.cluster.repair.Scrub");
 
     private final Function<ChunkRow, CompletableFuture<Outcome>> recovery;
     private final LongSupplier bytesPerSecond;

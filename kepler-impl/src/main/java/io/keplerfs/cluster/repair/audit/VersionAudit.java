@@ -34,7 +34,7 @@ public final class VersionAudit {
     /** Between two requests about the chunks of a large file, so that clients come first. */
     private static final Duration PAUSE = Duration.ofMillis(100);
 
-    private static final Logger log = LoggerFactory.getLogger(VersionAudit.class);
+    private static final Logger log = LoggerFactory.getLogger("io.keplerfs.cluster.repair.VersionAudit");
 
     private final RepairContext node;
     private final AuditRpc rpc;

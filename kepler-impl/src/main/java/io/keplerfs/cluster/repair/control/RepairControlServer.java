@@ -57,7 +57,7 @@ public final class RepairControlServer {
     /** Interval between two sums of the bytes that could be freed, which read a whole index. */
     private static final Duration SPACE_EVERY = Duration.ofSeconds(30);
 
-    private static final Logger log = LoggerFactory.getLogger(RepairControlServer.class);
+    private static final Logger log = LoggerFactory.getLogger("io.keplerfs.cluster.repair.RepairControlServer");
 
     private final RepairContext node;
     private final Loop loop;

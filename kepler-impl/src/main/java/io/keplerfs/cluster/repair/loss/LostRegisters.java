@@ -45,7 +45,7 @@ public final class LostRegisters implements DamagedRegisters.LastResort {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    private static final Logger log = LoggerFactory.getLogger(LostRegisters.class);
+    private static final Logger log = LoggerFactory.getLogger("io.keplerfs.cluster.repair.LostRegisters");
 
     private final Loop loop;
     private final Store store;

@@ -74,7 +74,7 @@ public final class MissingFileSearch {
     /** For how long a page of the list reads registers, if not all are watched. */
     private static final Duration LISTING_TIME = Duration.ofSeconds(1);
 
-    private static final Logger log = LoggerFactory.getLogger(MissingFileSearch.class);
+    private static final Logger log = LoggerFactory.getLogger("io.keplerfs.cluster.repair.MissingFileSearch");
 
     /** The content of the setting. */
     private record Saved(boolean due, long count, Optional<View> view) {

@@ -29,7 +29,7 @@ public final class Drain {
     public static final long NOT_DRAINING = -1;
 
     private static final Duration CHECK_EVERY = Duration.ofMillis(500);
-    private static final Logger log = LoggerFactory.getLogger(Drain.class);
+    private static final Logger log = LoggerFactory.getLogger("io.keplerfs.cluster.repair.Drain");
 
     private final RepairContext node;
     private final AntiEntropy antiEntropy;

@@ -49,7 +49,7 @@ public final class SoleHolders implements EvictionCheck {
     /** A pause lasts this fraction of the time for which the stage has lasted. */
     private static final int PAUSES_PER_WAIT = 20;
 
-    private static final Logger log = LoggerFactory.getLogger(SoleHolders.class);
+    private static final Logger log = LoggerFactory.getLogger("io.keplerfs.cluster.repair.SoleHolders");
 
     /** What proves that a member is no sole holder any more. */
     private enum Awaited {

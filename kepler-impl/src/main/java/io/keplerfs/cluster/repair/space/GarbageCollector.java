@@ -41,7 +41,7 @@ public final class GarbageCollector {
     /** Chunks that are read and collected together. */
     static final int PAGE = 1_000;
 
-    private static final Logger log = LoggerFactory.getLogger(GarbageCollector.class);
+    private static final Logger log = LoggerFactory.getLogger("io.keplerfs.cluster.repair.GarbageCollector");
 
     private final RepairContext node;
     private final Loop loop;

@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
  * can be reached. Damaged copies in quarantine are freed in the same way.
  */
 public final class Handover {
-    private static final Logger log = LoggerFactory.getLogger(Handover.class);
+    private static final Logger log = LoggerFactory.getLogger("io.keplerfs.cluster.repair.Handover");
 
     private final RepairContext node;
     private final Loop loop;

@@ -41,7 +41,7 @@ public record TombstoneSweep(Loop loop, Store store, Views views, TombstoneRemov
     private static final Duration HEAD_START = PERIOD.multipliedBy(3);
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
-    private static final Logger log = LoggerFactory.getLogger(TombstoneSweep.class);
+    private static final Logger log = LoggerFactory.getLogger("io.keplerfs.cluster.repair.TombstoneSweep");
 
     /** Schedules the first scan. Call once, on the loop. */
     public void start() {
