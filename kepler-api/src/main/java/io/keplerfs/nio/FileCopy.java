@@ -47,18 +47,29 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
         allowOnly(options, Set.of(REPLACE_EXISTING, NOFOLLOW_LINKS, COPY_ATTRIBUTES));
         FileCopy copy = new FileCopy(
                 FileTree.require(from), to, options.contains(REPLACE_EXISTING), options.contains(COPY_ATTRIBUTES));
-        to.getFileSystem().repeats().untilWon(to, () -> {
+        List<OpenFile> replaced = copy.replace ? to.getFileSystem().writersOf(to) : List.of();
+        Moved copied = to.getFileSystem().repeats().untilWon(to, () -> {
             Optional<Entry> old = FileTree.findToChange(to);
             return isSameFile(copy.source, old) ? Optional.of(Moved.NO_FILE) : copy.tryOver(old);
         });
+        if (!copied.copy.equals(copied.source)) {
+            replaced.forEach(writer -> writer.giveWayAt(to));
+        }
     }
 
     /** The writers that this file system has open for the source store their changes first, and then follow the file. */
     static void move(BucketPath from, BucketPath to, List<CopyOption> options) throws IOException {
         allowOnly(options, Set.of(REPLACE_EXISTING, NOFOLLOW_LINKS, ATOMIC_MOVE));
+        List<OpenFile> open = new ArrayList<>(from.getFileSystem().writersOf(from));
+        open.addAll(to.getFileSystem().writersOf(to));
+        OpenFile.whilePaused(open, () -> moveWith(open, from, to, options));
+    }
+
+    private static void moveWith(List<OpenFile> open, BucketPath from, BucketPath to, List<CopyOption> options)
+            throws IOException {
         List<OpenFile> writers = new ArrayList<>();
-        for (OpenFile writer : from.getFileSystem().writersOf(from)) {
-            if (writer.storeIfCurrent()) {
+        for (OpenFile writer : open) {
+            if (writer.isWriterOf(from) && writer.storeIfCurrent()) {
                 writers.add(writer);
             }
         }
@@ -72,6 +83,9 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
             // The caller is told that a look at the source completes the move.
             from.getFileSystem().listed().remove(to.directory());
             throw unfinished;
+        }
+        if (replace && !moved.copy.equals(moved.source)) {
+            open.stream().filter(writer -> !writer.isWriterOf(from)).forEach(writer -> writer.giveWayAt(to));
         }
         if (!writers.isEmpty() && !moved.copy.equals(moved.source)) {
             // A writer can only store to its own bucket, so it stays behind if the copy is not there.

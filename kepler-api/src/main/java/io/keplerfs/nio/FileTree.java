@@ -238,6 +238,18 @@ final class FileTree {
     /** Deletes what a path names. The writers that this file system has open for it store nothing any more. */
     static void delete(BucketPath path) throws IOException {
         List<OpenFile> writers = path.getFileSystem().writersOf(path);
+        // A copy that replaces spares others of its kind, which would otherwise succeed and leave no file.
+        boolean sparesCopies = !writers.isEmpty() && NewFile.isCalledByCopy();
+        List<OpenFile> ended = writers.stream()
+                .filter(writer -> !sparesCopies || writer.request().kind() != OpenRequest.Kind.REPLACING_COPY)
+                .toList();
+        OpenFile.whilePaused(
+                ended,
+                () -> deleteWith(
+                        ended.stream().filter(writer -> writer.isWriterOf(path)).toList(), path));
+    }
+
+    private static void deleteWith(List<OpenFile> writers, BucketPath path) throws IOException {
         boolean existed =
                 path.getFileSystem().offerToNode(path, new PathChange.Delete()).isPresent()
                         || deleteIf(path, any -> true);

@@ -90,16 +90,15 @@ public final class KeplerFileSystemProvider extends FileSystemProvider {
 
     @Override
     public OutputStream newOutputStream(Path path, OpenOption... options) throws IOException {
-        Set<OpenOption> all = new HashSet<>(
-                NewFile.isReplacedByCopy(path) || options.length == 0
-                        ? List.of(CREATE, TRUNCATE_EXISTING)
-                        : List.of(options));
+        boolean isCopy = NewFile.isReplacedByCopy(path);
+        OpenRequest.Kind kind = isCopy ? OpenRequest.Kind.REPLACING_COPY : OpenRequest.Kind.OUTPUT_STREAM;
+        Set<OpenOption> all =
+                new HashSet<>(isCopy || options.length == 0 ? List.of(CREATE, TRUNCATE_EXISTING) : List.of(options));
         if (all.contains(READ)) {
             throw new IllegalArgumentException("an output stream cannot be opened with READ");
         }
         all.add(WRITE);
-        return Channels.newOutputStream(
-                new OpenRequest(AsyncWriters.stored(path), all, OpenRequest.Kind.OUTPUT_STREAM).openByteChannel());
+        return Channels.newOutputStream(new OpenRequest(AsyncWriters.stored(path), all, kind).openByteChannel());
     }
 
     @Override

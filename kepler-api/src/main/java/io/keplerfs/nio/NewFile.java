@@ -113,6 +113,19 @@ final class NewFile {
         }
     }
 
+    static boolean isCalledByCopy() {
+        return isCalledBy(Files.class.getName(), "copy") || isCalledBy(Files.class.getName(), "move");
+    }
+
+    /** Whether the caller is {@code Files.write} of an array or {@code Files.writeString}, which have the whole content at the open. */
+    static boolean isCalledWithWholeContent() {
+        return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
+                .walk(frames -> frames.limit(FRAMES_TO_CALLER)
+                        .anyMatch(frame -> frame.getDeclaringClass() == Files.class
+                                && frame.getMethodName().equals("write")
+                                && frame.getMethodType().parameterList().contains(byte[].class)));
+    }
+
     static boolean isCalledBy(String type, String method) {
         return StackWalker.getInstance()
                 .walk(frames -> frames.limit(FRAMES_TO_CALLER)

@@ -2,6 +2,7 @@ package io.keplerfs.nio;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
+import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.nio.OpenFileState.Event;
@@ -22,11 +23,15 @@ import java.nio.channels.AsynchronousCloseException;
 import java.nio.channels.Channel;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.FileSystemException;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +44,11 @@ import org.jspecify.annotations.Nullable;
 abstract sealed class OpenFile implements Channel permits AppendingFile, SeekableFile {
     /** That of an upload in parts. */
     private static final long MOST_BYTES = 50_000_000_000_000L;
+
+    private static final AtomicLong OPENED = new AtomicLong();
+
+    /** A thread that needs the monitors of several files takes them in this order. */
+    private final long number = OPENED.incrementAndGet();
 
     private final OpenRequest request;
     private final PutOptions description;
@@ -98,6 +108,25 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
                 parts,
                 path.key(),
                 description.withContentTypeOf(path.key()));
+    }
+
+    /** Runs a step that changes what a name means. The writers store nothing meanwhile, so that the step can tell them first. */
+    static void whilePaused(List<OpenFile> writers, Step step) throws IOException {
+        withMonitors(
+                writers.stream()
+                        .sorted(Comparator.comparingLong(file -> file.number))
+                        .iterator(),
+                step);
+    }
+
+    private static void withMonitors(Iterator<OpenFile> files, Step step) throws IOException {
+        if (files.hasNext()) {
+            synchronized (files.next()) {
+                withMonitors(files, step);
+            }
+        } else {
+            step.run();
+        }
     }
 
     abstract long size() throws IOException;
@@ -290,6 +319,15 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
                 : 0;
     }
 
+    /** Empty if the file is missing or the lookup fails. The caller then goes by the version that the channel has seen. */
+    final Optional<FileInfo> tryFindCurrent() {
+        try {
+            return Interrupts.deferred(() -> bucket.find(path.key()));
+        } catch (KeplerException leftToStore) {
+            return Optional.empty();
+        }
+    }
+
     /** Returns when all changes are durable. */
     final synchronized void force() throws IOException {
         requireOpen();
@@ -442,6 +480,22 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         become(Event.UNLINK);
         draft.orphan(request.reads());
         endReservation();
+    }
+
+    /** Tells that another file has taken the name. An appender goes on with that file, and a conditional store fails by itself. */
+    final synchronized void giveWayAt(BucketPath name) {
+        boolean wouldOverwrite = state == OpenFileState.REPLACING
+                || state == OpenFileState.CREATED
+                || (seen.isEmpty() && !request.options().contains(StandardOpenOption.CREATE_NEW));
+        if (wouldOverwrite && isWriterOf(name)) {
+            unlink();
+        }
+    }
+
+    final boolean isWriterOf(BucketPath name) {
+        return isLinkedWriter()
+                && path.getFileSystem().equals(name.getFileSystem())
+                && path.key().equals(name.key());
     }
 
     final boolean isLinkedWriter() {

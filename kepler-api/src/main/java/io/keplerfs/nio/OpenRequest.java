@@ -47,6 +47,8 @@ record OpenRequest(BucketPath path, Set<? extends OpenOption> options, Kind kind
     /** What the caller gets. */
     enum Kind {
         OUTPUT_STREAM,
+        /** The output stream of a copy with {@code REPLACE_EXISTING}. */
+        REPLACING_COPY,
         BYTE_CHANNEL,
         FILE_CHANNEL
     }
@@ -113,7 +115,7 @@ record OpenRequest(BucketPath path, Set<? extends OpenOption> options, Kind kind
                 || (!truncates()
                         && found.filter(file -> FileNotes.isOfS3(file.notes())).isPresent())) {
             return Draft.Parts.HELD;
-        } else if (kind == Kind.OUTPUT_STREAM && isPlain(found)) {
+        } else if ((kind == Kind.OUTPUT_STREAM || kind == Kind.REPLACING_COPY) && isPlain(found)) {
             return Draft.Parts.DIRECT_IN_TURN;
         }
         return isPlain(found) && !hasContent(found) ? Draft.Parts.DIRECT : Draft.Parts.HIDDEN;
@@ -149,7 +151,9 @@ record OpenRequest(BucketPath path, Set<? extends OpenOption> options, Kind kind
         memory().requireRoomForChannel(path);
         PutOptions described = description;
         OpenFile file = Interrupts.deferred(() -> writes() ? openToWrite(described) : openToRead());
-        if (file instanceof SeekableFile seekable && Interrupts.mustStop()) {
+        if (file instanceof SeekableFile seekable
+                && Interrupts.mustStop()
+                && (!hasContent(file.seen()) || NewFile.isCalledWithWholeContent())) {
             seekable.ignoreInterrupt();
         }
         return path.getFileSystem().track(file);

@@ -29,8 +29,14 @@ final class SeekableFile extends OpenFile {
     /** The smallest size to which the channel has truncated the file. */
     private long keptBytes = Long.MAX_VALUE;
 
-    /** Whether the last truncation was to no bytes. */
+    /** Whether the last truncation was to no bytes, is not stored yet, and depends on no old content. */
     private boolean wasCutToNothing;
+
+    /** The version that the file had at the last truncation to no bytes. */
+    private Optional<FileInfo> emptied = Optional.empty();
+
+    /** The size that the caller has last been told. */
+    private long toldBytes;
 
     private volatile boolean ignoresInterrupt;
 
@@ -120,7 +126,12 @@ final class SeekableFile extends OpenFile {
     @Override
     synchronized long size() throws IOException {
         requireOpen();
-        return draft().sizeBytes();
+        toldBytes = draft().sizeBytes();
+        if (toldBytes == 0 && !request().reads() && state() == OpenFileState.CLEAN) {
+            // With an outdated 0, truncate(size()) would empty the file.
+            toldBytes = tryFindCurrent().map(FileInfo::sizeBytes).orElse(0L);
+        }
+        return toldBytes;
     }
 
     @Override
@@ -156,33 +167,42 @@ final class SeekableFile extends OpenFile {
 
     @Override
     void cut(long newSize) throws IOException {
-        if (newSize < size()) {
+        requireOpen();
+        wasCutToNothing = false;
+        if (newSize == 0 && !request().reads() && state().isLinked() && !state().isTruncated()) {
+            emptied = tryFindCurrent().or(this::seen);
+            wasCutToNothing = true;
+        }
+        boolean keepsToldSize = newSize > 0 && newSize == toldBytes;
+        if (newSize < draft().sizeBytes()) {
             change(newSize, () -> draft().truncate(newSize));
-        } else if (!state().hasChanges() && newSize < currentSize()) {
+        } else if (!state().hasChanges() && !keepsToldSize && newSize < currentSize()) {
             // Another writer has made the file longer. The next store treats that like any other race.
             change(newSize, () -> {});
         }
-        wasCutToNothing = newSize == 0;
         keptBytes = Math.min(keptBytes, newSize);
         position = Math.min(position, newSize);
     }
 
     @Override
     FileInfo storeDraft(OpenFileState changes) throws IOException {
-        if (changes == OpenFileState.EDITED
-                && wasCutToNothing
+        boolean empties = wasCutToNothing
                 && draft().sizeBytes() == 0
-                && seen().isPresent()
-                && !request().reads()) {
-            // Nothing that this channel has done depends on the old content.
-            return nextVersion(changes).empty();
+                && (seen().isPresent() || !request().options().contains(CREATE_NEW));
+        wasCutToNothing = false;
+        if (empties && emptied.isPresent()) {
+            // What others have written since the truncation must stay.
+            try (Draft nothing = emptyDraft(path(), Draft.Parts.HELD, PutOptions.defaults())) {
+                return nextVersion(changes, emptied).storeIfSeen(FileTree.findFileToChange(path()), nothing);
+            }
         }
         boolean isPlain = request().isPlain(opened) && seen().equals(opened);
         if (isPlain
                 && opened.isEmpty()
                 && !request().truncates()
                 && !request().options().contains(CREATE_NEW)) {
-            return NewFile.storeShared(path(), draft(), keptBytes, last -> nextVersion(changes, last));
+            return NewFile.storeShared(
+                    path(), draft(), empties ? Long.MAX_VALUE : keptBytes, last -> nextVersion(changes, last));
         }
         Optional<FileInfo> current = isPlain ? withPresentAttributes() : FileTree.findFileToChange(path());
         return changes == OpenFileState.REPLACING
@@ -211,7 +231,7 @@ final class SeekableFile extends OpenFile {
         return nextVersion(state()).follows(FileTree.findFileToChange(path()));
     }
 
-    /** Tells that the thread was interrupted before it got this file. It is cleaning up, so it writes the whole content. */
+    /** Tells that the thread was interrupted before it got this file. It may be cleaning up, and puts no old content at risk. */
     void ignoreInterrupt() {
         ignoresInterrupt = true;
     }

@@ -13,16 +13,22 @@ import io.keplerfs.Bucket;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
+import java.nio.channels.SeekableByteChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -108,13 +114,107 @@ class OvertakenLogTest {
     @ParameterizedTest
     @EnumSource(names = {"WRITE", "APPEND"})
     void aChannelEmptiesALogThatHasGrown(StandardOpenOption option) throws IOException {
-        Path other = INSTANCES.before("put", () -> Files.writeString(log, "2", APPEND));
+        Path other = option == APPEND
+                ? INSTANCES.before("put", () -> Files.writeString(log, "2", APPEND))
+                : INSTANCES.next();
         try (FileChannel channel = FileChannel.open(other.resolve("log"), option)) {
             Files.writeString(log, "1", APPEND);
             channel.truncate(0);
         }
         assertThat(bucket.get("log")).isEmpty();
         assertThat(bucket.find("log").orElseThrow().contentType()).isEqualTo("text/x-log");
+    }
+
+    @Test
+    void aPlainWriterSparesAFileThatWasCreatedAfterItsTruncation() throws IOException {
+        Files.delete(log);
+        try (SeekableByteChannel channel = Files.newByteChannel(log, CREATE, WRITE)) {
+            channel.truncate(0);
+            Files.writeString(log, "later");
+        }
+        assertThat(log).hasContent("later");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anAppenderWaitsWhileItsFileSystemTakesTheNameAway(boolean moves) throws Exception {
+        AtomicReference<FileChannel> channel = new AtomicReference<>();
+        FutureTask<Integer> write = new FutureTask<>(() -> channel.get().write(UTF_8.encode("!")));
+        Thread writer = new Thread(write);
+        Thread mover = Thread.currentThread();
+        Path root = INSTANCES.next((name, arguments, call) -> {
+            Object result = call.run();
+            if (Thread.currentThread().equals(mover)
+                    && writer.getState() == Thread.State.NEW
+                    && !bucket.exists("log")) {
+                writer.start();
+                while (writer.isAlive() && writer.getState() != Thread.State.BLOCKED) {
+                    Thread.onSpinWait();
+                }
+            }
+            return result;
+        });
+        channel.set(FileChannel.open(root.resolve("log"), CREATE, APPEND, StandardOpenOption.DSYNC));
+        if (moves) {
+            Files.move(root.resolve("log"), root.resolve("log.1"));
+        } else {
+            Files.delete(root.resolve("log"));
+        }
+        assertThat(writer.getState()).isNotEqualTo(Thread.State.NEW);
+        write.get();
+        channel.get().close();
+
+        assertThat(log).doesNotExist();
+        if (moves) {
+            assertThat(root.resolve("log.1")).hasContent("old!");
+        }
+    }
+
+    @Test
+    void aReplacingCopyLeavesAFileWhileAnotherOneRuns() throws Exception {
+        CompletableFuture<Boolean> began = new CompletableFuture<>();
+        CompletableFuture<Boolean> mayEnd = new CompletableFuture<>();
+        FutureTask<Long> second = new FutureTask<>(() -> replaceLog(() -> {
+            began.complete(true);
+            mayEnd.join();
+        }));
+        replaceLog(() -> {
+            new Thread(second).start();
+            began.join();
+        });
+        boolean exists = Files.exists(log);
+        mayEnd.complete(true);
+        second.get();
+
+        assertThat(exists).isTrue();
+    }
+
+    private long replaceLog(Runnable meanwhile) throws IOException {
+        InputStream source = new InputStream() {
+            @Override
+            public int read() {
+                meanwhile.run();
+                return -1;
+            }
+
+            @Override
+            public int read(byte[] target, int offset, int length) {
+                return read();
+            }
+        };
+        return Files.copy(source, log, REPLACE_EXISTING);
+    }
+
+    @Test
+    void aJobThatIsCancelledBeforeItsOpenReplacesAFileOnlyWithWholeContent() throws IOException {
+        Thread.currentThread().interrupt();
+        try {
+            assertThatThrownBy(() -> Files.newOutputStream(log).close()).isInstanceOf(ClosedByInterruptException.class);
+            assertThat(Files.readString(log)).isEqualTo("old");
+            assertThat(Files.readString(Files.writeString(log, "cancelled"))).isEqualTo("cancelled");
+        } finally {
+            Thread.interrupted();
+        }
     }
 
     @Test

@@ -238,7 +238,7 @@ final class DirectoryModel {
         return closing(open, state -> storeEdit(state, open, call, edit));
     }
 
-    /** A channel that cannot read empties whichever file has the name by then. */
+    /** A channel that cannot read empties the version that its truncation finds. It can fail only if the file has changed since the open. */
     List<Rule> closeEmptied(Call open, Call call) {
         return closing(open, state -> {
             File seen = state.seen().get(open.number);
@@ -247,7 +247,9 @@ final class DirectoryModel {
                     && seen.content().isEmpty()
                     && (now == null || now.content().isEmpty());
             return either(
-                    hasNothingToCut ? end(state, OK) : NONE,
+                    either(
+                            hasNothingToCut ? end(state, OK) : NONE,
+                            isCurrent(state, open) ? NONE : by(SECOND_WRITER, end(state, CONFLICT))),
                     now == null
                             ? by(SECOND_WRITER, end(state, CONFLICT))
                             : unlessOvertaken(state, open, put(state, open.name, new File(call.number, ""))));
