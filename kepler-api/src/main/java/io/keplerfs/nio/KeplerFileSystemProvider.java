@@ -12,6 +12,7 @@ import java.io.OutputStream;
 import java.net.URI;
 import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.Channels;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.file.AccessDeniedException;
@@ -157,6 +158,10 @@ public final class KeplerFileSystemProvider extends FileSystemProvider {
 
     @Override
     public void delete(Path path) throws IOException {
+        if (Interrupts.mustStop() && NewFile.isCalledByCopy() && entry(path).size() > 0) {
+            // The source of a cancelled copy may fail, and the old content would then be gone.
+            throw new ClosedByInterruptException();
+        }
         Interrupts.runDeferred(() -> FileTree.delete(AsyncWriters.stored(path)));
     }
 

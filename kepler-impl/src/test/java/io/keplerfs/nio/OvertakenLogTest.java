@@ -15,6 +15,7 @@ import io.keplerfs.PutOptions;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.SeekableByteChannel;
@@ -212,6 +213,30 @@ class OvertakenLogTest {
             assertThatThrownBy(() -> Files.newOutputStream(log).close()).isInstanceOf(ClosedByInterruptException.class);
             assertThat(Files.readString(log)).isEqualTo("old");
             assertThat(Files.readString(Files.writeString(log, "cancelled"))).isEqualTo("cancelled");
+        } finally {
+            Thread.interrupted();
+        }
+    }
+
+    @Test
+    void aCancelledCopyDeletesNothing() {
+        Thread.currentThread().interrupt();
+        try {
+            assertThatThrownBy(() -> replaceLog(() -> {})).isInstanceOf(ClosedByInterruptException.class);
+        } finally {
+            Thread.interrupted();
+        }
+        assertThat(log).hasContent("old");
+    }
+
+    @Test
+    void anInterruptEndsTheReadsOfAChannelButNotOfAStream() throws IOException {
+        try (SeekableByteChannel channel = Files.newByteChannel(log);
+                InputStream in = Files.newInputStream(log)) {
+            Thread.currentThread().interrupt();
+            assertThatThrownBy(() -> channel.read(ByteBuffer.allocate(1)))
+                    .isInstanceOf(ClosedByInterruptException.class);
+            assertThat(in.readAllBytes()).hasSize(3);
         } finally {
             Thread.interrupted();
         }
