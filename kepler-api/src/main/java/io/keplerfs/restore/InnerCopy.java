@@ -23,6 +23,12 @@ public interface InnerCopy extends MirrorCopy {
         return restoreWithAdvice(options, listener).report();
     }
 
+    /** Adopts without force, for a mirror that will send no deletes. Returns the number of files that only the target has. */
+    default long adoptWithoutDeletes() throws IOException {
+        adopt(false, counted -> {});
+        return 0;
+    }
+
     /** The bucket whose copies the target holds, with the settings of its backup. Empty if the target has no readable claim. */
     Optional<BucketInfo> owner() throws IOException;
 }

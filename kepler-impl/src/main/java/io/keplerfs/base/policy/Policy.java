@@ -1,5 +1,10 @@
 package io.keplerfs.base.policy;
 
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.JsonPrimitive;
 import com.google.gson.JsonSyntaxException;
 import io.keplerfs.base.wire.ForgivingJson;
 import io.keplerfs.base.wire.JsonTrees;
@@ -120,5 +125,25 @@ public final class Policy {
     /** Whether a statement allows something to everybody, without limiting them to fixed addresses or users. */
     public boolean isPublic() {
         return isPublic;
+    }
+
+    /** A policy that allows something, without those statements. Empty if it denies nothing. */
+    public static Optional<String> denialsOf(String policy) {
+        try {
+            if (JsonTrees.parse(policy) instanceof JsonObject json && json.get("Statement") instanceof JsonArray all) {
+                JsonArray denials = new JsonArray();
+                for (JsonElement one : all) {
+                    if (one instanceof JsonObject statement
+                            && new JsonPrimitive("Deny").equals(statement.get("Effect"))) {
+                        denials.add(statement);
+                    }
+                }
+                json.add("Statement", denials);
+                return denials.size() == 0 ? Optional.empty() : Optional.of(json.toString());
+            }
+            return Optional.empty();
+        } catch (JsonParseException unknownEffect) {
+            return Optional.empty();
+        }
     }
 }

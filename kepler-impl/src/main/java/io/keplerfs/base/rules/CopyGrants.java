@@ -69,6 +69,21 @@ public enum CopyGrants implements UnaryOperator<Notes> {
         }
     }
 
+    /** The settings without the ACL of the bucket, and with only the denials of its policy. */
+    public static BucketSettings withoutGrants(String bucket, BucketSettings settings) {
+        BucketSettings closed = settings.withoutNote(S3Notes.ACL);
+        try {
+            if (!BucketRules.of(settings).policy(bucket).grants()) {
+                return closed;
+            }
+        } catch (MalformedPolicyException | JsonParseException grantsNothing) {
+            return closed;
+        }
+        return Policy.denialsOf(settings.notes().getOrDefault(S3Notes.POLICY, ""))
+                .map(denials -> closed.withNote(S3Notes.POLICY, denials))
+                .orElse(closed.withoutNote(S3Notes.POLICY));
+    }
+
     /** The grants that are certain to have their effect in a bucket. */
     private static CopyGrants countingIn(String bucket, BucketRules rules) {
         if (!rules.ownership().aclsCount() || rules.policy(bucket).denies()) {

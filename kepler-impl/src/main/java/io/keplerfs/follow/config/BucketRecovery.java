@@ -27,7 +27,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 /**
  * Restores a lost bucket from one of its mirrors, and adopts its copies. It never forces an adoption, so no copy is given up.
  *
- * @param restored collects the buckets that have their settings, and each file that could be restored
+ * @param restored collects the buckets that clients may use, although single files may have failed
  */
 record BucketRecovery(
         KeplerCluster cluster,
@@ -76,14 +76,14 @@ record BucketRecovery(
                 return Optional.empty();
             }
             BucketSettings planned = afterRestore(owner);
-            if (!protectsItsFiles(owner, planned, source) || !restore(bucket, source) || !adopt(bucket, source)) {
+            if (!protectsItsFiles(owner, planned, source) || !restore(bucket, source) || !adopt(bucket, source, true)) {
                 return Optional.empty();
             }
             expected = Optional.of(
                     steps.isDryRun() ? planned : cluster.bucketInfo(bucket).settings());
         }
         for (String target : owners.keySet()) {
-            adopt(bucket, target);
+            adopt(bucket, target, mirrors.stream().anyMatch(one -> one.target().equals(target) && one.sendsDeletes()));
         }
         return expected;
     }
@@ -116,40 +116,81 @@ record BucketRecovery(
     }
 
     private boolean restore(String bucket, String target) throws IOException {
-        return atTarget(
+        Queue<MirrorCopy.Finding> kept = new ArrayBlockingQueue<>(MAX_NAMED_FILES);
+        boolean isDone = atTarget(
                 bucket,
                 target,
-                copy -> steps.add("files of " + bucket, "from " + target + ", with the settings of that backup", () -> {
-                    Queue<MirrorCopy.Finding> bad = new ArrayBlockingQueue<>(MAX_NAMED_FILES);
-                    copy.restore(MirrorCopy.RestoreOptions.defaults(), finding -> {
-                        // A file that was written at the new site is no loss.
-                        if (finding.outcome().needsALook() && finding.outcome() != MirrorCopy.Outcome.KEPT) {
-                            bad.offer(finding);
-                        }
-                    });
-                    restored.add(bucket);
-                    bad.forEach(one -> steps.report(
-                            Action.FAIL,
-                            one.ofBackup() ? "backup of " + bucket : "file " + bucket + "/" + one.key(),
-                            one.detail()));
-                    if (!bad.isEmpty()) {
-                        throw new PreconditionFailedException(
-                                "the restore is incomplete, so the bucket gets no quota, mirror or webhook yet. See 'kepler mirror restore "
-                                        + target + " " + bucket
-                                        + "'. To give up what is missing, run 'kepler mirror adopt " + bucket + " "
-                                        + target + " --force'");
-                    }
-                }));
+                copy -> steps.add(
+                        "files of " + bucket,
+                        "from " + target + ", with the settings of that backup",
+                        () -> restoreFiles(bucket, target, copy, kept)));
+        // An application may have begun a log anew before the restore. The mirror would replace the only copy of the
+        // old one.
+        kept.forEach(one -> steps.report(
+                Action.WAIT, "file " + bucket + "/" + one.key(), "it was not restored, because " + one.detail()));
+        if (!kept.isEmpty()) {
+            steps.report(
+                    Action.WAIT,
+                    "bucket " + bucket,
+                    "its mirror would replace the backup of the files that were not restored. Move these files to other keys, or replace each with 'kepler mirror restore "
+                            + target + " " + bucket
+                            + "/KEY --overwrite', or give up their backup with 'kepler mirror adopt "
+                            + bucket + " " + target + " --force'");
+        }
+        return isDone && kept.isEmpty();
     }
 
-    private boolean adopt(String bucket, String target) throws IOException {
+    private void restoreFiles(String bucket, String target, InnerCopy copy, Queue<MirrorCopy.Finding> kept)
+            throws IOException {
+        Queue<MirrorCopy.Finding> bad = new ArrayBlockingQueue<>(MAX_NAMED_FILES);
+        MirrorCopy.Report report = copy.restore(MirrorCopy.RestoreOptions.defaults(), finding -> {
+            if (finding.outcome() == MirrorCopy.Outcome.KEPT) {
+                kept.offer(finding);
+            } else if (finding.outcome().needsALook()) {
+                bad.offer(finding);
+            }
+        });
+        boolean hasFiles = report.count(MirrorCopy.Outcome.RESTORED) + report.count(MirrorCopy.Outcome.EQUAL) > 0;
+        if (kept.isEmpty() && (hasFiles || bad.isEmpty())) {
+            restored.add(bucket);
+        }
+        bad.forEach(one -> steps.report(
+                Action.FAIL,
+                one.ofBackup() ? "backup of " + bucket : "file " + bucket + "/" + one.key(),
+                one.detail()));
+        if (!bad.isEmpty()) {
+            throw new PreconditionFailedException(
+                    "the restore is incomplete, so the bucket gets no quota, mirror or webhook yet. See 'kepler mirror restore "
+                            + target + " " + bucket
+                            + "'. To give up what is missing, run 'kepler mirror adopt " + bucket + " "
+                            + target + " --force'");
+        }
+    }
+
+    private boolean adopt(String bucket, String target, boolean sendsDeletes) throws IOException {
         return atTarget(
                 bucket,
                 target,
                 copy -> steps.add(
                         "claim of " + bucket + " at " + target,
                         "this cluster adopts the backup. If the old cluster still runs, its mirror stops",
-                        () -> copy.adopt(false, counted -> {})));
+                        () -> {
+                            if (sendsDeletes) {
+                                copy.adopt(false, counted -> {});
+                            } else {
+                                reportExtra(bucket, target, copy.adoptWithoutDeletes());
+                            }
+                        }));
+    }
+
+    private void reportExtra(String bucket, String target, long files) {
+        if (files > 0) {
+            steps.report(
+                    Action.KEEP,
+                    "backup of " + bucket + " at " + target,
+                    "the bucket lacks " + files
+                            + " of its files, which were deleted or reached only this target. They stay there");
+        }
     }
 
     private interface CopyCall {

@@ -7,6 +7,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.AccessKey;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
+import io.keplerfs.admin.BucketUsage;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ConfigBackup;
 import io.keplerfs.admin.ConfigBackup.Action;
@@ -100,7 +101,11 @@ record ConfigApply(
             return recovery.restored().contains(saved.name());
         }
         steps.attempt(subject, () -> marks.add(mark));
-        quota(saved, quota);
+        quota(
+                saved,
+                quota,
+                found.filter(info -> info.settings().notes().containsKey(RestorePlan.PROMOTED))
+                        .isPresent());
         for (Follower follower : saved.followers()) {
             follower(saved.name(), follower, found);
         }
@@ -155,17 +160,34 @@ record ConfigApply(
         return isDone;
     }
 
-    private void quota(BucketConfig saved, Quota present) throws IOException {
+    private void quota(BucketConfig saved, Quota present, boolean wasPromoted) throws IOException {
         if (saved.quota().isNone() || saved.quota().equals(present)) {
             return;
         }
         String subject = "quota of " + saved.name();
         String value = UsageJson.QUOTA.text(saved.quota());
-        if (present.isNone()) {
+        if (present.isNone() && wasPromoted && isFilledByOldVersions(saved)) {
+            steps.report(
+                    Action.WAIT,
+                    subject,
+                    "old versions fill it, so it would refuse every write. Let them expire, or set a larger quota. The file has: "
+                            + value);
+        } else if (present.isNone()) {
             steps.add(subject, value, () -> ClusterAdmin.of(cluster).quotas().set(saved.name(), saved.quota()));
         } else {
             steps.report(Action.KEEP, subject, "the bucket has another one. The file has: " + value);
         }
+    }
+
+    /** A former target has a version for each copy that a mirror has replaced, even if the original kept none. */
+    private boolean isFilledByOldVersions(BucketConfig saved) throws IOException {
+        BucketUsage.Count used =
+                ClusterAdmin.of(cluster).quotas().count(saved.name()).count().orElseThrow();
+        long freeBytes = saved.quota().bytes().orElse(Long.MAX_VALUE) - used.bytes();
+        long freeFiles = saved.quota().files().orElse(Long.MAX_VALUE) - used.files();
+        return (freeBytes <= 0 || freeFiles <= 0)
+                && freeBytes + used.olderBytes() > 0
+                && freeFiles + used.olderVersions() > 0;
     }
 
     private void follower(String bucket, Follower saved, Optional<BucketInfo> found) throws IOException {

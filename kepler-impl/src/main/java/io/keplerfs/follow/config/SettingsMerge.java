@@ -1,16 +1,12 @@
 package io.keplerfs.follow.config;
 
-import com.google.gson.JsonArray;
-import com.google.gson.JsonElement;
-import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
-import com.google.gson.JsonPrimitive;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.admin.ConfigBackup.Action;
 import io.keplerfs.admin.ConfigBackup.Difference;
 import io.keplerfs.base.policy.MalformedPolicyException;
+import io.keplerfs.base.policy.Policy;
 import io.keplerfs.base.rules.BucketRules;
-import io.keplerfs.base.wire.JsonTrees;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.text.ExpiryNote;
 import io.keplerfs.text.MalformedXmlException;
@@ -20,7 +16,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -48,33 +43,13 @@ record SettingsMerge(String bucket, BucketSettings saved, boolean isUnused) {
             if (isBlank || isHarmless(name)) {
                 notes.putIfAbsent(name, value);
             } else if (name.equals(S3Notes.POLICY)) {
-                denialsOf(value).ifPresent(denials -> notes.putIfAbsent(name, denials));
+                Policy.denialsOf(value).ifPresent(denials -> notes.putIfAbsent(name, denials));
             }
         });
         return new BucketSettings(
                 isOff || saved.versioning() == BucketSettings.Versioning.ON ? saved.versioning() : present.versioning(),
                 present.holds() || saved.holds(),
                 notes);
-    }
-
-    /** A policy that allows something, without those statements. Empty if it denies nothing. */
-    private static Optional<String> denialsOf(String policy) {
-        try {
-            if (JsonTrees.parse(policy) instanceof JsonObject json && json.get("Statement") instanceof JsonArray all) {
-                JsonArray denials = new JsonArray();
-                for (JsonElement one : all) {
-                    if (one instanceof JsonObject statement
-                            && new JsonPrimitive("Deny").equals(statement.get("Effect"))) {
-                        denials.add(statement);
-                    }
-                }
-                json.add("Statement", denials);
-                return denials.size() == 0 ? Optional.empty() : Optional.of(json.toString());
-            }
-            return Optional.empty();
-        } catch (JsonParseException unknownEffect) {
-            return Optional.empty();
-        }
     }
 
     private boolean isHarmless(String note) {

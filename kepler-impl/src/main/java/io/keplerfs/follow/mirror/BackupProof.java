@@ -174,6 +174,12 @@ final class BackupProof implements AutoCloseable {
                         : "the target has lost the last version that it was sent, and has only an older one");
     }
 
+    /** Whether the index names the bytes of an object that has no origin. It reads the object. */
+    boolean namesBytesOf(String key, Site.Entry object) throws IOException {
+        Optional<IndexLine> line = index.isPresent() ? index.get().find(key) : Optional.empty();
+        return line.isPresent() && Origin.namesBytes(line.get().identity(), CheckedStream.sha256(site.open(object)));
+    }
+
     /** Tells each file of the index that {@link #see} was not called for. */
     void eachUnseen(IndexTable.Listener listener) throws IOException {
         if (index.isPresent()) {

@@ -65,7 +65,7 @@ record FileRestore(
             String key, Site.Entry copy, Instant arrivedAt, Function<FileInfo, String> condition) throws IOException {
         Optional<Present> file = Present.in(bucket, key);
         Optional<MirrorCopy.Finding> doubt =
-                copy.origin().isPresent() ? proof.doubt(key, copy.origin().get()) : doubtOfForeign(key);
+                copy.origin().isPresent() ? proof.doubt(key, copy.origin().get()) : doubtOfForeign(key, copy);
         if (file.isPresent() && doubt.isPresent()) {
             boolean isOnlyOlder = copy.origin().isPresent() && doubt.get().outcome() == MirrorCopy.Outcome.DIFFERENT;
             if (!isOnlyOlder || file.get().isReadable()) {
@@ -210,7 +210,11 @@ record FileRestore(
                 obstacle + (hasFile ? ". The bucket keeps its file" : ". It was not written"));
     }
 
-    private Optional<MirrorCopy.Finding> doubtOfForeign(String key) {
+    private Optional<MirrorCopy.Finding> doubtOfForeign(String key, Site.Entry copy) throws IOException {
+        // A promotion takes the origin out of each current copy. The index of an earlier time still has its checksum.
+        if (options.time().isPresent() && site.wasPromoted() && proof.namesBytesOf(key, copy)) {
+            return Optional.empty();
+        }
         return Optional.of(new MirrorCopy.Finding(
                         key,
                         MirrorCopy.Outcome.DIFFERENT,

@@ -118,6 +118,12 @@ public final class KeplerSite implements Site {
         return cluster.bucketInfo(bucket.name()).settings().notes().containsKey(RestorePlan.PROMOTED);
     }
 
+    @Override
+    public void revokeOwnGrants() throws KeplerException {
+        cluster.changeBucket(bucket.name(), now -> CopyGrants.withoutGrants(bucket.name(), now));
+        ReplacedGrants.deactivateOriginals(bucket);
+    }
+
     /** A mirror needs the permission to write. It includes the removal of versions. */
     @Override
     public Optional<String> adviceIfKeyRemovesVersions() throws KeplerException {
@@ -262,7 +268,8 @@ public final class KeplerSite implements Site {
                 .filter(found -> found.info().etag().equals(entry.etag()))
                 .orElseThrow(() -> new PreconditionFailedException("'" + entry.key() + "' has changed at the target"));
         Notes notes = file.info().notes();
-        return StoredContent.of(file, entry.origin().isPresent() ? CopyNotes.ofOriginal(notes) : notes);
+        boolean hasForeignNote = entry.origin().isEmpty() && notes.pairs().containsKey(ORIGIN);
+        return StoredContent.of(file, hasForeignNote ? notes : CopyNotes.ofOriginal(notes));
     }
 
     /** The copy of a plain file, without what the encryption of this bucket has changed. Empty for any other copy. */

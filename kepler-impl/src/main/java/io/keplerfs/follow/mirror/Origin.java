@@ -69,6 +69,11 @@ public record Origin(String fingerprint, String sha256, Instant writtenAt, Mirro
         return sha256.substring(0, 16) + fingerprint.substring(16);
     }
 
+    /** Whether an {@link #identity} is that of a copy with these bytes. */
+    static boolean namesBytes(String identity, String sha256) {
+        return identity.startsWith(sha256.substring(0, 16));
+    }
+
     /** Empty if this is no text of an origin. The file then counts as one that no mirror has written. */
     public static Optional<Origin> parse(String text) {
         Matcher fields = TEXT.matcher(text);

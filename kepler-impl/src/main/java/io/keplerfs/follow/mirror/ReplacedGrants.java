@@ -25,6 +25,25 @@ record ReplacedGrants(Bucket bucket, String key, boolean hasLevelSix) {
 
     private static final int PAGE_VERSIONS = 50;
 
+    /** Deactivates the ACL of each version that has no origin. No release checks the notes of those, so this needs no format level. */
+    static void deactivateOriginals(Bucket bucket) throws KeplerException {
+        Optional<String> next = Optional.of("");
+        Optional<VersionId> after = Optional.empty();
+        while (next.isPresent()) {
+            VersionPage page = bucket.versions().listPage(ListingComparison.after("", next.get()), after);
+            for (FileVersion version : page.versions()) {
+                FileInfo file = version.file();
+                if (!version.marker()
+                        && !file.notes().pairs().containsKey(CopyNotes.ORIGIN)
+                        && grantsToOthers(file.notes())) {
+                    deactivate(bucket, file);
+                }
+            }
+            next = page.next();
+            after = page.nextVersion();
+        }
+    }
+
     void deactivateRecent() throws KeplerException {
         deactivate(false, "");
     }
@@ -56,7 +75,7 @@ record ReplacedGrants(Bucket bucket, String key, boolean hasLevelSix) {
                 FileInfo copy = version.file();
                 if (copy.key().equals(key) && (!isCurrent || copy.etag().equals(leaving)) && isShared(copy.notes())) {
                     hasFound = true;
-                    deactivate(copy);
+                    deactivate(bucket, copy);
                 }
                 isCurrent = false;
             }
@@ -68,9 +87,9 @@ record ReplacedGrants(Bucket bucket, String key, boolean hasLevelSix) {
         }
     }
 
-    private void deactivate(FileInfo copy) throws KeplerException {
+    private static void deactivate(Bucket bucket, FileInfo copy) throws KeplerException {
         try {
-            bucket.annotate(key, Optional.of(copy.version()), CopyNotes::withInactiveAcl);
+            bucket.annotate(copy.key(), Optional.of(copy.version()), CopyNotes::withInactiveAcl);
         } catch (NotFoundException expired) {
             // Nobody can read this version any more.
         }
@@ -78,8 +97,11 @@ record ReplacedGrants(Bucket bucket, String key, boolean hasLevelSix) {
 
     /** Whether a mirror has written the version, and its ACL names somebody besides its owner. */
     private static boolean isShared(Notes notes) {
+        return notes.pairs().containsKey(CopyNotes.ORIGIN) && grantsToOthers(notes);
+    }
+
+    private static boolean grantsToOthers(Notes notes) {
         String ofOwner = ":" + notes.pairs().getOrDefault(S3Notes.OWNER, "");
-        return notes.pairs().containsKey(CopyNotes.ORIGIN)
-                && S3Notes.grantsIn(notes.pairs()).stream().anyMatch(grant -> !grant.endsWith(ofOwner));
+        return S3Notes.grantsIn(notes.pairs()).stream().anyMatch(grant -> !grant.endsWith(ofOwner));
     }
 }

@@ -41,6 +41,9 @@ public interface Site extends AutoCloseable {
         return false;
     }
 
+    /** Takes away what a formerly live bucket grants by its policy, its ACL, and the ACLs of the versions that are no copies. */
+    default void revokeOwnGrants() throws IOException {}
+
     /** Says for an operator why {@link #keepsVersions} was false. */
     default String whyNoVersions() {
         return "the bucket at the target keeps no versions";

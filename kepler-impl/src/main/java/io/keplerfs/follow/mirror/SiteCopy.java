@@ -23,7 +23,9 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** Does what an operator asks of the copy of one bucket at one site. It runs in the operator's process, and needs no follower. */
 public final class SiteCopy implements InnerCopy {
@@ -74,6 +76,25 @@ public final class SiteCopy implements InnerCopy {
 
     @Override
     public void adopt(boolean force, Consumer<Finding> listener) throws IOException {
+        adopt(force, listener, key -> FileWalk.found(key, Outcome.EXTRA, "only the target has it"));
+    }
+
+    @Override
+    public long adoptWithoutDeletes() throws IOException {
+        if (ruleOf(source()).filter(rule -> rule.mirrorOptions().deletes()).isPresent()) {
+            return InnerCopy.super.adoptWithoutDeletes();
+        }
+        LongAdder extra = new LongAdder();
+        adopt(false, counted -> {}, key -> {
+            extra.increment();
+            return Optional.empty();
+        });
+        return extra.sum();
+    }
+
+    /** @param ofExtra judges a key that only the target has */
+    private void adopt(boolean force, Consumer<Finding> listener, Function<String, Optional<Finding>> ofExtra)
+            throws IOException {
         String target = link.target().name();
         BucketInfo source = source();
         Optional<String> unfit =
@@ -84,9 +105,10 @@ public final class SiteCopy implements InnerCopy {
         MirrorClaim.requireNoneIn(cluster.bucket(bucket));
         requireNoOtherMirror();
         if (!force) {
-            requireNoLoss(FileAge.rebuiltBefore(cluster, source, claimAt(site), link.clock()), listener);
+            requireNoLoss(FileAge.rebuiltBefore(cluster, source, claimAt(site), link.clock()), listener, ofExtra);
             requireNoLaxerSettings(source);
         }
+        revokeGrantsIfLive(source, listener);
         SystemBucket.create(cluster);
         boolean isMirrored = ruleOf(source).isPresent();
         if (isMirrored) {
@@ -96,6 +118,23 @@ public final class SiteCopy implements InnerCopy {
         claim(source, force);
         if (isMirrored) {
             ClusterAdmin.of(cluster).mirrors().resume(bucket, target);
+        }
+    }
+
+    /** After a switch of sites, the target has grants of its own, which no revocation at the source would reach. */
+    private void revokeGrantsIfLive(BucketInfo source, Consumer<Finding> listener) throws IOException {
+        try {
+            if ((source.settings().notes().containsKey(RestorePlan.PROMOTED) || site.wasPromoted())
+                    && site.stat(SiteKeys.CLAIM, Optional.empty()).isEmpty()) {
+                site.revokeOwnGrants();
+            }
+        } catch (ForbiddenException refused) {
+            listener.accept(new Finding(
+                    SiteKeys.CLAIM,
+                    Outcome.KEPT,
+                    0,
+                    "the target keeps its own policy and ACLs, so remove them there: " + refused.getMessage(),
+                    true));
         }
     }
 
@@ -145,9 +184,11 @@ public final class SiteCopy implements InnerCopy {
                 .write(site, before, link.clock().wall());
     }
 
-    private void requireNoLoss(Instant rebuiltBefore, Consumer<Finding> listener) throws IOException {
+    private void requireNoLoss(
+            Instant rebuiltBefore, Consumer<Finding> listener, Function<String, Optional<Finding>> ofExtra)
+            throws IOException {
         Report report = walk(listener, walk -> {
-            walk.eachCopy(site, (key, copy) -> () -> lossOf(key, copy, rebuiltBefore));
+            walk.eachCopy(site, (key, copy) -> () -> lossOf(key, copy, rebuiltBefore, ofExtra));
             return walk.report(Optional.empty());
         });
         if (!report.isClean()) {
@@ -155,7 +196,7 @@ public final class SiteCopy implements InnerCopy {
                     + bucket + " lacks, " + report.count(Outcome.DIFFERENT) + " that are newer than those of " + bucket
                     + ", and " + report.count(Outcome.FAILED)
                     + " that could not be compared. The mirror would delete or"
-                    + " replace them. Fetch them with 'kepler mirror restore "
+                    + " replace them. With --no-deletes, it only replaces. Fetch them with 'kepler mirror restore "
                     + link.target().name() + " " + bucket
                     + "', or give them up with --force");
         }
@@ -174,13 +215,15 @@ public final class SiteCopy implements InnerCopy {
         }
     }
 
-    private Optional<Finding> lossOf(String key, Site.Listed listed, Instant rebuiltBefore) throws IOException {
+    private Optional<Finding> lossOf(
+            String key, Site.Listed listed, Instant rebuiltBefore, Function<String, Optional<Finding>> ofExtra)
+            throws IOException {
         Optional<Site.Entry> copy = site.stat(listed.key(), Optional.empty());
         Optional<FileSnapshot> file = StoredContent.find(cluster.bucket(bucket), key);
         if (copy.isEmpty()) {
             return Optional.empty();
         } else if (file.isEmpty()) {
-            return Optional.of(new Finding(key, Outcome.EXTRA, 0, "only the target has it"));
+            return ofExtra.apply(key);
         }
         Bucket files = cluster.bucket(bucket);
         FileInfo info = file.get().info();

@@ -265,6 +265,85 @@ class ConfigBackupTest {
         });
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aFileThatWasWrittenBeforeTheRestoreWaitsForADecision(boolean takesTheBackup) {
+        tell(12, story -> {
+            SavedConfig saved = story.export(story.old);
+            story.clusters.pause(Duration.ofMinutes(5));
+            story.fresh.createBucket(
+                    "photos",
+                    RestorePlan.portable(story.old.bucketInfo("photos").settings()));
+            story.fresh.bucket("photos").append("a", new byte[2]);
+            assertThat(subjects(story.apply(saved, RESTORE), Action.WAIT))
+                    .contains("file photos/a", "access key key-0");
+            assertThat(story.copy(story.fresh).owner().orElseThrow().createdAt())
+                    .isEqualTo(story.old.bucketInfo("photos").createdAt());
+            if (takesTheBackup) {
+                story.copy(story.fresh)
+                        .restore(
+                                MirrorCopy.RestoreOptions.defaults()
+                                        .withKey("a")
+                                        .withOverwrite(true),
+                                any -> {});
+            } else {
+                story.copy(story.fresh).adopt(true, any -> {});
+            }
+            assertThat(story.apply(saved, RESTORE)).noneMatch(Difference::needsALook);
+            assertThat(story.fresh.bucket("photos").get("a")).hasSize(takesTheBackup ? 1 : 2);
+        });
+    }
+
+    @Test
+    void theKeysWaitForABucketThatGotNoFile() {
+        tell(13, story -> {
+            for (String key : FILES) {
+                story.offsite.bucket("photos").delete(key);
+            }
+            story.apply(story.export(story.old), RESTORE);
+            assertThat(story.fresh.admin().accessKeys().list()).isEmpty();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void furtherFilesAtASecondTargetStopOnlyAMirrorThatWouldDeleteThem(boolean deletes) {
+        tell(14, story -> {
+            story.offsite.createBucket("archive");
+            KeplerSite archive = new KeplerSite(story.offsite, "archive");
+            new SiteCopy(story.old, "photos", archive, story.link()).adopt(true, any -> {});
+            story.offsite.bucket("archive").put("deleted", new byte[1]);
+            story.old.changeBucket(
+                    "photos",
+                    FollowRule.mirror("second", 1, MirrorOptions.defaults().withDeletes(deletes))::addTo);
+            SystemBucket.create(story.fresh).put(SystemBucket.lease("second"), new byte[0]);
+            SavedConfig saved = new SavedConfig(
+                    story.export(story.old).config(),
+                    (into, bucket, target) -> target.name().equals("second")
+                            ? new SiteCopy(into, bucket, archive, story.link())
+                            : story.copy(into),
+                    new Random(1));
+            List<Difference> done = story.apply(
+                    saved, PLAIN.withRestore(name -> Target.kepler(name, "http://offsite.invalid", "", "")));
+            assertThat(subjects(done, deletes ? Action.FAIL : Action.ADD)).contains("claim of photos at second");
+            assertThat(subjects(done, Action.KEEP)).hasSize(deletes ? 0 : 1);
+        });
+    }
+
+    @Test
+    void aQuotaThatOldCopiesFillWaitsAfterAPromotion() {
+        tell(15, story -> {
+            Story.giveTargets(story.offsite);
+            story.old.admin().quotas().set("photos", Quota.NONE.withFiles(FILES.size() + 1));
+            new MirrorPromotion(story.offsite, "photos", story.clusters, story.link()::newWorkers, any -> {})
+                    .run(false);
+            assertThat(subjects(
+                            story.export(story.old).apply(story.offsite, PLAIN.withoutFiles(), any -> {}), Action.WAIT))
+                    .containsExactly("quota of photos");
+            assertThat(story.offsite.admin().quotas().usage("photos").quota()).isEqualTo(Quota.NONE);
+        });
+    }
+
     private static String policy(String effect, String bucket) {
         return "{\"Version\":\"2012-10-17\",\"Statement\":[{\"Effect\":\"" + effect
                 + "\",\"Principal\":\"*\",\"Action\":\"s3:GetObject\",\"Resource\":\"arn:aws:s3:::" + bucket

@@ -9,6 +9,7 @@ import com.google.common.util.concurrent.MoreExecutors;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
@@ -183,6 +184,62 @@ class SecondSiteTest {
             second.createBucket("other");
             assertThatThrownBy(() -> promote("other", true, finding -> {}))
                     .hasMessageContaining("no mirror has written");
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aLiveBucketThatBecomesATargetGrantsNothing(boolean isFirst) {
+        simulate(1, NAME, true, () -> {
+            promote(NAME, false, finding -> {});
+            KeplerCluster standby = isFirst ? first : second;
+            String both =
+                    DENIAL.replace("[", "[" + DENIAL.replaceAll(".*\\[|].*", "").replace("Deny", "Allow") + ",");
+            standby.changeBucket(
+                    NAME,
+                    now -> now.withVersioning(BucketSettings.Versioning.ON)
+                            .withNote(S3Notes.POLICY, both)
+                            .withNote(S3Notes.ACL, "READ:*all"));
+            standby.bucket(NAME)
+                    .put(
+                            "gone",
+                            new byte[1],
+                            PutOptions.defaults().withNotes(Notes.NONE.with(S3Notes.ACL, "READ:*all")));
+            standby.bucket(NAME).delete("gone");
+
+            new SiteCopy(isFirst ? second : first, NAME, new KeplerSite(standby, NAME), link)
+                    .adopt(true, finding -> {});
+            assertThat(standby.bucket(NAME)
+                            .versions()
+                            .listPage(ListOptions.prefix(""), Optional.empty())
+                            .versions())
+                    .noneMatch(version -> version.file().notes().pairs().containsKey(S3Notes.ACL));
+            assertThat(standby.bucketInfo(NAME).settings().notes())
+                    .containsEntry(S3Notes.POLICY, DENIAL)
+                    .doesNotContainKey(S3Notes.ACL);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3})
+    void aTimeBeforeThePromotionCanStillBeRestored(long seed) {
+        simulate(seed, NAME, true, () -> {
+            Map<String, String> earlier = files(first);
+            RestoreOptions options = RestoreOptions.defaults().withOverwrite(true);
+            RestoreOptions then = options.withTime(clusters.wall());
+            clusters.pause(Duration.ofSeconds(1));
+            second.bucket(NAME).put("stays", new byte[] {9});
+            clusters.pause(Duration.ofSeconds(1));
+            RestoreOptions ofForeign = options.withTime(clusters.wall());
+            clusters.pause(Duration.ofSeconds(1));
+            promote(NAME, false, finding -> {});
+            new SiteCopy(first, NAME, site, link).adopt(true, finding -> {});
+            startMirror.tell();
+            change();
+
+            assertThat(restore(then)).matches(MirrorCopy.Report::isClean);
+            assertThat(restore(ofForeign).count(MirrorCopy.Outcome.DIFFERENT)).isOne();
+            assertThat(files(first)).containsAllEntriesOf(earlier);
         });
     }
 
