@@ -27,7 +27,7 @@ import org.junit.platform.launcher.core.LauncherFactory;
  * Runs test classes, and writes a line for each test: {@code passed}, {@code failed} or {@code skipped}, and {@code CLASS#METHOD} below
  * {@code io.keplerfs}. The file appears only after the last test. A part of {@code .ci/released-tests}.
  *
- * <p>Arguments: that file, the methods to leave out in a list with colons, and the classes.
+ * <p>Arguments: that file, the methods and cases to leave out in a list with colons, and the classes.
  */
 public final class TestOutcomes implements TestExecutionListener {
     private final Queue<String> lines = new ConcurrentLinkedQueue<>();
@@ -51,6 +51,8 @@ public final class TestOutcomes implements TestExecutionListener {
                             .build(),
                     outcomes);
         }
+        // A single case does not exist until it runs, so only its outcome can be left out.
+        outcomes.lines.removeIf(line -> leftOut.contains(line.substring(line.indexOf(' ') + 1)));
         Files.write(Path.of(arguments[0]), outcomes.lines, StandardOpenOption.CREATE_NEW);
         System.exit(0); // a failed test may have left threads
     }
