@@ -168,7 +168,6 @@ class FastWritesAndChangesTest {
         assertThat(content()).isEqualTo("fast ".repeat(words) + "line");
     }
 
-    /** A patch and a move read the file first. They would be refused if they got the version before the fast put. */
     /** Node 4 knows the view, and waits behind the join of node 3. */
     private void startWaitingNode(MessageKind... held) {
         cluster = new VirtualCluster(2);
@@ -206,6 +205,7 @@ class FastWritesAndChangesTest {
         assertThat(cluster.get(1, KEY)).isEqualTo(VirtualCluster.content(1));
     }
 
+    /** A patch and a move read the file first. They would be refused if they got the version before the fast put. */
     @Test
     void aReadThroughTheSameNodeReturnsTheVersionThatAConditionMeets() {
         putOld();
@@ -310,6 +310,25 @@ class FastWritesAndChangesTest {
 
         assertThat(conflictsInTheEnd()).singleElement().matches(Conflict::isDelete);
         assertThat(content()).isEqualTo("old ".repeat(after));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 1", "false, 0"})
+    void aFastDeleteIsAConflictOnlyIfTheFastPutThatCreatedTheFileWasTakenBeforeIt(boolean putsFirst, int conflicts) {
+        Runnable put = () -> whileCutOff(() -> cluster.putLater(2, KEY, bytes("fast "), FAST));
+        Runnable delete = () -> whileCutOff(() -> through(1).deleteAsync(KEY, FAST_DELETE));
+        cluster.put(1, "other", bytes("1"));
+        cluster.put(2, "other", bytes("2"));
+        cluster.isolate(2);
+        (putsFirst ? List.of(put, delete) : List.of(delete, put)).forEach(Runnable::run);
+        cluster.network.heal();
+        cluster.isolate(1);
+        cluster.pass(Duration.ofSeconds(30));
+
+        cluster.await(append(through(2), "line"));
+
+        assertThat(conflictsInTheEnd()).hasSize(conflicts).allMatch(Conflict::isDelete);
+        assertThat(content()).isEqualTo("fast line");
     }
 
     @Test

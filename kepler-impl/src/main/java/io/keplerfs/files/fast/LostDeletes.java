@@ -32,7 +32,11 @@ final class LostDeletes {
                 .mapToLong(known -> known.time() + 1)
                 .reduce(HybridClock.stamp(deleted.clusterMillis() + 1), Math::max);
         boolean isOverwrittenSince = winner.overwrittenAt() >= after;
-        boolean isCreatedSince = winner.forgottenUpTo() == 0 && !winner.namesAllSince(after);
+        // The ballot of a fast put has the time of its delivery. Only its id tells that it was not taken earlier.
+        boolean isCreatedSince = winner.forgottenUpTo() == 0
+                && !winner.namesAllSince(after)
+                && winner.ancestors().stream()
+                        .allMatch(past -> past.id().notBeforeMillis().orElse(0) > deleted.clusterMillis());
         return !isOverwrittenSince && !isCreatedSince;
     }
 
