@@ -20,15 +20,6 @@ final class AppendingFile extends OpenFile {
     /** The size to which the file was truncated after its deletion. It takes the place of the size of the stored version. */
     private Optional<Long> unlinkedBytes = Optional.empty();
 
-    /** The size that the caller has last been told since the last store, or -1. */
-    private long toldBytes = -1;
-
-    /** Whether that size was told without a lookup. */
-    private boolean isEstimate;
-
-    /** The last estimate that a store has proved wrong. A truncation that relies on it would cut the bytes of others. */
-    private long wrongBytes;
-
     AppendingFile(OpenRequest request, Optional<FileInfo> found, PutOptions description) {
         super(
                 request,
@@ -46,19 +37,12 @@ final class AppendingFile extends OpenFile {
     @Override
     synchronized long size() throws IOException {
         requireOpen();
-        // A log that asks for its size after each line must not pay a lookup for each.
-        Optional<FileInfo> current = state() == OpenFileState.CLEAN ? tryFindCurrent() : Optional.empty();
-        if (current.isPresent()) {
-            goOnFrom(current.get());
-        }
-        isEstimate = current.isEmpty();
-        toldBytes = knownSize();
-        return toldBytes;
+        return storedBytes(state().isLinked() ? tryFindCurrent() : Optional.empty()) + draft().sizeBytes();
     }
 
-    private long knownSize() throws IOException {
-        requireOpen();
-        return unlinkedBytes.or(() -> seen().map(FileInfo::sizeBytes)).orElse(0L) + draft().sizeBytes();
+    /** The number of bytes that precede the draft. */
+    private long storedBytes(Optional<FileInfo> current) {
+        return unlinkedBytes.or(() -> current.or(this::seen).map(FileInfo::sizeBytes)).orElse(0L);
     }
 
     @Override
@@ -93,53 +77,45 @@ final class AppendingFile extends OpenFile {
     /** The draft cannot express a shorter file, so that is stored at once. */
     @Override
     void cut(long newSize) throws IOException {
-        long storedBytes = knownSize() - draft().sizeBytes();
-        if (newSize > 0 && newSize >= storedBytes && newSize <= toldBytes) {
-            // The caller counts from a size that it was told, so it means only its own bytes.
-            if (newSize < knownSize()) {
-                change(newSize - storedBytes, () -> draft().truncate(newSize - storedBytes));
+        requireOpen();
+        discardOnFailure(() -> {
+            long keptOfDraft = newSize - storedBytes(findCurrent());
+            if (keptOfDraft < 0) {
+                cutStored(newSize);
+            } else if (keptOfDraft < draft().sizeBytes()) {
+                change(keptOfDraft, () -> draft().truncate(keptOfDraft));
+                store();
+            }
+        });
+    }
+
+    private void cutStored(long newSize) throws IOException {
+        if (!state().isLinked()) {
+            // Nobody can read the bytes any more, so only their number matters.
+            unlinkedBytes = Optional.of(newSize);
+            if (draft().sizeBytes() > 0) {
+                draft().truncate(0);
             }
             return;
         }
-        if (newSize < knownSize() || newSize < currentSize() + draft().sizeBytes()) {
-            discardOnFailure(() -> {
-                boolean stores = state().hasChanges();
-                store();
-                toldBytes = -1;
-                if (!state().isLinked()) {
-                    // Nobody can read the bytes any more, so only their number matters.
-                    unlinkedBytes = Optional.of(newSize);
-                    if (draft().sizeBytes() > 0) {
-                        draft().truncate(0);
-                    }
-                } else if (newSize == 0) {
-                    goOnFrom(nextVersion(state()).empty());
-                    wrongBytes = 0;
-                } else if (newSize <= wrongBytes) {
-                    throw nextVersion(state())
-                            .conflict(new PreconditionFailedException(
-                                    path() + " had another size than this channel has told"));
-                } else if (newSize < knownSize()) {
-                    try (Draft shorter = Draft.of(bucket(), repeats(), seen().orElseThrow())) {
-                        shorter.truncate(newSize);
-                        goOnFrom(nextVersion(state()).storeIfSeen(FileTree.findFileToChange(path()), shorter));
-                    }
-                } else if (!stores) {
-                    throw nextVersion(state()).conflict(new PreconditionFailedException(path() + " has grown"));
-                }
-            });
+        boolean stores = state().hasChanges();
+        if (isReplaced() || (!stores && newSize > 0 && newSize >= storedBytes(seen()))) {
+            throw nextVersion(state()).conflict(new PreconditionFailedException(path() + " has another version"));
+        }
+        store();
+        if (newSize == 0) {
+            goOnFrom(nextVersion(state()).empty());
+        } else if (newSize < storedBytes(seen())) {
+            try (Draft shorter = Draft.of(bucket(), repeats(), seen().orElseThrow())) {
+                shorter.truncate(newSize);
+                goOnFrom(nextVersion(state()).storeIfSeen(FileTree.findFileToChange(path()), shorter));
+            }
         }
     }
 
     @Override
     FileInfo storeDraft(OpenFileState changes) throws IOException {
-        long expectedBytes = seen().map(FileInfo::sizeBytes).orElse(0L) + draft().sizeBytes();
-        FileInfo stored = nextVersion(changes).append(draft());
-        if (isEstimate && toldBytes > 0 && stored.sizeBytes() != expectedBytes) {
-            wrongBytes = toldBytes;
-        }
-        toldBytes = -1;
-        return stored;
+        return nextVersion(changes).append(draft());
     }
 
     /** A log is often flushed and then dropped. Its file system keeps it until its bytes are stored. */

@@ -114,7 +114,7 @@ final class NewFile {
     }
 
     static boolean isCalledByCopy() {
-        return isCalledBy(Files.class.getName(), "copy") || isCalledBy(Files.class.getName(), "move");
+        return isCalledBy(Files.class.getName(), "copy") || isCalledBy("java.nio.file.CopyMoveHelper", "copyToForeignTarget");
     }
 
     /** Whether the caller is {@code Files.write} of an array or {@code Files.writeString}, which have the whole content at the open. */

@@ -65,6 +65,9 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     /** The version that was opened, or stored last. */
     private Optional<FileInfo> seen;
 
+    /** Whether this file system has put another file in the place of the version that was seen. */
+    private boolean isReplaced;
+
     private Draft draft;
 
     /** Keeps the name of a new file until the first store. */
@@ -193,7 +196,12 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         return draft;
     }
 
+    final synchronized boolean isReplaced() {
+        return isReplaced;
+    }
+
     private void become(Event event) {
+        isReplaced &= event != Event.SYNC;
         state = state.after(event);
         onState(state);
     }
@@ -310,13 +318,9 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         }
     }
 
-    /** The size of the current version, which another writer may have stored. It is 0 if the channel has no stored file. */
-    final long currentSize() throws IOException {
-        return state.isLinked()
-                ? Interrupts.deferred(() -> FileTree.findFileToChange(path))
-                        .map(FileInfo::sizeBytes)
-                        .orElse(0L)
-                : 0;
+    /** The current version, which another writer may have stored. Empty if the channel has no stored file. */
+    final Optional<FileInfo> findCurrent() throws IOException {
+        return state.isLinked() ? Interrupts.deferred(() -> FileTree.findFileToChange(path)) : Optional.empty();
     }
 
     /** Empty if the file is missing or the lookup fails. The caller then goes by the version that the channel has seen. */
@@ -487,6 +491,7 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         boolean wouldOverwrite = state == OpenFileState.REPLACING
                 || state == OpenFileState.CREATED
                 || (seen.isEmpty() && !request.options().contains(StandardOpenOption.CREATE_NEW));
+        isReplaced |= isWriterOf(name);
         if (wouldOverwrite && isWriterOf(name)) {
             unlink();
         }

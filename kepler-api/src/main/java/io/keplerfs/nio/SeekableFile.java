@@ -26,18 +26,6 @@ final class SeekableFile extends OpenFile {
 
     private long position;
 
-    /** The smallest size to which the channel has truncated the file. */
-    private long keptBytes = Long.MAX_VALUE;
-
-    /** Whether the last truncation was to no bytes, is not stored yet, and depends on no old content. */
-    private boolean wasCutToNothing;
-
-    /** The version that the file had at the last truncation to no bytes. */
-    private Optional<FileInfo> emptied = Optional.empty();
-
-    /** The size that the caller has last been told. */
-    private long toldBytes;
-
     private volatile boolean ignoresInterrupt;
 
     private SeekableFile(
@@ -126,12 +114,18 @@ final class SeekableFile extends OpenFile {
     @Override
     synchronized long size() throws IOException {
         requireOpen();
-        toldBytes = draft().sizeBytes();
-        if (toldBytes == 0 && !request().reads() && state() == OpenFileState.CLEAN) {
-            // With an outdated 0, truncate(size()) would empty the file.
-            toldBytes = tryFindCurrent().map(FileInfo::sizeBytes).orElse(0L);
-        }
-        return toldBytes;
+        // A truncation counts the bytes that others have added, so truncate(size()) must count them too.
+        boolean looksUp = !request().reads() && state().isLinked() && (!state().hasChanges() || sharesNewFile());
+        return Math.max(draft().sizeBytes(), looksUp ? sizeOf(tryFindCurrent()) : 0);
+    }
+
+    private static long sizeOf(Optional<FileInfo> file) {
+        return file.map(FileInfo::sizeBytes).orElse(0L);
+    }
+
+    /** Whether the next store writes into a file that somebody else may have created since the open. */
+    private boolean sharesNewFile() {
+        return seen().isEmpty() && request().isPlain(opened) && !request().truncates() && !request().options().contains(CREATE_NEW);
     }
 
     @Override
@@ -168,42 +162,30 @@ final class SeekableFile extends OpenFile {
     @Override
     void cut(long newSize) throws IOException {
         requireOpen();
-        wasCutToNothing = false;
-        if (newSize == 0 && !request().reads() && state().isLinked() && !state().isTruncated()) {
-            emptied = tryFindCurrent().or(this::seen);
-            wasCutToNothing = true;
+        if (sharesNewFile() && newSize < sizeOf(findCurrent())) {
+            // A later store could not tell these bytes from those that are written after this call.
+            discardOnFailure(() -> {
+                try (Draft nothing = emptyDraft(path(), Draft.Parts.HELD, PutOptions.defaults())) {
+                    NewFile.storeShared(path(), nothing, newSize, last -> nextVersion(state(), last));
+                }
+            });
         }
-        boolean keepsToldSize = newSize > 0 && newSize == toldBytes;
+        boolean keepsWhatItReads = request().reads() && newSize > 0 && newSize == draft().sizeBytes();
         if (newSize < draft().sizeBytes()) {
             change(newSize, () -> draft().truncate(newSize));
-        } else if (!state().hasChanges() && !keepsToldSize && newSize < currentSize()) {
+        } else if (!state().hasChanges() && !keepsWhatItReads && newSize < sizeOf(findCurrent())) {
             // Another writer has made the file longer. The next store treats that like any other race.
             change(newSize, () -> {});
         }
-        keptBytes = Math.min(keptBytes, newSize);
         position = Math.min(position, newSize);
     }
 
     @Override
     FileInfo storeDraft(OpenFileState changes) throws IOException {
-        boolean empties = wasCutToNothing
-                && draft().sizeBytes() == 0
-                && (seen().isPresent() || !request().options().contains(CREATE_NEW));
-        wasCutToNothing = false;
-        if (empties && emptied.isPresent()) {
-            // What others have written since the truncation must stay.
-            try (Draft nothing = emptyDraft(path(), Draft.Parts.HELD, PutOptions.defaults())) {
-                return nextVersion(changes, emptied).storeIfSeen(FileTree.findFileToChange(path()), nothing);
-            }
+        if (sharesNewFile()) {
+            return NewFile.storeShared(path(), draft(), Long.MAX_VALUE, last -> nextVersion(changes, last));
         }
         boolean isPlain = request().isPlain(opened) && seen().equals(opened);
-        if (isPlain
-                && opened.isEmpty()
-                && !request().truncates()
-                && !request().options().contains(CREATE_NEW)) {
-            return NewFile.storeShared(
-                    path(), draft(), empties ? Long.MAX_VALUE : keptBytes, last -> nextVersion(changes, last));
-        }
         Optional<FileInfo> current = isPlain ? withPresentAttributes() : FileTree.findFileToChange(path());
         return changes == OpenFileState.REPLACING
                 ? nextVersion(changes).replace(current, draft())

@@ -41,18 +41,18 @@ class DiskComparisonTest {
     /** At the step "other", another instance appends. A refusal must keep those bytes. */
     @ParameterizedTest
     @CsvSource({
-        "WRITE, other empty, false",
+        "WRITE, other empty, true",
         "WRITE, empty other, true",
         "WRITE, other empty other, true",
         "WRITE, other size cut, false",
-        "WRITE, size other empty, false",
+        "WRITE, size other empty, true",
         "APPEND, empty other, false",
         "APPEND, other size cut, false",
         "APPEND, size other empty, false",
         "APPEND, other size write cut, false",
         "APPEND, other size write force cut, false",
         "APPEND, other write size write cut, false",
-        "APPEND, other write size write force cut, true"
+        "APPEND, other write size write force cut, false"
     })
     void aTruncationBesideAnotherWriterEndsAsOnADisk(
             StandardOpenOption option, String steps, boolean mayRefuse, @TempDir Path disk) throws IOException {

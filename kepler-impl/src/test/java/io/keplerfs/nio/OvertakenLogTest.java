@@ -33,6 +33,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -112,13 +113,10 @@ class OvertakenLogTest {
         assertThat(Files.getPosixFilePermissions(log)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
     }
 
-    @ParameterizedTest
-    @EnumSource(names = {"WRITE", "APPEND"})
-    void aChannelEmptiesALogThatHasGrown(StandardOpenOption option) throws IOException {
-        Path other = option == APPEND
-                ? INSTANCES.before("put", () -> Files.writeString(log, "2", APPEND))
-                : INSTANCES.next();
-        try (FileChannel channel = FileChannel.open(other.resolve("log"), option)) {
+    @Test
+    void anAppenderEmptiesALogThatHasGrown() throws IOException {
+        Path other = INSTANCES.before("put", () -> Files.writeString(log, "2", APPEND));
+        try (FileChannel channel = FileChannel.open(other.resolve("log"), APPEND)) {
             Files.writeString(log, "1", APPEND);
             channel.truncate(0);
         }
@@ -216,6 +214,18 @@ class OvertakenLogTest {
         } finally {
             Thread.interrupted();
         }
+    }
+
+    @Test
+    void anInterruptedThreadMovesAFileToADisk(@TempDir Path disk) throws IOException {
+        Thread.currentThread().interrupt();
+        try {
+            Files.move(log, disk.resolve("log"));
+        } finally {
+            Thread.interrupted();
+        }
+        assertThat(log).doesNotExist();
+        assertThat(disk.resolve("log")).hasContent("old");
     }
 
     @Test

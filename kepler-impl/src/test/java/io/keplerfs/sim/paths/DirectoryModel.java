@@ -238,24 +238,6 @@ final class DirectoryModel {
         return closing(open, state -> storeEdit(state, open, call, edit));
     }
 
-    /** A channel that cannot read empties the version that its truncation finds. It can fail only if the file has changed since the open. */
-    List<Rule> closeEmptied(Call open, Call call) {
-        return closing(open, state -> {
-            File seen = state.seen().get(open.number);
-            File now = state.file(open.name);
-            boolean hasNothingToCut = seen != null
-                    && seen.content().isEmpty()
-                    && (now == null || now.content().isEmpty());
-            return either(
-                    either(
-                            hasNothingToCut ? end(state, OK) : NONE,
-                            isCurrent(state, open) ? NONE : by(SECOND_WRITER, end(state, CONFLICT))),
-                    now == null
-                            ? by(SECOND_WRITER, end(state, CONFLICT))
-                            : unlessOvertaken(state, open, put(state, open.name, new File(call.number, ""))));
-        });
-    }
-
     private List<Next> storeEdit(ModelState state, Call open, Call call, UnaryOperator<String> edit) {
         File seen = state.seen().get(open.number);
         File now = state.file(open.name);

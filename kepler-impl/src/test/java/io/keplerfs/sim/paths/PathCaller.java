@@ -286,7 +286,7 @@ final class PathCaller extends Caller {
             close(
                     open,
                     "truncate to " + size + " and ",
-                    (model, call) -> size == 0 ? model.closeEmptied(open, call) : model.closeEdited(open, call, edit),
+                    (model, call) -> model.closeEdited(open, call, edit),
                     target -> target.truncate(size));
         }
     }
