@@ -42,7 +42,9 @@ final class AppendingFile extends OpenFile {
 
     /** The number of bytes that precede the draft. */
     private long storedBytes(Optional<FileInfo> current) {
-        return unlinkedBytes.or(() -> current.or(this::seen).map(FileInfo::sizeBytes)).orElse(0L);
+        return unlinkedBytes
+                .or(() -> current.or(this::seen).map(FileInfo::sizeBytes))
+                .orElse(0L);
     }
 
     @Override

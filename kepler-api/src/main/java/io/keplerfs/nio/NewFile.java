@@ -114,7 +114,8 @@ final class NewFile {
     }
 
     static boolean isCalledByCopy() {
-        return isCalledBy(Files.class.getName(), "copy") || isCalledBy("java.nio.file.CopyMoveHelper", "copyToForeignTarget");
+        return isCalledBy(Files.class.getName(), "copy")
+                || isCalledBy("java.nio.file.CopyMoveHelper", "copyToForeignTarget");
     }
 
     /** Whether the caller is {@code Files.write} of an array or {@code Files.writeString}, which have the whole content at the open. */

@@ -125,7 +125,10 @@ final class SeekableFile extends OpenFile {
 
     /** Whether the next store writes into a file that somebody else may have created since the open. */
     private boolean sharesNewFile() {
-        return seen().isEmpty() && request().isPlain(opened) && !request().truncates() && !request().options().contains(CREATE_NEW);
+        return seen().isEmpty()
+                && request().isPlain(opened)
+                && !request().truncates()
+                && !request().options().contains(CREATE_NEW);
     }
 
     @Override

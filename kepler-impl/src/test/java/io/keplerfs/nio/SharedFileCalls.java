@@ -21,7 +21,19 @@ import java.util.Set;
 
 /** A few calls of one channel, between which another instance changes the file. */
 record SharedFileCalls(List<StandardOpenOption> mode, String first, List<Step> steps) {
-    enum Step { SIZE, ADD, FORCE, CUT_TO_0, CUT_TO_4, CUT_TO_SIZE, CUT_TO_EARLIER_SIZE, OTHER_APPENDS, OTHER_REWRITES, OTHER_REPLACES, OTHER_DELETES }
+    enum Step {
+        SIZE,
+        ADD,
+        FORCE,
+        CUT_TO_0,
+        CUT_TO_4,
+        CUT_TO_SIZE,
+        CUT_TO_EARLIER_SIZE,
+        OTHER_APPENDS,
+        OTHER_REWRITES,
+        OTHER_REPLACES,
+        OTHER_DELETES
+    }
 
     /** @param before the content before the last call */
     record Result(boolean failed, String before, String content) {
@@ -30,12 +42,22 @@ record SharedFileCalls(List<StandardOpenOption> mode, String first, List<Step> s
         }
     }
 
-    private static final List<List<StandardOpenOption>> MODES = List.of(List.of(APPEND), List.of(APPEND, CREATE), List.of(APPEND, DSYNC),
-            List.of(WRITE), List.of(WRITE, DSYNC), List.of(WRITE, READ), List.of(WRITE, TRUNCATE_EXISTING));
+    private static final List<List<StandardOpenOption>> MODES = List.of(
+            List.of(APPEND),
+            List.of(APPEND, CREATE),
+            List.of(APPEND, DSYNC),
+            List.of(WRITE),
+            List.of(WRITE, DSYNC),
+            List.of(WRITE, READ),
+            List.of(WRITE, TRUNCATE_EXISTING));
 
     static SharedFileCalls draw(Random random) {
-        return new SharedFileCalls(MODES.get(random.nextInt(MODES.size())), random.nextInt(3) == 0 ? "" : "HEAD",
-                random.ints(2 + random.nextInt(5), 0, Step.values().length).mapToObj(i -> Step.values()[i]).toList());
+        return new SharedFileCalls(
+                MODES.get(random.nextInt(MODES.size())),
+                random.nextInt(3) == 0 ? "" : "HEAD",
+                random.ints(2 + random.nextInt(5), 0, Step.values().length)
+                        .mapToObj(i -> Step.values()[i])
+                        .toList());
     }
 
     Result run(Path mine, Path theirs) throws IOException {
@@ -54,7 +76,8 @@ record SharedFileCalls(List<StandardOpenOption> mode, String first, List<Step> s
                     case CUT_TO_EARLIER_SIZE -> channel.truncate(size);
                     case OTHER_APPENDS -> Files.writeString(theirs, "123", CREATE, APPEND);
                     case OTHER_REWRITES -> Files.writeString(theirs, "R");
-                    case OTHER_REPLACES -> Files.move(Files.writeString(theirs.resolveSibling("next"), "MOVED"), theirs, ATOMIC_MOVE);
+                    case OTHER_REPLACES ->
+                        Files.move(Files.writeString(theirs.resolveSibling("next"), "MOVED"), theirs, ATOMIC_MOVE);
                     case OTHER_DELETES -> Files.deleteIfExists(theirs);
                 }
                 before = contentOf(theirs);
@@ -78,12 +101,16 @@ record SharedFileCalls(List<StandardOpenOption> mode, String first, List<Step> s
         } else if (mode.contains(APPEND)) {
             boolean goesByName = (steps.contains(Step.OTHER_REPLACES) || steps.contains(Step.OTHER_DELETES))
                     && (steps.contains(Step.ADD) || bucket.content.length() < disk.content.length());
-            boolean landsLater = isOvertaken() && (steps.contains(Step.OTHER_REWRITES) || bucket.content.length() == disk.content.length());
+            boolean landsLater = isOvertaken()
+                    && (steps.contains(Step.OTHER_REWRITES) || bucket.content.length() == disk.content.length());
             return goesByName || landsLater;
         }
         boolean cutsToANumber = steps.contains(Step.CUT_TO_4) || steps.contains(Step.CUT_TO_EARLIER_SIZE);
-        boolean keepsItsVersion = mode.contains(READ) && cutsToANumber && bucket.content.length() > disk.content.length();
-        boolean missesAShrinking = steps.contains(Step.OTHER_REWRITES) && steps.contains(Step.SIZE) && steps.contains(Step.CUT_TO_EARLIER_SIZE)
+        boolean keepsItsVersion =
+                mode.contains(READ) && cutsToANumber && bucket.content.length() > disk.content.length();
+        boolean missesAShrinking = steps.contains(Step.OTHER_REWRITES)
+                && steps.contains(Step.SIZE)
+                && steps.contains(Step.CUT_TO_EARLIER_SIZE)
                 && bucket.content.length() > disk.content.length();
         return keepsItsVersion || missesAShrinking || (mode.contains(TRUNCATE_EXISTING) && isOvertaken());
     }

@@ -53,14 +53,23 @@ class SharedTruncationTest {
             SharedFileCalls calls = SharedFileCalls.draw(random);
             Result disk = calls.run(local, local);
             Result bucket = calls.run(mine.resolveSibling("f" + i), theirs.resolveSibling("f" + i));
-            assertThat(calls.allows(bucket, disk)).as("%s: %s, but on a disk %s", calls, bucket, disk).isTrue();
+            assertThat(calls.allows(bucket, disk))
+                    .as("%s: %s, but on a disk %s", calls, bucket, disk)
+                    .isTrue();
         }
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"ADD SIZE OTHER_APPENDS FORCE OTHER_REWRITES SIZE ADD FORCE CUT_TO_EARLIER_SIZE", "ADD SIZE OTHER_APPENDS CUT_TO_4"})
+    @ValueSource(
+            strings = {
+                "ADD SIZE OTHER_APPENDS FORCE OTHER_REWRITES SIZE ADD FORCE CUT_TO_EARLIER_SIZE",
+                "ADD SIZE OTHER_APPENDS CUT_TO_4"
+            })
     void anEarlierSizeDoesNotChangeWhatATruncationMeans(String steps) throws IOException {
-        SharedFileCalls calls = new SharedFileCalls(List.of(APPEND), "HEAD", Stream.of(steps.split(" ")).map(Step::valueOf).toList());
+        SharedFileCalls calls = new SharedFileCalls(
+                List.of(APPEND),
+                "HEAD",
+                Stream.of(steps.split(" ")).map(Step::valueOf).toList());
         assertThat(calls.run(mine, theirs)).isEqualTo(calls.run(local, local));
     }
 
