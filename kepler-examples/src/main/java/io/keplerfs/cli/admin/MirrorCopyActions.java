@@ -152,6 +152,9 @@ final class MirrorCopyActions {
 
     int promote(KeplerCluster cluster, String bucket, boolean force, Output output) throws IOException {
         MirrorCopy.Report report = MirrorCopy.promote(cluster, bucket, force, finding -> print(finding, output));
+        if (remarks > MOST_REMARKS) {
+            output.note("Files with further remarks: " + (remarks - MOST_REMARKS));
+        }
         boolean isLive = force || report.isClean();
         JsonObject json = new JsonObject();
         json.addProperty("bucket", bucket);

@@ -1,5 +1,6 @@
 package io.keplerfs.follow.config;
 
+import io.keplerfs.BucketInfo;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
@@ -54,5 +55,21 @@ record AppliedMarks(KeplerCluster cluster, boolean isOrigin, Set<String> marks) 
         if (!has(mark)) {
             SystemBucket.create(cluster).put(mark, new byte[0]);
         }
+    }
+
+    /** Whether clients were admitted to this bucket after a restore, which may have been incomplete. */
+    boolean wasOpened(BucketInfo bucket) {
+        return marks.contains(ofOpened(bucket));
+    }
+
+    /** Unlike the other marks, the cluster of the export needs this one too. */
+    void addOpened(BucketInfo bucket) throws KeplerException {
+        if (!wasOpened(bucket)) {
+            SystemBucket.create(cluster).put(ofOpened(bucket), new byte[0]);
+        }
+    }
+
+    private static String ofOpened(BucketInfo bucket) {
+        return ofBucket(bucket.name()) + "/opened/" + bucket.createdAt().toEpochMilli();
     }
 }

@@ -45,7 +45,7 @@ record BucketRecovery(
             .thenComparing(mirror -> !mirror.sendsDeletes());
 
     /** Returns the settings of the bucket afterwards. Empty if the bucket may still lack files. */
-    Optional<BucketSettings> run(String bucket, List<Follower> mirrors) throws IOException {
+    Optional<BucketSettings> run(String bucket, List<Follower> mirrors, boolean hasClients) throws IOException {
         List<String> names =
                 mirrors.stream().sorted(BEST_FIRST).map(Follower::target).toList();
         Optional<BucketInfo> found = new RestoreDestination(cluster, bucket).find();
@@ -76,7 +76,9 @@ record BucketRecovery(
                 return Optional.empty();
             }
             BucketSettings planned = afterRestore(owner);
-            if (!protectsItsFiles(owner, planned, source) || !restore(bucket, source) || !adopt(bucket, source, true)) {
+            if (!protectsItsFiles(owner, planned, source)
+                    || !(hasClients ? equalsItsBackup(bucket, source) : restore(bucket, source))
+                    || !adopt(bucket, source, true)) {
                 return Optional.empty();
             }
             expected = Optional.of(
@@ -115,6 +117,36 @@ record BucketRecovery(
         return plan.afterFiles(plan.present());
     }
 
+    /** Only compares, because a file that a client has deleted looks like one that was never restored. */
+    private boolean equalsItsBackup(String bucket, String target) throws IOException {
+        restored.add(bucket);
+        return atTarget(bucket, target, copy -> {
+            Queue<MirrorCopy.Finding> differing = new ArrayBlockingQueue<>(MAX_NAMED_FILES);
+            copy.restore(MirrorCopy.RestoreOptions.defaults().withDryRun(true), finding -> {
+                if (finding.outcome() != MirrorCopy.Outcome.EQUAL) {
+                    differing.offer(finding);
+                }
+            });
+            differing.forEach(one -> steps.report(
+                    Action.WAIT,
+                    one.ofBackup() ? "backup of " + bucket : "file " + bucket + "/" + one.key(),
+                    one.outcome() == MirrorCopy.Outcome.RESTORED
+                            ? "a client has deleted it, or its copy is still to be restored"
+                            : one.detail()));
+            if (!differing.isEmpty()) {
+                String restore = "'kepler mirror restore " + target + " " + bucket;
+                steps.report(
+                        Action.WAIT,
+                        "bucket " + bucket,
+                        "clients may have changed it since its restore, so no file was written. " + restore
+                                + " --dry-run' lists all differences. Fetch the files that you need with " + restore
+                                + "/KEY', and then give up the other copies with 'kepler mirror adopt " + bucket + " "
+                                + target + " --force'");
+            }
+            return differing.isEmpty();
+        });
+    }
+
     private boolean restore(String bucket, String target) throws IOException {
         Queue<MirrorCopy.Finding> kept = new ArrayBlockingQueue<>(MAX_NAMED_FILES);
         boolean isDone = atTarget(
@@ -132,7 +164,9 @@ record BucketRecovery(
             steps.report(
                     Action.WAIT,
                     "bucket " + bucket,
-                    "its mirror would replace the backup of the files that were not restored. Move these files to other keys, or replace each with 'kepler mirror restore "
+                    "its mirror would replace the backup of the files that were not restored. If they continue their copies, as after a rebuild, keep them with 'kepler mirror adopt "
+                            + bucket + " " + target
+                            + "'. Otherwise move these files to other keys, or replace each with 'kepler mirror restore "
                             + target + " " + bucket
                             + "/KEY --overwrite', or give up their backup with 'kepler mirror adopt "
                             + bucket + " " + target + " --force'");
@@ -160,9 +194,10 @@ record BucketRecovery(
                 one.detail()));
         if (!bad.isEmpty()) {
             throw new PreconditionFailedException(
-                    "the restore is incomplete, so the bucket gets no quota, mirror or webhook yet. See 'kepler mirror restore "
+                    "the restore is incomplete, so the bucket gets no quota, mirror or webhook yet. Fetch each file with 'kepler mirror restore "
                             + target + " " + bucket
-                            + "'. To give up what is missing, run 'kepler mirror adopt " + bucket + " "
+                            + "/KEY'. Without a key, that also brings back what clients have deleted since. To give up what is missing, run 'kepler mirror adopt "
+                            + bucket + " "
                             + target + " --force'");
         }
     }

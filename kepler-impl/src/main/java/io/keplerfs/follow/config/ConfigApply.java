@@ -67,6 +67,13 @@ record ConfigApply(
                 unready.add(bucket.name());
             }
         }
+        if (unready.isEmpty()) {
+            for (String name : recovery.restored()) {
+                if (!steps.attempt("bucket " + name, () -> apply.marks.addOpened(cluster.bucketInfo(name)))) {
+                    unready.add(name);
+                }
+            }
+        }
         Map<String, AccessKeys.Created> unmatched = new TreeMap<>(keys);
         for (AccessKeys.Created key : config.keys()) {
             apply.key(key, Optional.ofNullable(unmatched.remove(key.key().id())), unready);
@@ -123,7 +130,8 @@ record ConfigApply(
                         .equals(Optional.of(saved.info().createdAt()));
         boolean needsFiles = options.needsFiles() && !mirrors.isEmpty() && !isOriginal;
         if (needsFiles && options.targets().isPresent()) {
-            Optional<BucketSettings> restored = recovery.run(name, mirrors);
+            Optional<BucketSettings> restored =
+                    recovery.run(name, mirrors, found.filter(marks::wasOpened).isPresent());
             return restored.isPresent() && settings(new SettingsMerge(name, wanted, false), restored.get());
         }
         boolean isUnused = found.isEmpty()

@@ -27,7 +27,6 @@ import io.keplerfs.base.rules.CopyGrants;
 import io.keplerfs.client.TargetClient;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetLink;
-import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.Target;
 import io.keplerfs.values.VersionId;
@@ -35,6 +34,7 @@ import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -114,8 +114,8 @@ public final class KeplerSite implements Site {
     }
 
     @Override
-    public boolean wasPromoted() throws KeplerException {
-        return cluster.bucketInfo(bucket.name()).settings().notes().containsKey(RestorePlan.PROMOTED);
+    public Optional<Instant> promotedAt() throws KeplerException {
+        return MirrorPromotion.timeOf(cluster.bucketInfo(bucket.name()));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.keplerfs.follow.mirror;
 
+import com.google.common.primitives.Longs;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
@@ -67,6 +68,13 @@ public final class MirrorPromotion {
         this.clock = clock;
         this.workers = workers;
         this.listener = listener;
+    }
+
+    /** Empty if the bucket was never promoted. */
+    static Optional<Instant> timeOf(BucketInfo bucket) {
+        return Optional.ofNullable(bucket.settings().notes().get(RestorePlan.PROMOTED))
+                .map(Longs::tryParse)
+                .map(Instant::ofEpochMilli);
     }
 
     /** See {@link MirrorCopy#promote}. */
@@ -189,6 +197,11 @@ public final class MirrorPromotion {
                 }
                 site.delete(name, file.etag());
             }
+        }
+        if (!file.notes().pairs().containsKey(S3Notes.ACL)
+                && CopyNotes.ofOriginal(file.notes()).pairs().containsKey(S3Notes.ACL)) {
+            remark += (remark.isEmpty() ? "" : ". Also, ")
+                    + "its ACL stays private, because the other site may have revoked its grants. Set it again if you need them";
         }
         return Optional.of(new Finding(key, Outcome.EQUAL, file.sizeBytes(), remark));
     }

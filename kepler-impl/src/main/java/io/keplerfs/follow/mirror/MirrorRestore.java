@@ -15,6 +15,7 @@ import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.RestorePlan;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -34,7 +35,7 @@ record MirrorRestore(
         Optional<MirrorClaim> claim = Optional.empty();
         Optional<String> refusal = Optional.empty();
         try {
-            claim = walk.insist(() -> SiteCopy.claimAt(site));
+            claim = walk.insist(this::findClaim);
         } catch (IOException failure) {
             if (!SiteIndexObjects.isRefusal(failure)) {
                 throw failure;
@@ -44,6 +45,34 @@ record MirrorRestore(
         try (BackupProof proof = new BackupProof(site, walk, options.time(), selection())) {
             return run(claim, refusal, proof);
         }
+    }
+
+    /** A promotion rewrites the claim in its own name, and then deletes it. The version before that names the original bucket. */
+    private Optional<MirrorClaim> findClaim() throws IOException {
+        Optional<MirrorClaim> current = SiteCopy.claimAt(site);
+        if (current.isPresent()
+                || options.time().isEmpty()
+                || site.promotedAt().filter(options.time().get()::isBefore).isEmpty()) {
+            return current;
+        }
+        List<Site.Listed> versions =
+                site.listBelow(SiteKeys.CLAIM, true, Optional.empty()).files();
+        if (versions.size() < 2 || site.stat(SiteKeys.CLAIM, Optional.empty()).isPresent()) {
+            return current;
+        }
+        Optional<MirrorClaim> last = claimIn(versions.get(1));
+        if (last.isEmpty() || versions.size() == 2) {
+            return last;
+        }
+        return claimIn(versions.get(2))
+                .filter(before -> before.mark().equals(last.get().mark())
+                        && before.settings().equals(last.get().settings()))
+                .or(() -> last);
+    }
+
+    private Optional<MirrorClaim> claimIn(Site.Listed version) throws IOException {
+        Optional<Site.Entry> entry = site.stat(SiteKeys.CLAIM, version.version());
+        return entry.isEmpty() ? Optional.empty() : MirrorClaim.read(site.open(entry.get()));
     }
 
     private KeySelection selection() {

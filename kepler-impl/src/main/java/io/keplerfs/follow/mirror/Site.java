@@ -38,7 +38,12 @@ public interface Site extends AutoCloseable {
 
     /** Whether a {@link MirrorPromotion} has ever made this the live bucket. */
     default boolean wasPromoted() throws IOException {
-        return false;
+        return promotedAt().isPresent();
+    }
+
+    /** The time of the last promotion. */
+    default Optional<Instant> promotedAt() throws IOException {
+        return Optional.empty();
     }
 
     /** Takes away what a formerly live bucket grants by its policy, its ACL, and the ACLs of the versions that are no copies. */

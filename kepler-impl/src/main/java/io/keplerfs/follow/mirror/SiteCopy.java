@@ -105,6 +105,7 @@ public final class SiteCopy implements InnerCopy {
         MirrorClaim.requireNoneIn(cluster.bucket(bucket));
         requireNoOtherMirror();
         if (!force) {
+            requireNoLaterPromotion(source);
             requireNoLoss(FileAge.rebuiltBefore(cluster, source, claimAt(site), link.clock()), listener, ofExtra);
             requireNoLaxerSettings(source);
         }
@@ -121,12 +122,34 @@ public final class SiteCopy implements InnerCopy {
         }
     }
 
+    /** Comparing the files would miss the deletes and the grants of the live site. */
+    private void requireNoLaterPromotion(BucketInfo source) throws IOException {
+        if (site.stat(SiteKeys.CLAIM, Optional.empty()).isPresent()) {
+            return;
+        }
+        Optional<Instant> ofTarget = site.promotedAt();
+        if (ofTarget.isPresent()
+                && MirrorPromotion.timeOf(source)
+                        .filter(ofTarget.get()::isBefore)
+                        .isEmpty()) {
+            throw new PreconditionFailedException(
+                    "the target is the live bucket, because it was promoted last, at " + ofTarget.get()
+                            + ". To go back, run 'kepler mirror adopt' at that site. To close it and give up its changes, add --force here");
+        }
+    }
+
     /** After a switch of sites, the target has grants of its own, which no revocation at the source would reach. */
     private void revokeGrantsIfLive(BucketInfo source, Consumer<Finding> listener) throws IOException {
         try {
             if ((source.settings().notes().containsKey(RestorePlan.PROMOTED) || site.wasPromoted())
                     && site.stat(SiteKeys.CLAIM, Optional.empty()).isEmpty()) {
                 site.revokeOwnGrants();
+                listener.accept(new Finding(
+                        SiteKeys.CLAIM,
+                        Outcome.EQUAL,
+                        0,
+                        "the bucket at the target is now private: its policy and its ACLs grant nothing",
+                        true));
             }
         } catch (ForbiddenException refused) {
             listener.accept(new Finding(

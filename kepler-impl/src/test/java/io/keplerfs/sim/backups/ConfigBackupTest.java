@@ -344,6 +344,43 @@ class ConfigBackupTest {
         });
     }
 
+    @Test
+    void onceABucketIsMadeAnewAtTheOldSiteItIsRestored() {
+        tell(17, story -> {
+            SavedConfig saved = story.export(story.old);
+            story.fresh.createBucket("photos");
+            ClusterConfig own = new ClusterConfig(
+                    story.export(story.fresh).config().clusterId(),
+                    saved.config().createdAt(),
+                    saved.config().buckets(),
+                    List.of());
+            story.apply(
+                    new SavedConfig(own, (into, bucket, target) -> story.copy(into), new Random(1)),
+                    RESTORE.withBringBack(true));
+            assertThat(story.fresh.bucket("photos").find("a")).isPresent();
+        });
+    }
+
+    @Test
+    void onceClientsHaveComeARepetitionWritesNoFile() {
+        tell(16, story -> {
+            story.offsite.bucket("photos").delete("b");
+            SavedConfig saved = story.export(story.old);
+            story.apply(saved, RESTORE);
+            story.clusters.pause(Duration.ofMinutes(5));
+            story.fresh.bucket("photos").delete("a");
+            story.fresh.bucket("photos").put("c/d", new byte[9]);
+
+            List<Difference> again = story.apply(saved, RESTORE);
+            assertThat(story.fresh.bucket("photos").find("a")).isEmpty();
+            assertThat(subjects(again, Action.WAIT))
+                    .containsExactlyInAnyOrder("file photos/a", "file photos/b", "file photos/c/d", "bucket photos");
+            assertThat(again.toString()).doesNotContain("--overwrite", "it was not restored");
+            story.copy(story.fresh).adopt(true, any -> {});
+            assertThat(story.apply(saved, RESTORE)).noneMatch(Difference::needsALook);
+        });
+    }
+
     private static String policy(String effect, String bucket) {
         return "{\"Version\":\"2012-10-17\",\"Statement\":[{\"Effect\":\"" + effect
                 + "\",\"Principal\":\"*\",\"Action\":\"s3:GetObject\",\"Resource\":\"arn:aws:s3:::" + bucket

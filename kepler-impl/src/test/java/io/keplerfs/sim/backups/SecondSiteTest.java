@@ -165,7 +165,7 @@ class SecondSiteTest {
             assertThatThrownBy(startMirror::tell).hasMessageContaining("was promoted");
             assertThat(files(second)).isEmpty();
 
-            new SiteCopy(first, NAME, site, link).adopt(false, finding -> {});
+            new SiteCopy(first, NAME, site, link).adopt(true, finding -> {});
             startMirror.tell();
             mirror.send(List.of("stays"));
             assertThat(second.bucket(NAME).find("stays")).isPresent();
@@ -241,6 +241,58 @@ class SecondSiteTest {
             assertThat(restore(ofForeign).count(MirrorCopy.Outcome.DIFFERENT)).isOne();
             assertThat(files(first)).containsAllEntriesOf(earlier);
         });
+    }
+
+    @Test
+    void onlyTheSiteThatWasPromotedLastAdoptsWithoutForce() {
+        simulate(1, NAME, true, () -> {
+            promote(NAME, false, finding -> {});
+            BucketState before = BucketState.of(second, NAME);
+            assertThatThrownBy(() -> new SiteCopy(first, NAME, site, link).adopt(false, finding -> {}))
+                    .hasMessageContaining("is the live bucket");
+            assertThat(BucketState.of(second, NAME)).isEqualTo(before);
+
+            abandonGoingBack(finding -> {});
+            assertThatThrownBy(() ->
+                            new SiteCopy(second, NAME, new KeplerSite(first, NAME), link).adopt(false, finding -> {}))
+                    .hasMessageContaining("is the live bucket");
+        });
+    }
+
+    @Test
+    void onlyFilesThatAnAdoptionMadePrivateAreNamedByThePromotion() {
+        simulate(1, NAME, true, () -> {
+            promote(NAME, false, finding -> {});
+            List<MirrorCopy.Finding> findings = new ArrayList<>();
+            abandonGoingBack(findings::add);
+            assertThat(findings)
+                    .filteredOn(one -> one.detail().contains("private"))
+                    .extracting(MirrorCopy.Finding::key)
+                    .containsExactly(SiteKeys.CLAIM, "stays");
+        });
+    }
+
+    @Test
+    void onlyAnEarlierTimeIsRestoredCleanlyFromALiveTarget() {
+        simulate(1, NAME, true, () -> {
+            Map<String, String> earlier = files(first);
+            RestoreOptions then = RestoreOptions.defaults().withTime(clusters.wall());
+            clusters.pause(Duration.ofSeconds(1));
+            promote(NAME, false, finding -> {});
+            KeplerCluster third = clusters.connect(clusters.newCluster(1, true));
+            assertThat(new SiteCopy(third, NAME, site, link).restore(then, finding -> {}))
+                    .matches(MirrorCopy.Report::isClean);
+            assertThat(files(third)).isEqualTo(earlier);
+            assertThat(third.bucketInfo(NAME).settings().notes()).containsEntry(S3Notes.POLICY, DENIAL);
+            assertThat(restore(RestoreOptions.defaults()).isClean()).isFalse();
+        });
+    }
+
+    private void abandonGoingBack(Consumer<MirrorCopy.Finding> listener) throws IOException {
+        clusters.pause(Duration.ofSeconds(1));
+        first.changeBucket(NAME, now -> now.withVersioning(BucketSettings.Versioning.ON));
+        new SiteCopy(second, NAME, new KeplerSite(first, NAME), link).adopt(true, listener);
+        new MirrorPromotion(first, NAME, clusters, link::newWorkers, listener).run(true);
     }
 
     private MirrorCopy.Report restore(RestoreOptions options) throws IOException {
