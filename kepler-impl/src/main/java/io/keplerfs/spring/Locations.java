@@ -7,11 +7,16 @@ import io.keplerfs.text.BucketAndKey;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.EnumerablePropertySource;
+import org.springframework.core.env.MutablePropertySources;
+import org.springframework.core.env.PropertyResolver;
+import org.springframework.core.env.PropertySourcesPropertyResolver;
 import org.springframework.core.io.ResourceLoader;
 
 /**
@@ -24,6 +29,9 @@ import org.springframework.core.io.ResourceLoader;
 final class Locations {
     /** Spring adds a slash to the location of static resources, even after its closing quote. */
     private static final Pattern ADDED_SLASH = Pattern.compile("(?<=[\"'\\u201c\\u201d\\u2019\\r]|/\\s)/\\z");
+
+    /** The scheme, a comment or a trailing blank. The rest of the location may still be a placeholder. */
+    private static final Pattern SIGN_OF_SETTING = Pattern.compile("(?iU)kepler:|\\s(#|,|\\z)");
 
     /** The parts of Spring that configure beans. Its proxies, expressions and views are absent, because they pass on a program's names. */
     private static final List<String> READERS_OF_SETTINGS = List.of(
@@ -57,23 +65,33 @@ final class Locations {
                 : literal;
     }
 
+    /** A source that lists no names may be a remote store of secrets. It is only asked for the placeholders of a likely location. */
     private static boolean isValueOfProperty(String text, ConfigurableEnvironment environment) {
-        return environment.getPropertySources().stream()
-                .flatMap(source -> source instanceof EnumerablePropertySource<?> listed
-                        ? Stream.of(listed.getPropertyNames()).map(listed::getProperty)
-                        : Stream.empty())
-                .filter(CharSequence.class::isInstance)
-                .map(value -> resolved(String.valueOf(value), environment))
+        MutablePropertySources listed = new MutablePropertySources();
+        environment.getPropertySources().stream()
+                .filter(EnumerablePropertySource.class::isInstance)
+                .forEach(listed::addLast);
+        PropertyResolver amongListed = new PropertySourcesPropertyResolver(listed);
+        return listed.stream()
+                .flatMap(source -> Stream.of(((EnumerablePropertySource<?>) source).getPropertyNames())
+                        .flatMap(name -> textOf(() -> source.getProperty(name)).stream()))
+                .filter(value ->
+                        SIGN_OF_SETTING.matcher(resolved(value, amongListed)).find())
+                .map(value -> resolved(value, environment))
                 .flatMap(value -> Stream.concat(Stream.of(value), Stream.of(value.split(","))))
                 .anyMatch(value -> text.equals(value) || text.equals(value.trim()));
     }
 
-    private static String resolved(String value, ConfigurableEnvironment environment) {
+    private static String resolved(String value, PropertyResolver resolver) {
+        return textOf(() -> resolver.resolvePlaceholders(value)).orElse(value);
+    }
+
+    private static Optional<String> textOf(Supplier<@Nullable Object> property) {
         try {
-            return environment.resolvePlaceholders(value);
-        } catch (IllegalArgumentException circular) {
+            return property.get() instanceof CharSequence text ? Optional.of(text.toString()) : Optional.empty();
+        } catch (RuntimeException broken) {
             // Spring reports that to the bean which uses this property.
-            return value;
+            return Optional.empty();
         }
     }
 

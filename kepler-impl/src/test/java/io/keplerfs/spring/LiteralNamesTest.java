@@ -8,11 +8,13 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerCluster;
 import java.io.OutputStream;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.TypeConverter;
 import org.springframework.beans.factory.annotation.Value;
@@ -20,10 +22,13 @@ import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.xml.XmlBeanDefinitionReader;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.env.RandomValuePropertySource;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.support.PropertySourcesPlaceholderConfigurer;
 import org.springframework.core.convert.support.GenericConversionService;
 import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.MutablePropertySources;
+import org.springframework.core.env.PropertySource;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.core.io.Resource;
 import org.springframework.core.io.ResourceLoader;
@@ -108,6 +113,45 @@ class LiteralNamesTest {
                             .containsOnly("kepler:docs/a");
                     assertThat(context.getResource("kepler:docs/a # 1").getFilename())
                             .isEqualTo("a # 1");
+                });
+    }
+
+    @Test
+    void aNameAsksForNoUnrelatedSecretAndSurvivesBrokenProperties() {
+        List<String> asked = new ArrayList<>();
+        PropertySource<Object> vault = new PropertySource<>("vault") {
+            @Override
+            public @Nullable Object getProperty(String name) {
+                asked.add(name);
+                return name.equals("vault.root") ? "kepler:docs/" : null;
+            }
+        };
+        with(Map.of(
+                        "password",
+                        "${vault.password}",
+                        "terms",
+                        "${vault.root}a # terms",
+                        "unused",
+                        "kepler:docs/${random.int(5,1)}"))
+                .run(context -> {
+                    MutablePropertySources sources = context.getEnvironment().getPropertySources();
+                    sources.addLast(vault);
+                    assertThat(context.getResource("kepler:docs/a # terms").getFilename())
+                            .isEqualTo("a");
+                    assertThat(context.getResource("kepler:docs/a # 1").getFilename())
+                            .isEqualTo("a # 1");
+                    assertThat(asked).doesNotContain("vault.password");
+
+                    sources.addLast(new RandomValuePropertySource());
+                    sources.addLast(new MapPropertySource("encrypted", Map.of("secret", "")) {
+                        @Override
+                        public Object getProperty(String name) {
+                            throw new IllegalStateException("cannot decrypt " + name);
+                        }
+                    });
+                    assertThat(context.getResource("kepler:docs/a # 1").getFilename())
+                            .isEqualTo("a # 1");
+                    sources.remove("encrypted");
                 });
     }
 
