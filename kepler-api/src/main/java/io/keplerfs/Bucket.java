@@ -80,7 +80,7 @@ public interface Bucket {
      */
     default FileInfo put(String key, byte[] content, PutOptions options) throws KeplerException {
         Objects.requireNonNull(content, "content");
-        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).putAsync(key, content, options));
+        return Waiting.forResult(Waiting.forDefaultMethod(this).putAsync(key, content, options));
     }
 
     /** Async twin of {@link #put(String, byte[])}. The array must not change until the future is done. */
@@ -225,7 +225,7 @@ public interface Bucket {
      */
     default List<CopyResult> copyBatch(List<Copy> copies) throws KeplerException {
         return Waiting.forBatches(
-                Waiting.withoutCallbackExecutor(this).copyBatchAsync(copies),
+                Waiting.forDefaultMethod(this).copyBatchAsync(copies),
                 "a bulk copy to " + name() + " was interrupted. Some of its files may be written");
     }
 
@@ -283,7 +283,7 @@ public interface Bucket {
      * @throws InvalidRequestException if a range does not lie within its file, or for {@link Durability#FAST}
      */
     default FileInfo join(String key, List<Piece> pieces, PutOptions options) throws KeplerException {
-        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).joinAsync(key, pieces, options));
+        return Waiting.forResult(Waiting.forDefaultMethod(this).joinAsync(key, pieces, options));
     }
 
     /** Async twin of {@link #join}. */
@@ -394,7 +394,7 @@ public interface Bucket {
      * @throws NotFoundException if the file does not exist
      */
     default FileSnapshot snapshot(String key, GetOptions options) throws KeplerException {
-        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).snapshotAsync(key, options));
+        return Waiting.forResult(Waiting.forDefaultMethod(this).snapshotAsync(key, options));
     }
 
     /** Async twin of {@link #snapshot}. */
@@ -407,7 +407,7 @@ public interface Bucket {
 
     /** Returns what is known of a file, without its bytes. Empty if the file or the bucket does not exist. */
     default Optional<FileInfo> find(String key) throws KeplerException {
-        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).findAsync(key));
+        return Waiting.forResult(Waiting.forDefaultMethod(this).findAsync(key));
     }
 
     /** Async twin of {@link #find}. */
@@ -425,7 +425,7 @@ public interface Bucket {
      * @throws NotFoundException if the file does not exist
      */
     default FileInfo head(String key, GetOptions options) throws KeplerException {
-        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).headAsync(key, options));
+        return Waiting.forResult(Waiting.forDefaultMethod(this).headAsync(key, options));
     }
 
     /** Async twin of {@link #head}. */
@@ -451,7 +451,7 @@ public interface Bucket {
      * @throws IndeterminateException if the file may still be deleted. Repeat the delete with {@link DeleteOptions#retryOf}
      */
     default boolean delete(String key, DeleteOptions options) throws KeplerException {
-        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).deleteAsync(key, options));
+        return Waiting.forResult(Waiting.forDefaultMethod(this).deleteAsync(key, options));
     }
 
     /** Async twin of {@link #delete(String, DeleteOptions)}. */
@@ -482,7 +482,7 @@ public interface Bucket {
      */
     default List<DeleteResult> deleteBatch(List<Deletion> deletions) throws KeplerException {
         return Waiting.forBatches(
-                Waiting.withoutCallbackExecutor(this).deleteBatchAsync(deletions),
+                Waiting.forDefaultMethod(this).deleteBatchAsync(deletions),
                 "a bulk delete in " + name() + " was interrupted. Some of its files may be deleted");
     }
 
@@ -501,8 +501,8 @@ public interface Bucket {
      */
     default Iterable<ExpiryPage.Item> dryRunExpiry(ExpiryRule rule, Instant time) {
         return Listing.of(ListOptions.prefix(rule.prefix()), next -> {
-            ExpiryPage page = Waiting.forResult(
-                    Waiting.withoutCallbackExecutor(this).dryRunExpiryAsync(rule, time, next.after()));
+            ExpiryPage page =
+                    Waiting.forResult(Waiting.forDefaultMethod(this).dryRunExpiryAsync(rule, time, next.after()));
             return new PageIterator.Page<>(page.items(), page.next());
         });
     }
@@ -512,8 +512,7 @@ public interface Bucket {
         long count = 0;
         Optional<String> after = Optional.empty();
         do {
-            ExpiryPage page =
-                    Waiting.forResult(Waiting.withoutCallbackExecutor(this).dryRunExpiryAsync(rule, time, after));
+            ExpiryPage page = Waiting.forResult(Waiting.forDefaultMethod(this).dryRunExpiryAsync(rule, time, after));
             count += page.items().size();
             after = page.next();
         } while (after.isPresent());
@@ -564,7 +563,7 @@ public interface Bucket {
      * Durability#FAST}. With {@link Consistency#LOCAL} it contains those that the answering node knows.
      */
     default ListPage listPage(ListOptions options) throws KeplerException {
-        return Waiting.forResult(Waiting.withoutCallbackExecutor(this).listPageAsync(options));
+        return Waiting.forResult(Waiting.forDefaultMethod(this).listPageAsync(options));
     }
 
     /** Async twin of {@link #listPage}. */
@@ -599,8 +598,7 @@ public interface Bucket {
      *     forgotten a delete that it has not passed. Begin again without a cursor
      */
     default ChangePage changePage(Optional<String> cursor) throws KeplerException {
-        CompletableFuture<ChangePage> page =
-                Waiting.withoutCallbackExecutor(this).changePageAsync(cursor);
+        CompletableFuture<ChangePage> page = Waiting.forDefaultMethod(this).changePageAsync(cursor);
         try {
             return Waiting.forResult(page);
         } finally {

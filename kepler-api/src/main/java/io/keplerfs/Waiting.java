@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.OwnHandle;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Interrupts;
@@ -78,6 +79,22 @@ public final class Waiting {
     @SuppressWarnings("unchecked") // a Direct object returns one of its own type
     public static <A> A withoutCallbackExecutor(A api) {
         return api instanceof Direct<?> twofold && !OwnHandle.isImitation(api) ? (A) twofold.direct() : api;
+    }
+
+    /** As {@link #withoutCallbackExecutor}, for a default method of the bucket itself. A spy has already seen that call. */
+    static Bucket forDefaultMethod(Bucket self) {
+        return self instanceof OwnHandle && self instanceof Direct<?> twofold
+                ? (Bucket) twofold.direct()
+                : withoutCallbackExecutor(self);
+    }
+
+    /**
+     * Whether an application's proxy or spy stands before a {@link Direct} object. Only its blocking methods then avoid the callback
+     * executor, so a caller must not wait for one of its futures.
+     */
+    public static boolean needsBlockingCalls(Object api) {
+        return api instanceof Direct<?>
+                && (api instanceof Bucket bucket ? InnerBucket.of(bucket).isEmpty() : OwnHandle.isImitation(api));
     }
 
     /**

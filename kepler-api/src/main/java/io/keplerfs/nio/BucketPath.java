@@ -1,7 +1,10 @@
 package io.keplerfs.nio;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.GetOptions;
+import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.Waiting;
 import io.keplerfs.work.Interrupts;
 import java.io.File;
@@ -15,6 +18,7 @@ import java.nio.file.ProviderMismatchException;
 import java.nio.file.WatchEvent;
 import java.nio.file.WatchKey;
 import java.nio.file.WatchService;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -238,18 +242,31 @@ final class BucketPath implements Path {
             return known.file().isEmpty();
         }
         try {
+            ListOptions firstKey = ListOptions.prefix(prefix()).withPageSize(1);
+            if (Waiting.needsBlockingCalls(bucket())) {
+                return !hasFile() && !bucket().listPage(firstKey).files().isEmpty();
+            }
             Bucket direct = Waiting.withoutCallbackExecutor(bucket());
             return direct.findAsync(key())
                             .get(URI_WAIT_SECONDS, TimeUnit.SECONDS)
                             .isEmpty()
-                    && !direct.listPageAsync(ListOptions.prefix(prefix()).withPageSize(1))
+                    && !direct.listPageAsync(firstKey)
                             .get(URI_WAIT_SECONDS, TimeUnit.SECONDS)
                             .files()
                             .isEmpty();
         } catch (InterruptedException interrupt) {
             Thread.currentThread().interrupt();
             return !Interrupts.mustStop() && isKnownAsDirectory();
-        } catch (ExecutionException | TimeoutException | IllegalStateException unknown) {
+        } catch (ExecutionException | TimeoutException | KeplerException | IllegalStateException unknown) {
+            return false;
+        }
+    }
+
+    private boolean hasFile() throws KeplerException {
+        try {
+            bucket().head(key(), GetOptions.defaults().withTimeout(Duration.ofSeconds(URI_WAIT_SECONDS)));
+            return true;
+        } catch (NotFoundException absent) {
             return false;
         }
     }

@@ -1,5 +1,6 @@
 package io.keplerfs.nio;
 
+import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
@@ -10,6 +11,7 @@ import io.keplerfs.Waiting;
 import io.keplerfs.work.Retry;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
  * Sends reads without waiting for them, so that the lookups of one call share a round trip. Each method returns a call that waits for the
@@ -27,11 +29,12 @@ final class ParallelReads {
     }
 
     static Retry.Call<ListPage> page(BucketPath directory, ListOptions options) {
-        CompletableFuture<ListPage> sent =
-                Waiting.withoutCallbackExecutor(directory.bucket()).listPageAsync(options);
+        Bucket bucket = directory.bucket();
+        Retry.Call<ListPage> page =
+                start(bucket, direct -> direct.listPageAsync(options), () -> bucket.listPage(options));
         return () -> {
             try {
-                return Waiting.forResult(sent);
+                return page.run();
             } catch (NotFoundException noBucket) {
                 throw FileTree.translate(noBucket, directory, false);
             }
@@ -78,8 +81,17 @@ final class ParallelReads {
     }
 
     private static Retry.Call<Optional<FileInfo>> find(BucketPath path, String key) {
-        CompletableFuture<Optional<FileInfo>> sent =
-                Waiting.withoutCallbackExecutor(path.bucket()).findAsync(key);
+        Bucket bucket = path.bucket();
+        return start(bucket, direct -> direct.findAsync(key), () -> bucket.find(key));
+    }
+
+    /** Through an application's proxy, a read is only sent when the caller asks for its answer. */
+    private static <T> Retry.Call<T> start(
+            Bucket bucket, Function<Bucket, CompletableFuture<T>> async, Retry.Call<T> blocking) {
+        if (Waiting.needsBlockingCalls(bucket)) {
+            return blocking;
+        }
+        CompletableFuture<T> sent = async.apply(Waiting.withoutCallbackExecutor(bucket));
         return () -> Waiting.forResult(sent);
     }
 }

@@ -11,6 +11,10 @@ import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.PartUpload;
+import io.keplerfs.PartUploads;
+import io.keplerfs.PendingFile;
+import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
 import io.keplerfs.folder.PrefixWatch;
 import io.keplerfs.junit.KeplerTestCluster;
@@ -18,6 +22,7 @@ import io.keplerfs.micrometer.KeplerObservations;
 import io.keplerfs.nio.Intercepted;
 import io.keplerfs.nio.KeplerFileSystems;
 import io.micrometer.observation.ObservationRegistry;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -37,8 +42,10 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Flow;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
+import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -54,6 +61,7 @@ import org.springframework.util.ReflectionUtils;
 @Tag("long")
 @Timeout(90)
 class WrappedBucketTest {
+    private static final AtomicInteger CALLBACKS = new AtomicInteger();
     private static KeplerNode node;
     private static KeplerCluster remote;
 
@@ -73,6 +81,10 @@ class WrappedBucketTest {
     static void start() throws IOException {
         node = KeplerNode.start(KeplerOptions.inMemory("a", InMemoryNetwork.create())
                 .httpPort(0)
+                .callbackExecutor(task -> {
+                    CALLBACKS.incrementAndGet();
+                    new Thread(task).start();
+                })
                 .build());
         remote = KeplerCluster.connect(node.httpUri().orElseThrow().toString());
     }
@@ -172,6 +184,58 @@ class WrappedBucketTest {
                     .anyMatch(key -> key.contains("inbox/done"));
             assertThat(argumentsOf("listPage")).anyMatch(options -> options.contains("inbox/absent"));
         }
+    }
+
+    /** The caller may be the last free thread of that executor. */
+    @Test
+    void blockingCallsThroughAProxyOrASpyDoNotNeedTheCallbackExecutor() throws IOException {
+        Bucket real = node.cluster().createBucket("pooled");
+        Bucket proxy = wrap(Wrapper.SPRING_AOP, real);
+        SoftAssertions all = new SoftAssertions();
+        for (Bucket wrapped : List.of(proxy, traced(proxy), spyOf(real), traced(spyOf(real)))) {
+            CALLBACKS.set(0);
+            try (FileSystem files = KeplerFileSystems.of(wrapped)) {
+                Path inbox = Files.createDirectory(files.getPath("/" + UUID.randomUUID()));
+                Path done = Files.move(Files.writeString(inbox.resolve("order"), "a"), inbox.resolve("done"));
+                assertThat(done).hasContent("a");
+                Files.delete(Files.copy(done, inbox.resolve("copy")));
+                all.assertThat(CALLBACKS.getAndSet(0)).as("files").isZero();
+
+                assertThat(inbox.toUri().toString()).endsWith("/");
+                assertThat(done.toUri().toString()).endsWith("done");
+                assertThat(inbox.resolve("absent").toUri().toString()).endsWith("absent");
+                all.assertThat(CALLBACKS.getAndSet(0)).as("URIs").isZero();
+
+                wrapped.find(done.toString().substring(1));
+                all.assertThat(CALLBACKS.get()).as("find").isZero();
+            }
+        }
+        all.assertAll();
+    }
+
+    @Test
+    void partsThroughAProxyOfTheUploadDoNotNeedTheCallbackExecutor() throws IOException {
+        Bucket real = node.cluster().createBucket("parts");
+        byte[] content = new byte[100];
+        PendingFile file = new PendingFile((Bucket) withProxiedUploads(real), "file", PutOptions.defaults());
+        CALLBACKS.set(0);
+
+        file.putPartAhead(() -> new ByteArrayInputStream(content));
+        file.complete(PutOptions.defaults());
+
+        assertThat(CALLBACKS).hasValue(0);
+        assertThat(calls).anyMatch(call -> call.method.getDeclaringClass() == PartUpload.class);
+        assertThat(real.find("file").orElseThrow().sizeBytes()).isEqualTo(content.length);
+    }
+
+    private Object withProxiedUploads(Object real) {
+        ProxyFactory factory = new ProxyFactory(real);
+        factory.addAdvice((MethodInterceptor) call -> {
+            note(call.getMethod(), call.getArguments());
+            Object result = call.proceed();
+            return result instanceof PartUploads || result instanceof PartUpload ? withProxiedUploads(result) : result;
+        });
+        return factory.getProxy();
     }
 
     private List<String> argumentsOf(String method) {
