@@ -73,6 +73,35 @@ class RegisterScenarioTest {
         return (ChangeResult.Done) retry;
     }
 
+    /** Owners 1 and 2 accept the first write under different ballots. They remember it just as if it had been chosen. */
+    @Test
+    void theLoserOfTwoCreationsStaysInDoubtIfAMajorityRemembersIt() {
+        SimCluster cluster = new SimCluster();
+        ChangeFunction create =
+                current -> current.absent() ? SimCluster.written(1) : new ChangeFunction.Refuse("it exists");
+        CompletableFuture<ChangeResult> loser = cluster.at(4).change(KEY, version(1), false, create, false, TIMEOUT);
+        letOneOwnerAccept(cluster, 1, 2);
+        CompletableFuture<ChangeResult> winner = cluster.at(5).change(KEY, version(2), false, create, false, TIMEOUT);
+        letOneOwnerAccept(cluster, 3, 2);
+        letOneOwnerAccept(cluster, 2, 1);
+        cluster.network.courier(only(Set.of(MessageKind.PREPARE), 1, 3));
+        assertThat(cluster.await(winner)).isInstanceOf(ChangeResult.Done.class);
+        cluster.network.courier((from, to, kind) -> 0);
+
+        assertThat(cluster.await(loser)).isInstanceOf(ChangeResult.Indeterminate.class);
+        assertThat(cluster.await(loser).reason()).contains("overwritten since: 3 of 3 owners agreed");
+        assertThat(cluster.read(4).id()).isEqualTo(version(2));
+    }
+
+    /** Lasts half the timeout of a round, so that two writers take turns. */
+    private static void letOneOwnerAccept(SimCluster cluster, int accepts, int onlyPromises) {
+        cluster.network.courier((from, to, kind) ->
+                to.equals(id(accepts)) || (kind == MessageKind.PREPARE && to.equals(id(onlyPromises)))
+                        ? 0
+                        : Courier.LOST);
+        cluster.pass(Duration.ofMillis(250));
+    }
+
     @Test
     void aWriteWhoseIdIsAheadOfTheClockIsNotDoneTwice() {
         assertThat(repetitionOfAForgottenWriteWithAnIdAhead()).isInstanceOf(ChangeResult.Indeterminate.class);
