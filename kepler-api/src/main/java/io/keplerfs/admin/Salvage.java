@@ -134,7 +134,7 @@ public interface Salvage extends AutoCloseable {
     enum Outcome {
         /** The file was written to the cluster with its old version id. */
         RESTORED,
-        /** The cluster already had this version. */
+        /** The cluster already had this version. For a file that was set aside, a later version that begins with it counts too. */
         ALREADY_PRESENT,
         /** The cluster has another version of the file. It was not changed. */
         OTHER_VERSION_PRESENT,

@@ -3,11 +3,9 @@ package io.keplerfs.files;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import com.google.common.collect.Maps;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.GetOptions;
 import io.keplerfs.Hold;
-import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.async.Futures;
@@ -29,15 +27,16 @@ import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.HistoryReader;
 import io.keplerfs.files.write.PrefixCheck;
+import io.keplerfs.restore.UserFiles;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
-import io.keplerfs.text.AttributeNotes;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.VersionId;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -47,7 +46,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 
 /**
  * Decides whether the cluster lacks a version or the settings of a bucket that this node has set aside, and brings the chunks of such a
@@ -56,6 +54,7 @@ import java.util.function.Predicate;
  * <p>A later time proves nothing, because an append, a conditional write or the delete of a rotated log may have followed an older state.
  * The cluster has a version if its register was built on that write, or has that version with its notes. An unversioned one is also
  * accounted for if a later blind put or fast put would have replaced it anyway, or if the present content begins with it.
+ * {@link UserFiles} says which files and notes count, here and in a rebuild.
  */
 final class SetAsideContents implements SetAsideFiles.Contents {
     private final Store store;
@@ -164,25 +163,6 @@ final class SetAsideContents implements SetAsideFiles.Contents {
         return bucket.time() > aside.time() && BucketRecord.hasEnded(space, bucket);
     }
 
-    /** Whether the present notes have the same tag and pairs, and hold the version at least as firmly. */
-    private boolean keepsNotes(Notes present, Notes aside) {
-        Hold now = present.hold();
-        Hold then = aside.hold();
-        boolean keepsRetention = then.until().toEpochMilli() <= nowMillis.getAsLong()
-                || (!now.until().isBefore(then.until())
-                        && (now.mode() == then.mode() || now.mode() == Hold.Mode.COMPLIANCE));
-        return keepsRetention
-                && (now.legal() || !then.legal())
-                && present.tag().equals(aside.tag())
-                && haveSamePairs(present, aside, name -> true);
-    }
-
-    /** Leaves out the notes about the stored bytes, which a rebuild or a change of keys writes anew. */
-    private static boolean haveSamePairs(Notes one, Notes other, Predicate<String> counts) {
-        Predicate<String> isCompared = counts.and(name -> !S3Notes.OF_STORED_BYTES.contains(name));
-        return Maps.filterKeys(one.pairs(), isCompared::test).equals(Maps.filterKeys(other.pairs(), isCompared::test));
-    }
-
     /** A value that was set aside, and the present value of its register. */
     private final class Pair {
         private final RegisterKey key;
@@ -236,14 +216,18 @@ final class SetAsideContents implements SetAsideFiles.Contents {
         }
 
         private CompletableFuture<Boolean> isInCluster(StoredVersion version) {
-            if (version.isMarker() || new History(List.of(version)).hasStandIn()) {
+            if (version.isMarker() || !UserFiles.includes(key.key(), version.manifest().sizeBytes()) || new History(List.of(version)).hasStandIn()) {
                 return completedFuture(true);
             }
             return unlessLost(histories.findAmongKept(key, presentHistory, version.id()))
                     .thenCompose(found -> found.flatMap(same -> same)
-                            .map(same -> completedFuture(keepsNotes(
-                                    same.manifest().notes(), version.manifest().notes())))
+                            .map(same -> completedFuture(keepsNotes(same, version)))
                             .orElseGet(() -> isSuperseded(version)));
+        }
+
+        private boolean keepsNotes(StoredVersion same, StoredVersion version) {
+            Instant now = Instant.ofEpochMilli(nowMillis.getAsLong());
+            return UserFiles.lackingNotes(same.info(key), version.info(key), now).isEmpty();
         }
 
         private CompletableFuture<Boolean> isSuperseded(StoredVersion version) {
@@ -264,8 +248,8 @@ final class SetAsideContents implements SetAsideFiles.Contents {
         /** A value has another id than its version after a change of notes. The content cannot tell whether that was missed. */
         private boolean keepsChangeOfNotes(StoredVersion current, StoredVersion version) {
             return aside.id().equals(version.id())
-                    || haveSamePairs(
-                            current.manifest().notes(), version.manifest().notes(), AttributeNotes::outlivesChange);
+                    || UserFiles.haveSameLastingNotes(
+                            current.manifest().notes(), version.manifest().notes());
         }
 
         private boolean isLaterFastPut() {

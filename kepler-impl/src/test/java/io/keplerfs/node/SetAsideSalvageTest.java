@@ -244,6 +244,38 @@ class SetAsideSalvageTest {
     }
 
     @Test
+    void aLongerLogCountsOnlyIfItIsLaterAndHasAllLinesAndNotes() throws IOException {
+        List<String> keys = List.of("grown", "forked", "noted", "cut");
+        try (KeplerNode node = start()) {
+            Bucket files = node.cluster().createBucket("files");
+            for (String key : keys) {
+                files.put(key, LARGE);
+            }
+        }
+        List<RegisterRow> earlier = onDisk(tables -> tables.registersAfter(null, 1000));
+        try (KeplerNode node = start()) {
+            Bucket files = node.cluster().bucket("files");
+            files.append("forked", new ByteArrayInputStream(new byte[] {1}), PutOptions.defaults());
+            files.annotate("noted", Optional.empty(), notes -> notes.with("reader", "ann"));
+            files.put("cut", new byte[] {LARGE[0]});
+        }
+        for (String key : keys) {
+            goBackTo(row(earlier, key));
+        }
+
+        try (KeplerNode node = start()) {
+            for (String key : List.of("grown", "forked", "noted")) {
+                node.cluster().bucket("files").append(key, new ByteArrayInputStream(new byte[2]), PutOptions.defaults());
+            }
+            assertThat(restore(node, "cut")).doesNotContain("ALREADY_PRESENT");
+            assertThat(restore(node, "forked")).containsExactly("OTHER_VERSION_PRESENT");
+            assertThat(restore(node, "noted")).containsExactly("OTHER_VERSION_PRESENT");
+            assertThat(restore(node, "grown")).containsExactly("ALREADY_PRESENT");
+            assertThat(node.cluster().bucket("files").get("grown")).hasSize(LARGE.length + 2);
+        }
+    }
+
+    @Test
     void aHoldThatTheClusterLacksIsNamed() throws IOException {
         try (KeplerNode node = start()) {
             BucketSettings holding = BucketSettings.DEFAULTS

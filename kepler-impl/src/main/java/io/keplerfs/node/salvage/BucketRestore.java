@@ -1,7 +1,6 @@
 package io.keplerfs.node.salvage;
 
 import com.google.common.collect.Iterables;
-import com.google.common.collect.Sets;
 import com.google.common.io.ByteStreams;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
@@ -31,7 +30,6 @@ import io.keplerfs.files.lookup.SalvagedVersion;
 import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.restore.UserFiles;
-import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -39,11 +37,8 @@ import java.io.InputStream;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
@@ -217,6 +212,9 @@ record BucketRestore(
                 KeyProof.obstacle(bucket(), file).ifPresent(remarks::add);
                 return new Result(file, Outcome.RESTORED, String.join("; ", remarks));
             }
+            if (readsSetAside() && newest.isPresent() && Replacement.isNeedless(bucket(), newest.get(), version)) {
+                return new Result(file, Outcome.ALREADY_PRESENT, "");
+            }
             return new Result(
                     file,
                     Outcome.OTHER_VERSION_PRESENT,
@@ -241,22 +239,10 @@ record BucketRestore(
         if (!readsSetAside()) {
             return "";
         }
-        Notes aside = UserFiles.withoutOwnNotes(file.notes());
-        Notes present = bucket().versions()
+        List<String> others = bucket().versions()
                 .find(file.key(), Optional.of(file.version()))
-                .map(found -> UserFiles.withoutOwnNotes(found.file().notes()))
-                .orElse(aside);
-        Set<String> names =
-                new TreeSet<>(Sets.union(aside.pairs().keySet(), present.pairs().keySet()));
-        names.removeIf(name -> S3Notes.OF_STORED_BYTES.contains(name)
-                || Objects.equals(aside.pairs().get(name), present.pairs().get(name)));
-        List<String> others = new ArrayList<>(names);
-        if (!aside.tag().equals(present.tag())) {
-            others.add("tag");
-        }
-        if (!aside.hold().equals(present.hold())) {
-            others.add(aside.hold().toString());
-        }
+                .map(found -> UserFiles.lackingNotes(found.file(), file, clock.instant()))
+                .orElse(List.of());
         return others.isEmpty()
                 ? ""
                 : "version " + file.version() + " was set aside with other notes, which are not restored: "

@@ -24,6 +24,7 @@ import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.SetAsideFiles;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.WriteTime;
+import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.sim.whole.ClustersApart;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
@@ -32,6 +33,8 @@ import io.keplerfs.spi.ForwardingStore;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
+import io.keplerfs.text.AttributeNotes;
+import io.keplerfs.text.ReservedKeys;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.VersionId;
@@ -253,6 +256,48 @@ class SetAsideStoriesTest {
         assertThat(obstacleAfterAWhile()).contains(REPORT);
         replaceNotes(survivor, "paper", after);
         assertThat(obstacleAfterAWhile()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aMissedClaimIsReportedOnlyWithATimeThatAUserHasSet(boolean hasSetTime) {
+        changeBucket(survivor, now -> now.withVersioning(Versioning.ON));
+        FileInfo file = world.await(files(survivor).putAsync("paper", new byte[1]));
+        leaveSurvivorBehind();
+        Notes dated = Notes.NONE.with(AttributeNotes.MODIFIED_AT, file.modifiedAt().plusSeconds(hasSetTime ? 1 : 0).toString());
+        MoveClaim claim = new MoveClaim(true, "paper", file.version(), "moved", VersionId.NONE, VersionId.notBefore(1, 1));
+        replaceNotes(lost.get(0), "paper", claim.addTo(dated));
+        forceAndReturn();
+
+        assertThat(obstacleAfterAWhile().contains(REPORT)).isEqualTo(hasSetTime);
+        replaceNotes(survivor, "paper", dated);
+        assertThat(obstacleAfterAWhile()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "content of a user"})
+    void aMissedLeaseOrDraftIsNotReported(String content) {
+        leaveSurvivorBehind();
+        world.put(lost.get(0), ReservedKeys.lockOf("paper"), content);
+        world.put(lost.get(0), ReservedKeys.reservationOf("paper"), "");
+        world.put(lost.get(0), ReservedKeys.DRAFTS + "paper", "unfinished");
+        forceAndReturn();
+
+        assertThat(obstacleAfterAWhile().contains(REPORT)).isEqualTo(!content.isEmpty());
+    }
+
+    @Test
+    void aMissedLineIsReportedAlthoughAPutHasBegunTheNextLog() {
+        append(survivor, "first");
+        leaveSurvivorBehind();
+        append(lost.get(0), "missed");
+        force();
+        world.await(files(survivor).copyAsync("log", "log.1", PutOptions.defaults()));
+        world.await(files(survivor).deleteAsync("log"));
+        world.await(files(survivor).putAsync("log", new byte[0]));
+        comeBack();
+
+        assertThat(obstacleAfterAWhile()).contains(REPORT);
     }
 
     @Test
