@@ -216,7 +216,9 @@ final class SetAsideContents implements SetAsideFiles.Contents {
         }
 
         private CompletableFuture<Boolean> isInCluster(StoredVersion version) {
-            if (version.isMarker() || !UserFiles.includes(key.key(), version.manifest().sizeBytes()) || new History(List.of(version)).hasStandIn()) {
+            if (version.isMarker()
+                    || !UserFiles.includes(key.key(), version.manifest().sizeBytes())
+                    || new History(List.of(version)).hasStandIn()) {
                 return completedFuture(true);
             }
             return unlessLost(histories.findAmongKept(key, presentHistory, version.id()))
@@ -227,7 +229,8 @@ final class SetAsideContents implements SetAsideFiles.Contents {
 
         private boolean keepsNotes(StoredVersion same, StoredVersion version) {
             Instant now = Instant.ofEpochMilli(nowMillis.getAsLong());
-            return UserFiles.lackingNotes(same.info(key), version.info(key), now).isEmpty();
+            return UserFiles.lackingNotes(same.info(key), version.info(key), now)
+                    .isEmpty();
         }
 
         private CompletableFuture<Boolean> isSuperseded(StoredVersion version) {
@@ -252,8 +255,10 @@ final class SetAsideContents implements SetAsideFiles.Contents {
                             current.manifest().notes(), version.manifest().notes());
         }
 
+        /** Only among fast puts does the later one win. Any other value may be a log that was rotated without its last lines. */
         private boolean isLaterFastPut() {
             return !present.absent()
+                    && Manifest.isFast(aside)
                     && Manifest.isFast(present)
                     && !presentHistory.provesVersioning()
                     && Manifest.writtenOf(present).compareWith(Manifest.writtenOf(aside)) > 0;

@@ -139,7 +139,8 @@ class LayersTest {
         layers.put("cluster.repair", with(owned, "cluster.replication", "cluster.monitor"));
         layers.put("json", List.of("base.wire"));
         layers.put("access", with(base, "json"));
-        layers.put("files", with(owned, "cluster.replication", "cluster.repair", "access", "restore", "base.encryption"));
+        layers.put(
+                "files", with(owned, "cluster.replication", "cluster.repair", "access", "restore", "base.encryption"));
         layers.put("client", with(base, "nio", "base.net", "access", "json"));
         // Of the registers, it only reads the time in a cursor. Of the encryption, it only knows the formats.
         layers.put(

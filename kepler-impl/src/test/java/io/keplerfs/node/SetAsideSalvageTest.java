@@ -265,7 +265,9 @@ class SetAsideSalvageTest {
 
         try (KeplerNode node = start()) {
             for (String key : List.of("grown", "forked", "noted")) {
-                node.cluster().bucket("files").append(key, new ByteArrayInputStream(new byte[2]), PutOptions.defaults());
+                node.cluster()
+                        .bucket("files")
+                        .append(key, new ByteArrayInputStream(new byte[2]), PutOptions.defaults());
             }
             assertThat(restore(node, "cut")).doesNotContain("ALREADY_PRESENT");
             assertThat(restore(node, "forked")).containsExactly("OTHER_VERSION_PRESENT");

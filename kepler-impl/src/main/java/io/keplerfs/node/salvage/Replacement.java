@@ -78,7 +78,9 @@ interface Replacement {
         return UserFiles.haveSameLastingNotes(one.notes(), other.notes())
                 && one.contentType().equals(other.contentType())
                 && one.metadata().equals(other.metadata())
-                && Objects.equals(one.notes().pairs().get(S3Notes.ENCRYPTION), other.notes().pairs().get(S3Notes.ENCRYPTION));
+                && Objects.equals(
+                        one.notes().pairs().get(S3Notes.ENCRYPTION),
+                        other.notes().pairs().get(S3Notes.ENCRYPTION));
     }
 
     /** A log forgets its ancestors after a few appends. */
@@ -94,7 +96,8 @@ interface Replacement {
     }
 
     private static boolean isOlder(FileInfo one, FileInfo other) {
-        return one.version().notBeforeMillis().orElse(Long.MAX_VALUE) < other.version().notBeforeMillis().orElse(0);
+        return one.version().notBeforeMillis().orElse(Long.MAX_VALUE)
+                < other.version().notBeforeMillis().orElse(0);
     }
 
     private static boolean beginsWith(InputStream whole, InputStream beginning) throws IOException {

@@ -11,6 +11,7 @@ import ch.qos.logback.core.read.ListAppender;
 import com.google.common.reflect.Reflection;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
 import io.keplerfs.GetOptions;
 import io.keplerfs.Hold;
@@ -264,8 +265,11 @@ class SetAsideStoriesTest {
         changeBucket(survivor, now -> now.withVersioning(Versioning.ON));
         FileInfo file = world.await(files(survivor).putAsync("paper", new byte[1]));
         leaveSurvivorBehind();
-        Notes dated = Notes.NONE.with(AttributeNotes.MODIFIED_AT, file.modifiedAt().plusSeconds(hasSetTime ? 1 : 0).toString());
-        MoveClaim claim = new MoveClaim(true, "paper", file.version(), "moved", VersionId.NONE, VersionId.notBefore(1, 1));
+        Notes dated = Notes.NONE.with(
+                AttributeNotes.MODIFIED_AT,
+                file.modifiedAt().plusSeconds(hasSetTime ? 1 : 0).toString());
+        MoveClaim claim =
+                new MoveClaim(true, "paper", file.version(), "moved", VersionId.NONE, VersionId.notBefore(1, 1));
         replaceNotes(lost.get(0), "paper", claim.addTo(dated));
         forceAndReturn();
 
@@ -286,15 +290,19 @@ class SetAsideStoriesTest {
         assertThat(obstacleAfterAWhile().contains(REPORT)).isEqualTo(!content.isEmpty());
     }
 
-    @Test
-    void aMissedLineIsReportedAlthoughAPutHasBegunTheNextLog() {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aMissedLineIsReportedAlthoughAPutHasBegunTheNextLog(boolean isFast) {
         append(survivor, "first");
         leaveSurvivorBehind();
         append(lost.get(0), "missed");
         force();
         world.await(files(survivor).copyAsync("log", "log.1", PutOptions.defaults()));
         world.await(files(survivor).deleteAsync("log"));
-        world.await(files(survivor).putAsync("log", new byte[0]));
+        world.pass(Duration.ofSeconds(5));
+        PutOptions options = isFast ? PutOptions.defaults().withDurability(Durability.FAST) : PutOptions.defaults();
+        world.put(survivor, "other", "content");
+        world.await(files(survivor).putAsync("log", new byte[0], options));
         comeBack();
 
         assertThat(obstacleAfterAWhile()).contains(REPORT);
