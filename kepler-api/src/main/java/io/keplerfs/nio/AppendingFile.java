@@ -100,14 +100,15 @@ final class AppendingFile extends OpenFile {
             }
             return;
         }
-        boolean stores = state().hasChanges();
-        if (isReplaced() || (!stores && newSize > 0 && newSize >= storedBytes(seen()))) {
+        // A store would adopt whichever file has the name, and nothing tells a log that has grown from the next one.
+        boolean stores = state().hasChanges() && newSize > 0;
+        if (isReplaced() || (!stores && newSize >= storedBytes(seen()))) {
             throw nextVersion(state()).conflict(new PreconditionFailedException(path() + " has another version"));
         }
-        store();
-        if (newSize == 0) {
-            goOnFrom(nextVersion(state()).empty());
-        } else if (newSize < storedBytes(seen())) {
+        if (stores) {
+            store();
+        }
+        if (newSize < storedBytes(seen())) {
             try (Draft shorter = Draft.of(bucket(), repeats(), seen().orElseThrow())) {
                 shorter.truncate(newSize);
                 goOnFrom(nextVersion(state()).storeIfSeen(FileTree.findFileToChange(path()), shorter));

@@ -106,11 +106,15 @@ record AttributeView(BucketPath path, String name) implements PosixFileAttribute
         List<OpenFile> writers = files.writersOf(path);
         // The writers learn only of attributes that the node has taken, or their store would be refused too.
         if (!store(notes) && writers.isEmpty()) {
+            if (NewFile.isCalledByCopy()) {
+                return; // After a failure, the JDK would delete the file of the copy that is replacing this one.
+            }
             throw new NoSuchFileException(path.toString());
         }
         writers.forEach(writer -> writer.keepAttributes(notes));
-        if (!writers.isEmpty()) {
-            store(notes); // A writer may have stored a version without them in between.
+        // A writer may have stored a version without them in between.
+        if (!writers.isEmpty() && store(notes)) {
+            writers.forEach(writer -> writer.onAttributesStored(notes));
         }
     }
 

@@ -48,13 +48,15 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
         FileCopy copy = new FileCopy(
                 FileTree.require(from), to, options.contains(REPLACE_EXISTING), options.contains(COPY_ATTRIBUTES));
         List<OpenFile> replaced = copy.replace ? to.getFileSystem().writersOf(to) : List.of();
-        Moved copied = to.getFileSystem().repeats().untilWon(to, () -> {
-            Optional<Entry> old = FileTree.findToChange(to);
-            return isSameFile(copy.source, old) ? Optional.of(Moved.NO_FILE) : copy.tryOver(old);
+        OpenFile.whilePaused(replaced, () -> {
+            Moved copied = to.getFileSystem().repeats().untilWon(to, () -> {
+                Optional<Entry> old = FileTree.findToChange(to);
+                return isSameFile(copy.source, old) ? Optional.of(Moved.NO_FILE) : copy.tryOver(old);
+            });
+            if (!copied.copy.equals(copied.source)) {
+                replaced.forEach(writer -> writer.giveWayAt(to));
+            }
         });
-        if (!copied.copy.equals(copied.source)) {
-            replaced.forEach(writer -> writer.giveWayAt(to));
-        }
     }
 
     /** The writers that this file system has open for the source store their changes first, and then follow the file. */
@@ -343,7 +345,11 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
             PutOptions described = own.map(
                             notes -> alike(options, version).withNotes(notes).withInheritance())
                     .orElse(options);
-            copy = target.bucket().join(target.key(), List.of(Piece.of(version)), described);
+            copy = target.getFileSystem()
+                    .repeats()
+                    .untilKnown(
+                            described,
+                            attempt -> target.bucket().join(target.key(), List.of(Piece.of(version)), attempt));
         } catch (NotFoundException | ForbiddenException outOfReach) {
             // The source is in another cluster, needs another access key, or has changed since the lookup.
             return Interrupts.repeated(UnavailableException.class, () -> copyBytes(options));

@@ -7,7 +7,6 @@ import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.inner.MoveClaim;
-import io.keplerfs.inner.Turn;
 import io.keplerfs.nio.content.Draft;
 import io.keplerfs.nio.protocol.FileLocks;
 import io.keplerfs.nio.protocol.FileNotes;
@@ -59,22 +58,6 @@ record NextVersion(
         PutOptions options = optionsAfter(current);
         return store(
                 draft, current.map(old -> MoveClaim.ifUnchanged(options, old)).orElseGet(options::withIfAbsent));
-    }
-
-    /** Cuts whichever version the file has to no bytes. Unlike a replacement, that keeps its description and its encryption. */
-    FileInfo empty() throws IOException {
-        Turn turn = new Turn(path.bucket());
-        return repeats().untilWon(path, () -> {
-            FileInfo current = FileTree.findFileToChange(path)
-                    .orElseThrow(() -> conflict(new PreconditionFailedException(path + " no longer exists")));
-            PutOptions options = MoveClaim.ifUnchanged(optionsAfter(Optional.of(current)), current);
-            try (Draft nothing = OpenFile.emptyDraft(path, Draft.Parts.HELD, options)) {
-                return Optional.of(turn.won(write(() -> nothing.store(path.key(), options))));
-            } catch (PreconditionFailedException overtaken) {
-                turn.lost(current);
-                return Optional.empty();
-            }
-        });
     }
 
     private FileInfo store(Draft draft, PutOptions options) throws IOException {

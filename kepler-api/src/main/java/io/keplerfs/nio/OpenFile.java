@@ -59,6 +59,9 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     /** The attributes that were set through this file system since the last store. */
     private final Map<String, String> newAttributes = new HashMap<>();
 
+    /** Those that the file has taken since. Others may change them, so only a store without a lookup repeats them. */
+    private final Map<String, String> storedAttributes = new HashMap<>();
+
     private volatile OpenFileState state;
     private volatile BucketPath path;
 
@@ -464,6 +467,26 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     /** Tells of attributes that were set, so that the next store keeps them. */
     final synchronized void keepAttributes(Map<String, String> notes) {
         newAttributes.putAll(notes);
+    }
+
+    /** Tells that the file has these attributes. Its next version inherits all but the modification time. */
+    final synchronized void onAttributesStored(Map<String, String> notes) {
+        notes.forEach((name, value) -> {
+            if (!name.equals(FileNotes.MODIFIED_AT) && newAttributes.remove(name, value)) {
+                storedAttributes.put(name, value);
+            }
+        });
+    }
+
+    final synchronized void repeatStoredAttributes() {
+        storedAttributes.forEach(newAttributes::putIfAbsent);
+    }
+
+    /** Makes the first store of a file that a truncating open has created conditional, for a change that brings no whole content. */
+    final synchronized void editIfCreated() {
+        if (state == OpenFileState.CREATED) {
+            become(Event.SYNC);
+        }
     }
 
     /** Tells that the file has moved, and that one version has become another. */

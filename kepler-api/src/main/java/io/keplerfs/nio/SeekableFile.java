@@ -15,7 +15,6 @@ import io.keplerfs.work.Interrupts.Step;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
-import java.nio.file.Files;
 import java.util.List;
 import java.util.Optional;
 
@@ -25,6 +24,9 @@ final class SeekableFile extends OpenFile {
     private final Optional<FileInfo> opened;
 
     private long position;
+
+    /** Whether a write has left a hole, whose zeros must not replace the bytes of another writer. */
+    private boolean hasSkipped;
 
     private volatile boolean ignoresInterrupt;
 
@@ -158,7 +160,11 @@ final class SeekableFile extends OpenFile {
     }
 
     @Override
-    long write(List<ByteBuffer> sources, long offset) throws IOException {
+    synchronized long write(List<ByteBuffer> sources, long offset) throws IOException {
+        if (offset > draft().sizeBytes() && sources.stream().anyMatch(ByteBuffer::hasRemaining)) {
+            hasSkipped = true;
+            editIfCreated();
+        }
         return writeDraft(sources, offset);
     }
 
@@ -178,6 +184,7 @@ final class SeekableFile extends OpenFile {
             change(newSize, () -> draft().truncate(newSize));
         } else if (!state().hasChanges() && !keepsWhatItReads && newSize < sizeOf(findCurrent())) {
             // Another writer has made the file longer. The next store treats that like any other race.
+            editIfCreated();
             change(newSize, () -> {});
         }
         position = Math.min(position, newSize);
@@ -185,7 +192,11 @@ final class SeekableFile extends OpenFile {
 
     @Override
     FileInfo storeDraft(OpenFileState changes) throws IOException {
-        if (sharesNewFile()) {
+        if (sharesNewFile() && hasSkipped) {
+            Optional<FileInfo> current = FileTree.findFileToChange(path());
+            return nextVersion(changes, current.filter(file -> file.sizeBytes() == 0))
+                    .storeIfSeen(current, draft());
+        } else if (sharesNewFile()) {
             return NewFile.storeShared(path(), draft(), Long.MAX_VALUE, last -> nextVersion(changes, last));
         }
         boolean isPlain = request().isPlain(opened) && seen().equals(opened);
@@ -200,15 +211,20 @@ final class SeekableFile extends OpenFile {
      * in one call, so its lookup is still fresh.
      */
     private Optional<FileInfo> withPresentAttributes() throws KeplerException {
-        if (opened.isEmpty() || NewFile.isCalledBy(Files.class.getName(), "write")) {
-            return opened;
+        if (opened.isEmpty() || NewFile.isCalledWithWholeContent()) {
+            return asOpened();
         }
         try {
-            return bucket().find(path().key()).or(() -> opened);
+            return bucket().find(path().key()).or(this::asOpened);
         } catch (UnavailableException leftToStore) {
             // The store of a large file waits for the cluster, and must not fail here.
-            return opened;
+            return asOpened();
         }
+    }
+
+    private Optional<FileInfo> asOpened() {
+        repeatStoredAttributes();
+        return opened;
     }
 
     @Override

@@ -48,7 +48,7 @@ class DiskComparisonTest {
         "WRITE, size other empty, true",
         "APPEND, empty other, false",
         "APPEND, other size cut, false",
-        "APPEND, size other empty, false",
+        "APPEND, size other empty, true",
         "APPEND, other size write cut, false",
         "APPEND, other size write force cut, false",
         "APPEND, other write size write cut, false",

@@ -113,10 +113,13 @@ class OvertakenLogTest {
     }
 
     @Test
-    void anAppenderEmptiesALogThatHasGrown() throws IOException {
+    void anAppenderEmptiesOnlyTheVersionThatItHasSeen() throws IOException {
         Path other = INSTANCES.before("put", () -> Files.writeString(log, "2", APPEND));
+        FileChannel overtaken = FileChannel.open(other.resolve("log"), APPEND);
+        assertThatThrownBy(() -> overtaken.truncate(0)).isInstanceOf(FileSystemException.class);
+        assertThat(log).hasContent("old2");
+
         try (FileChannel channel = FileChannel.open(other.resolve("log"), APPEND)) {
-            Files.writeString(log, "1", APPEND);
             channel.truncate(0);
         }
         assertThat(bucket.get("log")).isEmpty();

@@ -100,7 +100,7 @@ record SharedFileCalls(List<StandardOpenOption> mode, String first, List<Step> s
             return true;
         } else if (mode.contains(APPEND)) {
             boolean goesByName = (steps.contains(Step.OTHER_REPLACES) || steps.contains(Step.OTHER_DELETES))
-                    && (steps.contains(Step.ADD) || bucket.content.length() < disk.content.length());
+                    && steps.contains(Step.ADD);
             boolean landsLater = isOvertaken()
                     && (steps.contains(Step.OTHER_REWRITES) || bucket.content.length() == disk.content.length());
             return goesByName || landsLater;

@@ -1,13 +1,20 @@
 package io.keplerfs.nio;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+import static java.nio.file.StandardCopyOption.COPY_ATTRIBUTES;
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.FileInfo;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.nio.SharedFileCalls.Result;
 import io.keplerfs.nio.SharedFileCalls.Step;
 import java.io.IOException;
@@ -17,8 +24,11 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -81,6 +91,116 @@ class SharedTruncationTest {
 
         assertThatThrownBy(() -> channel.truncate(0).close()).isInstanceOf(FileSystemException.class);
         assertThat(mine).hasContent("new");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"plain", "truncating", "patching", "appending"})
+    @Tag("long")
+    void positionsAndPermissionsInANewFileEndAsOnADiskOrFail(String kind) throws IOException {
+        for (long seed : new Random(1).longs(60).toArray()) {
+            String name = "f" + seed;
+            String disk = writeAfterOther(kind, seed, local.resolveSibling(name), local.resolveSibling(name));
+            assertThat(writeAfterOther(kind, seed, mine.resolveSibling(name), theirs.resolveSibling(name)))
+                    .as("seed %s", seed)
+                    .isIn(disk, kind.equals("appending") ? disk : "refused 12345");
+        }
+    }
+
+    private static String writeAfterOther(String kind, long seed, Path mine, Path theirs) throws IOException {
+        try (SeekableByteChannel channel = switch (kind) {
+            case "plain" -> Files.newByteChannel(mine, CREATE, WRITE);
+            case "truncating" ->
+                FileChannel.open(mine, CREATE, WRITE, TRUNCATE_EXISTING).position(1);
+            case "patching" -> FileChannel.open(mine, CREATE, WRITE);
+            default -> FileChannel.open(mine, CREATE, APPEND);
+        }) {
+            chmod(Files.writeString(theirs, "12345", CREATE, APPEND), "rw-r-----");
+            for (int step : new Random(seed).ints(4, 0, 6).toArray()) {
+                switch (step) {
+                    case 0 -> channel.position(3);
+                    case 1 -> channel.position(channel.size());
+                    case 2 -> channel.truncate(channel.size());
+                    case 3 -> chmod(mine, "rw-rw-rw-");
+                    case 4 -> chmod(theirs, "rw-------");
+                    default -> channel.write(UTF_8.encode("ab"));
+                }
+            }
+        } catch (FileSystemException refused) {
+            return "refused " + Files.readString(theirs);
+        }
+        return permissionsOf(theirs) + Files.readString(theirs);
+    }
+
+    private static void chmod(Path file, String permissions) throws IOException {
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(permissions));
+    }
+
+    private static String permissionsOf(Path file) throws IOException {
+        return PosixFilePermissions.toString(Files.getPosixFilePermissions(file));
+    }
+
+    @Test
+    void lazyLinesKeepPermissionsThatWereSetMeanwhile() throws IOException {
+        Iterable<String> lines = () -> {
+            assertThatCode(() -> chmod(theirs, "rw-------")).doesNotThrowAnyException();
+            return List.of("new").iterator();
+        };
+        assertThat(permissionsOf(Files.write(Files.writeString(mine, "old"), lines)))
+                .isEqualTo("rw-------");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "unstored"})
+    void anAppenderDoesNotEmptyTheNextLog(String line) throws IOException {
+        FileChannel channel = FileChannel.open(Files.writeString(mine, "old"), APPEND);
+        channel.write(UTF_8.encode(line));
+        Files.move(theirs, theirs.resolveSibling("f.1"));
+        Files.writeString(theirs, "next", CREATE, APPEND);
+
+        assertThatThrownBy(() -> channel.truncate(0)).isInstanceOf(FileSystemException.class);
+        assertThat(mine).hasContent("next");
+    }
+
+    @Test
+    void anImportSucceedsIfTheNextOneHasDeletedItsFile() throws IOException {
+        Path root = INSTANCES.next((name, arguments, call) -> {
+            Object result = call.run();
+            if (name.equals("put")) {
+                Files.deleteIfExists(theirs);
+            }
+            return result;
+        });
+        Files.writeString(local, "new");
+        assertThatCode(() -> Files.copy(local, root.resolve("f"), REPLACE_EXISTING, COPY_ATTRIBUTES))
+                .doesNotThrowAnyException();
+    }
+
+    @Test
+    void aWriterCannotStoreDuringACopyOverItsFile() throws IOException {
+        List<OpenFile> writers = new ArrayList<>();
+        Path target = INSTANCES
+                .before("join", () -> assertThat(writers).singleElement().matches(Thread::holdsLock))
+                .resolve("f");
+        try (SeekableByteChannel channel = Files.newByteChannel(target, CREATE, WRITE)) {
+            channel.write(UTF_8.encode("old"));
+            writers.addAll(BucketPath.of(target).getFileSystem().writersOf(BucketPath.of(target)));
+            Files.copy(Files.writeString(mine.resolveSibling("g"), "new"), target, REPLACE_EXISTING);
+        }
+        assertThat(mine).hasContent("new");
+    }
+
+    @Test
+    void aCopyOutlastsALostAnswer() throws IOException {
+        AtomicBoolean isLost = new AtomicBoolean();
+        Path root = INSTANCES.next((name, arguments, call) -> {
+            Object result = call.run();
+            if (name.equals("join") && !isLost.getAndSet(true)) {
+                throw new IndeterminateException("the answer is lost", ((FileInfo) result).version());
+            }
+            return result;
+        });
+        assertThat(Files.copy(Files.writeString(mine, "new"), root.resolve("g")))
+                .hasContent("new");
     }
 
     @Test
