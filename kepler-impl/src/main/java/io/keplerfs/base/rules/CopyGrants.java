@@ -1,5 +1,9 @@
 package io.keplerfs.base.rules;
 
+import com.google.gson.Gson;
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.CopyAccess;
@@ -8,6 +12,8 @@ import io.keplerfs.base.policy.MalformedPolicyException;
 import io.keplerfs.base.policy.Policy;
 import io.keplerfs.text.MalformedXmlException;
 import io.keplerfs.text.S3Notes;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -82,6 +88,71 @@ public enum CopyGrants implements UnaryOperator<Notes> {
         return Policy.denialsOf(settings.notes().getOrDefault(S3Notes.POLICY, ""))
                 .map(denials -> closed.withNote(S3Notes.POLICY, denials))
                 .orElse(closed.withoutNote(S3Notes.POLICY));
+    }
+
+    /** The latest settings, with only those grants of the policy and of the bucket's ACL that were in effect earlier too. */
+    public static BucketSettings withoutLaterGrants(String bucket, BucketSettings latest, BucketSettings earlier) {
+        BucketSettings closed = withoutGrants(bucket, latest);
+        BucketRules now = BucketRules.of(latest);
+        BucketRules then = BucketRules.of(earlier);
+        try {
+            // This also rejects a malformed policy, before its statements are read.
+            boolean denies = now.policy(bucket).denies();
+            if (then.policy(bucket).denies()
+                    && !(denies && statementsOf(latest).containsAll(statementsOf(withoutGrants(bucket, earlier))))) {
+                return closed;
+            }
+            List<JsonElement> allowed = statementsOf(closed);
+            if (!then.block().restrictsPolicy() || now.block().restrictsPolicy()) {
+                allowed.addAll(statementsOf(earlier));
+            }
+            boolean wasIgnored =
+                    (!then.ownership().aclsCount() && now.ownership().aclsCount())
+                            || (then.block().ignoresAcls() && !now.block().ignoresAcls());
+            Notes acl =
+                    CopyAccess.withoutNewGrants(aclOf(latest), Optional.of(wasIgnored ? Notes.NONE : aclOf(earlier)));
+            String grants = acl.pairs().getOrDefault(S3Notes.ACL, "");
+            BucketSettings kept = withStatementsAmong(allowed, latest);
+            return grants.isEmpty() ? kept.withoutNote(S3Notes.ACL) : kept.withNote(S3Notes.ACL, grants);
+        } catch (MalformedXmlException | MalformedPolicyException | JsonParseException unknown) {
+            return closed;
+        }
+    }
+
+    private static Notes aclOf(BucketSettings settings) {
+        return Notes.NONE
+                .with(S3Notes.ACL, settings.notes().getOrDefault(S3Notes.ACL, ""))
+                .with(S3Notes.OWNER, settings.notes().getOrDefault(S3Notes.OWNER, ""));
+    }
+
+    private static BucketSettings withStatementsAmong(List<JsonElement> allowed, BucketSettings settings) {
+        List<JsonElement> statements = statementsOf(settings);
+        if (!statements.retainAll(allowed)) {
+            return settings;
+        }
+        JsonArray kept = new JsonArray();
+        statements.forEach(kept::add);
+        JsonObject policy = policyOf(settings);
+        policy.add("Statement", kept);
+        return statements.isEmpty()
+                ? settings.withoutNote(S3Notes.POLICY)
+                : settings.withNote(S3Notes.POLICY, policy.toString());
+    }
+
+    private static List<JsonElement> statementsOf(BucketSettings settings) {
+        List<JsonElement> statements = new ArrayList<>();
+        JsonElement found = policyOf(settings).get("Statement");
+        if (found instanceof JsonArray several) {
+            several.forEach(statements::add);
+        } else if (found != null) {
+            statements.add(found);
+        }
+        return statements;
+    }
+
+    private static JsonObject policyOf(BucketSettings settings) {
+        String text = settings.notes().getOrDefault(S3Notes.POLICY, "");
+        return text.isBlank() ? new JsonObject() : new Gson().fromJson(text, JsonObject.class);
     }
 
     /** The grants that are certain to have their effect in a bucket. */

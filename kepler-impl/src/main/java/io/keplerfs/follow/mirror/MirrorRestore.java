@@ -8,6 +8,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.base.rules.CopyGrants;
 import io.keplerfs.follow.mirror.index.KeySelection;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.restore.InnerCopy;
@@ -75,6 +76,50 @@ record MirrorRestore(
         return entry.isEmpty() ? Optional.empty() : MirrorClaim.read(site.open(entry.get()));
     }
 
+    /** The claim has the latest settings. A later grant in them would open files that were deleted before it was made. */
+    private RestorePlan.Backup withoutLaterGrants(RestorePlan.Backup latest, RestoreDestination destination)
+            throws IOException {
+        BucketSettings settings = latest.settings().orElse(BucketSettings.DEFAULTS);
+        if (options.time().isEmpty()
+                || options.appliesSettings()
+                || (latest.hasOriginal() && latest.bucket().equals(name))
+                || CopyGrants.withoutGrants(latest.bucket(), settings).equals(settings)) {
+            return latest;
+        }
+        BucketSettings earlier =
+                claimAt(options.time().get()).map(MirrorClaim::settings).orElse(BucketSettings.DEFAULTS);
+        RestorePlan.Backup limited = new RestorePlan.Backup(
+                latest.tool(),
+                latest.bucket(),
+                Optional.of(CopyGrants.withoutLaterGrants(latest.bucket(), settings, earlier)),
+                true,
+                latest.hasOriginal());
+        boolean isNew = destination.plan(limited, false).present().notes().containsKey(RestorePlan.RESTORING);
+        return isNew ? limited : latest;
+    }
+
+    /** Empty also if the site refuses that version, because the files are worth restoring without it. */
+    private Optional<MirrorClaim> claimAt(Instant time) throws IOException {
+        Optional<String> next = Optional.empty();
+        try {
+            do {
+                Site.Page page = site.listBelow(SiteKeys.CLAIM, true, next);
+                for (Site.Listed version : page.files()) {
+                    if (version.key().equals(SiteKeys.CLAIM)
+                            && !version.arrivedAt().isAfter(time)) {
+                        return version.marker() ? Optional.empty() : claimIn(version);
+                    }
+                }
+                next = page.next();
+            } while (next.isPresent());
+        } catch (IOException failure) {
+            if (!SiteIndexObjects.isRefusal(failure)) {
+                throw failure;
+            }
+        }
+        return Optional.empty();
+    }
+
     private KeySelection selection() {
         return new KeySelection(
                 options.key().orElse(options.prefix()), options.key().isPresent());
@@ -107,12 +152,13 @@ record MirrorRestore(
         boolean hasOriginal = original.equals(name)
                 ? claim.isPresent() && found.filter(claim.get()::isOf).isPresent()
                 : walk.insist(() -> mayExist(original));
-        RestorePlan.Backup backup = new RestorePlan.Backup(
+        RestorePlan.Backup latest = new RestorePlan.Backup(
                 RestorePlan.Tool.MIRROR_RESTORE,
                 original,
                 claim.map(MirrorClaim::settings),
                 options.time().isPresent(),
                 hasOriginal);
+        RestorePlan.Backup backup = walk.insist(() -> withoutLaterGrants(latest, destination));
         RestorePlan plan = walk.insist(() -> options.isDryRun()
                 ? destination.plan(backup, options.appliesSettings())
                 : destination.prepare(backup, options.appliesSettings()));
@@ -133,12 +179,21 @@ record MirrorRestore(
         }
         MirrorCopy.Report report = walk.report(proof.completeAt());
         BucketSettings after = finish(destination, plan);
-        Map<String, String> differing = plan.differences(after);
+        RestorePlan whole = new RestorePlan(latest, name, after, true, false);
+        Map<String, String> differing = whole.differences(after);
+        if (!backup.equals(latest)) {
+            Map<String, String> forOtherReasons = plan.differences(after);
+            differing.replaceAll(
+                    (setting, how) -> forOtherReasons.getOrDefault(
+                            setting,
+                            how
+                                    + ". It grants access that may not have been in effect at that time, so applying it can make private files public"));
+        }
         grants.difference().ifPresent(how -> differing.put("ACL of files", how));
         return new InnerCopy.Restored(
                 new MirrorCopy.Report(
                         report.counts(), report.bytes(), report.completeAt(), differing, plan.applied(after)),
-                plan.canApply(after) || grants.difference().isPresent());
+                whole.canApply(after) || grants.difference().isPresent());
     }
 
     /** Returns the settings at the end. After a selection, a new bucket still counts as new, so that a full restore can complete it. */

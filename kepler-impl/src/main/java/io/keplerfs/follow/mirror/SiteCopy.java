@@ -215,13 +215,15 @@ public final class SiteCopy implements InnerCopy {
             return walk.report(Optional.empty());
         });
         if (!report.isClean()) {
-            throw new PreconditionFailedException("the target has " + report.count(Outcome.EXTRA) + " files that "
-                    + bucket + " lacks, " + report.count(Outcome.DIFFERENT) + " that are newer than those of " + bucket
-                    + ", and " + report.count(Outcome.FAILED)
-                    + " that could not be compared. The mirror would delete or"
-                    + " replace them. With --no-deletes, it only replaces. Fetch them with 'kepler mirror restore "
-                    + link.target().name() + " " + bucket
-                    + "', or give them up with --force");
+            throw new PreconditionFailedException(
+                    "the target has " + report.count(Outcome.EXTRA) + " files that "
+                            + bucket + " lacks, " + report.count(Outcome.DIFFERENT) + " that are newer than those of "
+                            + bucket
+                            + ", and " + report.count(Outcome.FAILED)
+                            + " that could not be compared. The mirror would delete or"
+                            + " replace them. With --no-deletes, it only replaces. Fetch them with 'kepler mirror restore "
+                            + link.target().name() + " " + bucket
+                            + "', or give them up with --force. After a restore with --to, fetching them brings back the later state");
         }
     }
 

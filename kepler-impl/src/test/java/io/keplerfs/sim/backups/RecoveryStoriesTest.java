@@ -79,6 +79,40 @@ class RecoveryStoriesTest {
         });
     }
 
+    /** A letter is a statement for that folder, and D denies. The ACL is public along with the statement b. */
+    @ParameterizedTest
+    @CsvSource({"'', b, ''", "b, b, b", "a, ab, a", "ab, a, a", "b, '', ''", "bD, b, ''", "a, abD, aD"})
+    void aRestoreToATimeGivesALostBucketNoLaterGrant(String then, String later, String expected) {
+        simulate(() -> {
+            scene.source.changeBucket(NAME, now -> granting(then, now));
+            RestoreOptions good = save("good");
+            scene.source.changeBucket(NAME, now -> granting(later, now));
+            save("bad");
+            KeplerCluster home = newCluster();
+
+            for (RestoreOptions options : List.of(good.withDryRun(true), good, good)) {
+                var report = scene.copy(home, NAME, scene.site).restore(options, finding -> {});
+                assertThat(report.differingSettings().containsKey("policy")).isEqualTo(!expected.equals(later));
+            }
+            BucketSettings restored = home.bucketInfo(NAME).settings();
+            assertThat(restored).isEqualTo(granting(expected, restored));
+            restore(home, good.withApplySettings(true));
+            assertThat(home.bucketInfo(NAME).settings()).isEqualTo(granting(later, restored));
+        });
+    }
+
+    private static BucketSettings granting(String folders, BucketSettings settings) {
+        List<String> statements = folders.chars()
+                .mapToObj(folder -> """
+                        {"Effect":"%s","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::photos/%c/*"}""".formatted(folder == 'D' ? "Deny" : "Allow", folder))
+                .toList();
+        BucketSettings next =
+                folders.contains("b") ? settings.withNote(S3Notes.ACL, "READ:*all") : settings.withoutNote(S3Notes.ACL);
+        return folders.isEmpty()
+                ? next.withoutNote(S3Notes.POLICY)
+                : next.withNote(S3Notes.POLICY, "{\"Statement\":[" + String.join(",", statements) + "]}");
+    }
+
     private Finding findingOf(KeplerCluster cluster, RestoreOptions options) throws IOException {
         List<Finding> findings = new ArrayList<>();
         scene.copy(cluster, NAME, scene.site).restore(options, findings::add);
