@@ -59,6 +59,8 @@ final class Call {
     long returnedNanos = Operation.NEVER;
     /** When a fast write had left the disk of its node. */
     long deliveredNanos = Operation.NEVER;
+    /** Until when its node has run a change of a path after the death of the caller, or 0. */
+    long abandonedUntilNanos;
 
     Outcome outcome = Outcome.OPEN;
     /** What it writes or adds. */

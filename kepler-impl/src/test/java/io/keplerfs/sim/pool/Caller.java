@@ -6,6 +6,7 @@ import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.history.Operation;
 import io.keplerfs.nio.Intercepted.Killed;
 import io.keplerfs.sim.pool.Call.Outcome;
 import io.keplerfs.sim.pool.Call.Seen;
@@ -120,6 +121,7 @@ abstract class Caller {
         } catch (Killed killed) {
             call.remarks += " (died)";
             world.count("death of a caller");
+            connection.runningPathChange().ifPresent(change -> followAbandoned(call, change));
             outcome = connection.hasWritten() ? Outcome.MAYBE : Outcome.NOTHING;
         }
         // A read during a merge may have asked the other cluster.
@@ -131,6 +133,15 @@ abstract class Caller {
         }
         end.complete(call);
         return call;
+    }
+
+    private void followAbandoned(Call call, CompletableFuture<?> change) {
+        call.abandonedUntilNanos = Operation.NEVER;
+        change.whenComplete((result, failure) -> {
+            call.abandonedUntilNanos = connection.nanoTime();
+            call.remarks += " (its node %s at %.4f)"
+                    .formatted(failure == null ? "succeeds" : "fails", call.abandonedUntilNanos / 1e9);
+        });
     }
 
     /** An earlier doubt is allowed, because the owners of a busy file may be unable to tell whether a write has happened. */

@@ -82,6 +82,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
     private boolean failsOver;
     private long longestDoubtNanos;
     private String story = "";
+    private @Nullable CompletableFuture<?> pathChange;
 
     /**
      * @param peers the nodes that may take its requests at present
@@ -110,6 +111,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         longestDoubtNanos = 0;
         failsOver = false;
         story = "";
+        pathChange = null;
         if (trouble == Trouble.INTERRUPT && requestsBeforeTrouble == 0) {
             interrupt();
         }
@@ -154,6 +156,11 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         return Duration.ofNanos(longestDoubtNanos);
     }
 
+    /** The change of a path that the node still runs for the present call. */
+    Optional<CompletableFuture<?>> runningPathChange() {
+        return pathChange == null || pathChange.isDone() ? Optional.empty() : Optional.of(pathChange);
+    }
+
     /** What has happened to the requests of the present call. */
     String story() {
         return story;
@@ -188,6 +195,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         } else {
             answer = world.call(node, any -> invoke(target, method, arguments));
         }
+        pathChange = method.getName().equals("changePathAsync") ? answer : null;
         requireAlive(dies);
         long sentNanos = nanoTime();
         Throwable failure = failureOf(answer);

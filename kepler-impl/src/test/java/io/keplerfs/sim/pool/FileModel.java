@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A call takes effect at one moment between its beginning and its end. A fast write does so by the time of its delivery, unless it
  * has lost and is kept, or its own node has replaced it before that. A move has three such moments: it takes the source, writes the
- * target, and deletes the source.
+ * target, and deletes the source. If a node runs the move and its caller dies, it can take the source until the node has answered.
  */
 final class FileModel {
     private static final int UNKNOWN = -1;
@@ -164,7 +164,7 @@ final class FileModel {
             return;
         }
         unexplained.add(call);
-        long end = call.kind.isFast() ? call.endNanos() : call.returnedNanos;
+        long end = call.kind.isFast() ? call.endNanos() : Math.max(call.returnedNanos, call.abandonedUntilNanos);
         operations.add(Operation.certain("", call.calledNanos, end, state -> {
             State next = effect.on(state);
             if (next != null) {

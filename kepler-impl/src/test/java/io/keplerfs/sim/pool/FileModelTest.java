@@ -20,7 +20,11 @@ class FileModelTest {
     private final FilePair pair = new FilePair(0, Pool.BUCKET, new UUID(1, 1), false);
 
     private Call call(Kind kind, Way way, long from, long to) {
-        Call call = new Call(pair.calls.size() + 1, kind, way, 0, node, from);
+        return call(kind, way, 0, from, to);
+    }
+
+    private Call call(Kind kind, Way way, int file, long from, long to) {
+        Call call = new Call(pair.calls.size() + 1, kind, way, file, node, from);
         call.returnedNanos = to;
         call.deliveredNanos = to + 5;
         call.outcome = Outcome.DONE;
@@ -93,6 +97,21 @@ class FileModelTest {
         call(Kind.READ, Way.BUCKET, 40, 41).seen = new Seen(true, List.of(4), null, 2);
 
         assertThat(mayEndWith(4)).isEqualTo(isAllowed);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"30, true, true", "30, false, false", "9, true, false", "0, true, false"})
+    void theMoveOfADeadCallerTakesANewFileOnlyWhileItsNodeRunsIt(
+            long abandonedUntilNanos, boolean hasArrived, boolean isAllowed) {
+        Call move = call(Kind.MOVE, Way.PATH, 1, 2);
+        move.transfers = true;
+        move.outcome = Outcome.MAYBE;
+        move.abandonedUntilNanos = abandonedUntilNanos;
+        call(Kind.PUT, Way.BUCKET, 10, 11);
+        call(Kind.READ, Way.BUCKET, 40, 41).seen = Seen.ABSENT;
+        call(Kind.READ, Way.BUCKET, 1, 50, 51).seen = hasArrived ? new Seen(true, List.of(2), null, null) : Seen.ABSENT;
+
+        assertThat(FileModel.violation(pair, new Records(world)).isEmpty()).isEqualTo(isAllowed);
     }
 
     @Test
