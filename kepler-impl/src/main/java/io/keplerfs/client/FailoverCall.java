@@ -66,7 +66,7 @@ final class FailoverCall<T> {
     private boolean mayHaveHappened;
     /** What the caller gets if no further gateway can be tried. */
     private @Nullable KeplerException failure;
-    /** Whether a gateway has answered with {@link #failure}. That says more than that another gateway is down. */
+    /** Whether {@link #failure} is an answer, or explains a doubt. That says more than that another gateway is down. */
     private boolean isAnswer;
 
     FailoverCall(
@@ -148,7 +148,9 @@ final class FailoverCall<T> {
         }
         candidates.removeFirst();
         String problem = request.what() + ": no node serves this call at " + gateway + ": " + cause.getMessage();
-        moveOnOrThrow(new UnavailableException(problem, cause), probe.connected(), true);
+        // The attempt that has left a write in doubt says more than a probe does.
+        isAnswer |= mayHaveHappened;
+        moveOnOrThrow(new UnavailableException(problem, cause), probe.connected() && !mayHaveHappened, true);
         return false;
     }
 

@@ -66,6 +66,23 @@ class RemoteAppendsTest {
         assertThat(gateways.a().getRequestCount()).isEqualTo(6);
     }
 
+    @Test
+    void aChangeInDoubtThatNoOtherGatewayCanRepeatNamesTheGatewayThatGotIt() {
+        try (GatewaysOnLoopback two = new GatewaysOnLoopback(2)) {
+            two.a().enqueue(problem(400, "invalid-request", "unknown field").build());
+            two.a().enqueue(new MockResponse.Builder().code(503).build());
+            two.b().enqueue(problem(404, "no-such-route", "there is no route").build());
+            InnerBucket bucket = InnerBucket.of(two.reports()).orElseThrow();
+            PutOptions retry = PutOptions.defaults().retryOf(VersionId.notBefore(1, 1));
+
+            assertThatThrownBy(() -> bucket.changePath("log", new PathChange.Delete(), retry))
+                    .isInstanceOf(IndeterminateException.class)
+                    .matches(failure -> !PathChange.isDeclined(failure))
+                    .hasMessageContaining(":" + two.a().getPort());
+            assertThat(two.b().getRequestCount()).isOne();
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {200, 302, 400, 404, 503})
     void aRouteThatAProxyDoesNotPassCountsAsMissing(int status) throws Exception {
