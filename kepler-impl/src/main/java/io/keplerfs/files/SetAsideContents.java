@@ -53,7 +53,8 @@ import java.util.function.LongSupplier;
  *
  * <p>A later time proves nothing, because an append, a conditional write or the delete of a rotated log may have followed an older state.
  * The cluster has a version if its register was built on that write, or has that version with its notes. An unversioned one is also
- * accounted for if a later blind put or fast put would have replaced it anyway, or if the present content begins with it.
+ * accounted for if a later blind put would have replaced it anyway, if it is a fast put that loses to the present fast put, or if the
+ * present content begins with it.
  * {@link UserFiles} says which files and notes count, here and in a rebuild.
  */
 final class SetAsideContents implements SetAsideFiles.Contents {
