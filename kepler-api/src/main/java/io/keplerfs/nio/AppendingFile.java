@@ -100,8 +100,8 @@ final class AppendingFile extends OpenFile {
             }
             return;
         }
-        // A store would adopt whichever file has the name, and nothing tells a log that has grown from the next one.
-        boolean stores = state().hasChanges() && newSize > 0;
+        // A store adopts whichever file has the name, because nothing tells a log that has grown from the next one.
+        boolean stores = state().hasChanges();
         if (isReplaced() || (!stores && newSize >= storedBytes(seen()))) {
             throw nextVersion(state()).conflict(new PreconditionFailedException(path() + " has another version"));
         }

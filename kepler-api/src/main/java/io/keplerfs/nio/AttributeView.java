@@ -106,7 +106,7 @@ record AttributeView(BucketPath path, String name) implements PosixFileAttribute
         List<OpenFile> writers = files.writersOf(path);
         // The writers learn only of attributes that the node has taken, or their store would be refused too.
         if (!store(notes) && writers.isEmpty()) {
-            if (NewFile.isCalledByCopy()) {
+            if (NewFile.isCalledByImport()) {
                 return; // After a failure, the JDK would delete the file of the copy that is replacing this one.
             }
             throw new NoSuchFileException(path.toString());

@@ -114,8 +114,12 @@ final class NewFile {
     }
 
     static boolean isCalledByCopy() {
-        return isCalledBy(Files.class.getName(), "copy")
-                || isCalledBy("java.nio.file.CopyMoveHelper", "copyToForeignTarget");
+        return isCalledBy(Files.class.getName(), "copy") || isCalledByImport();
+    }
+
+    /** Whether the caller is a copy or a move from another provider. */
+    static boolean isCalledByImport() {
+        return isCalledBy("java.nio.file.CopyMoveHelper", "copyToForeignTarget");
     }
 
     /** Whether the caller is {@code Files.write} of an array or {@code Files.writeString}, which have the whole content at the open. */

@@ -59,7 +59,7 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     /** The attributes that were set through this file system since the last store. */
     private final Map<String, String> newAttributes = new HashMap<>();
 
-    /** Those that the file has taken since. Others may change them, so only a store without a lookup repeats them. */
+    /** Those that the file has taken since. Others may change them, so a store repeats only those that it does not find. */
     private final Map<String, String> storedAttributes = new HashMap<>();
 
     private volatile OpenFileState state;
@@ -357,11 +357,20 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         if (state.hasChanges()) {
             FileInfo stored = storeChanges(state);
             newAttributes.clear();
+            storedAttributes.clear();
             goOnFrom(stored);
         }
     }
 
     private FileInfo storeChanges(OpenFileState changes) throws IOException {
+        if (!storedAttributes.isEmpty()) {
+            // Somebody may have moved, deleted or replaced the file that has taken them.
+            Map<String, String> missing = new HashMap<>(storedAttributes);
+            tryFindCurrent()
+                    .ifPresent(file ->
+                            missing.keySet().removeAll(file.notes().pairs().keySet()));
+            missing.forEach(newAttributes::putIfAbsent);
+        }
         if (reservation == null) {
             return storeDraft(changes);
         }

@@ -9,6 +9,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.nio.content.Draft;
+import io.keplerfs.nio.content.SkippedRanges;
 import io.keplerfs.nio.content.VersionReader;
 import io.keplerfs.work.Interrupts;
 import io.keplerfs.work.Interrupts.Step;
@@ -25,8 +26,8 @@ final class SeekableFile extends OpenFile {
 
     private long position;
 
-    /** Whether a write has left a hole, whose zeros must not replace the bytes of another writer. */
-    private boolean hasSkipped;
+    /** The holes of a new file until its first store. Their zeros must not replace the bytes of another writer. */
+    private final SkippedRanges holes = new SkippedRanges();
 
     private volatile boolean ignoresInterrupt;
 
@@ -161,11 +162,14 @@ final class SeekableFile extends OpenFile {
 
     @Override
     synchronized long write(List<ByteBuffer> sources, long offset) throws IOException {
-        if (offset > draft().sizeBytes() && sources.stream().anyMatch(ByteBuffer::hasRemaining)) {
-            hasSkipped = true;
-            editIfCreated();
+        if (offset > draft().sizeBytes()
+                && sources.stream().anyMatch(ByteBuffer::hasRemaining)
+                && (state() == OpenFileState.CREATED || sharesNewFile() || !holes.isEmpty())) {
+            holes.add(draft().sizeBytes(), offset);
         }
-        return writeDraft(sources, offset);
+        long count = writeDraft(sources, offset);
+        holes.remove(offset, offset + count);
+        return count;
     }
 
     @Override
@@ -182,6 +186,7 @@ final class SeekableFile extends OpenFile {
         boolean keepsWhatItReads = request().reads() && newSize > 0 && newSize == draft().sizeBytes();
         if (newSize < draft().sizeBytes()) {
             change(newSize, () -> draft().truncate(newSize));
+            holes.remove(newSize, Long.MAX_VALUE);
         } else if (!state().hasChanges() && !keepsWhatItReads && newSize < sizeOf(findCurrent())) {
             // Another writer has made the file longer. The next store treats that like any other race.
             editIfCreated();
@@ -192,9 +197,11 @@ final class SeekableFile extends OpenFile {
 
     @Override
     FileInfo storeDraft(OpenFileState changes) throws IOException {
-        if (sharesNewFile() && hasSkipped) {
+        if (!holes.isEmpty()) {
+            holes.clear();
             Optional<FileInfo> current = FileTree.findFileToChange(path());
-            return nextVersion(changes, current.filter(file -> file.sizeBytes() == 0))
+            Optional<FileInfo> expected = changes == OpenFileState.REWRITTEN ? seen() : current;
+            return nextVersion(changes, expected.filter(file -> file.sizeBytes() == 0))
                     .storeIfSeen(current, draft());
         } else if (sharesNewFile()) {
             return NewFile.storeShared(path(), draft(), Long.MAX_VALUE, last -> nextVersion(changes, last));

@@ -18,10 +18,12 @@ import io.keplerfs.IndeterminateException;
 import io.keplerfs.nio.SharedFileCalls.Result;
 import io.keplerfs.nio.SharedFileCalls.Step;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.channels.FileChannel;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -150,10 +152,58 @@ class SharedTruncationTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "unstored"})
-    void anAppenderDoesNotEmptyTheNextLog(String line) throws IOException {
+    @ValueSource(booleans = {false, true})
+    void onlyAHoleThatRemainsMakesAWriterOfANewFileFail(boolean truncates) throws IOException {
+        Random random = new Random(1);
+        for (int i = 0; i < 30; i++) {
+            Path file = mine.resolveSibling("f" + i);
+            SeekableByteChannel channel = truncates
+                    ? FileChannel.open(file, CREATE, WRITE, TRUNCATE_EXISTING)
+                    : Files.newByteChannel(file, CREATE, WRITE);
+            StringBuilder content = new StringBuilder("______ab");
+            channel.position(6).write(UTF_8.encode("ab"));
+            for (int at : random.ints(6, 0, 5).toArray()) {
+                channel.position(at).write(UTF_8.encode("cd"));
+                content.replace(at, at + 2, "cd");
+            }
+            content.setLength(random.nextInt(1, 9));
+            channel.truncate(content.length());
+            Files.writeString(theirs.resolveSibling("f" + i), "1");
+
+            if (content.indexOf("_") < 0) {
+                channel.close();
+                assertThat(file).hasContent(content.toString());
+            } else {
+                assertThatThrownBy(channel::close).isInstanceOf(FileSystemException.class);
+                assertThat(file).hasContent("1");
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"TRUNCATE_EXISTING", "APPEND"})
+    void aWriterKeepsItsPermissionsAfterARotation(StandardOpenOption option) throws IOException {
+        try (FileChannel channel = FileChannel.open(mine, CREATE, WRITE, option)) {
+            chmod(mine, "rwx------");
+            channel.write(UTF_8.encode("private"));
+            Files.move(theirs, theirs.resolveSibling("f.1"));
+        }
+        assertThat(permissionsOf(mine)).isEqualTo("rwx------");
+    }
+
+    @Test
+    void anAppenderThatHasJustWrittenEmptiesASharedLog() throws IOException {
+        try (FileChannel channel = FileChannel.open(mine, CREATE, APPEND)) {
+            Files.writeString(theirs, "other", APPEND);
+            channel.write(UTF_8.encode("mine"));
+            channel.truncate(0).write(UTF_8.encode("next"));
+        }
+        assertThat(mine).hasContent("next");
+    }
+
+    @Test
+    void anIdleAppenderDoesNotEmptyTheNextLog() throws IOException {
         FileChannel channel = FileChannel.open(Files.writeString(mine, "old"), APPEND);
-        channel.write(UTF_8.encode(line));
         Files.move(theirs, theirs.resolveSibling("f.1"));
         Files.writeString(theirs, "next", CREATE, APPEND);
 
@@ -173,6 +223,23 @@ class SharedTruncationTest {
         Files.writeString(local, "new");
         assertThatCode(() -> Files.copy(local, root.resolve("f"), REPLACE_EXISTING, COPY_ATTRIBUTES))
                 .doesNotThrowAnyException();
+    }
+
+    @Test
+    void aStreamThatIsBeingCopiedCannotSetAttributesOfAMissingFile() {
+        InputStream source = new InputStream() {
+            @Override
+            public int read() throws IOException {
+                chmod(mine.resolveSibling("missing"), "rw-------");
+                return -1;
+            }
+
+            @Override
+            public int read(byte[] target, int offset, int length) throws IOException {
+                return read();
+            }
+        };
+        assertThatThrownBy(() -> Files.copy(source, mine)).isInstanceOf(NoSuchFileException.class);
     }
 
     @Test
