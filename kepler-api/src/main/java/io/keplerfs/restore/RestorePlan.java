@@ -39,6 +39,11 @@ public final class RestorePlan {
     /** This note has the time at which a bucket of copies last became the live one. A mirror must adopt such a bucket, even an empty one. */
     public static final String PROMOTED = "kepler.promoted";
 
+    /** Follows each advice to apply the settings of a backup. */
+    public static final String RISK_OF_APPLYING =
+            "--apply-settings also sets the grants of the backup. That can make private files public if you have revoked a grant since,"
+                    + " or if the bucket gets or has files that a grant was not meant for, such as those of an earlier time";
+
     public static final String REGION = "s3.location";
 
     /** S3's CreateBucket sets an owner and a region by itself, and an application may set its expiry rules at each start. */

@@ -18,6 +18,7 @@ import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Visible;
 import io.keplerfs.restore.InnerCopy;
+import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.settings.Settings;
 import io.keplerfs.text.PathText;
 import io.keplerfs.text.TimeText;
@@ -204,7 +205,15 @@ final class MirrorCopyActions {
     /** A path without a slash at its end names a file, or else a folder. */
     private InnerCopy.Restored restorePath(
             InnerCopy copy, String path, MirrorCopy.RestoreOptions options, Output output) throws IOException {
-        Consumer<MirrorCopy.Finding> printer = finding -> print(finding, output);
+        Consumer<MirrorCopy.Finding> printer = finding -> {
+            if (finding.ofBackup() && finding.outcome() == MirrorCopy.Outcome.EQUAL) {
+                JsonObject json = new JsonObject();
+                json.addProperty("warning", finding.detail());
+                output.warning(output.json() ? json.toString() : "Warning: " + finding.detail());
+            } else {
+                print(finding, output);
+            }
+        };
         if (path.isEmpty() || path.endsWith("/")) {
             return copy.restoreWithAdvice(path.isEmpty() ? options : options.withPrefix(path), printer);
         }
@@ -260,7 +269,8 @@ final class MirrorCopyActions {
         report.differingSettings().forEach((name, how) -> output.line(Visible.name(name + " differs: " + how)));
         if (flagHelps) {
             output.note("The settings above differ from the backup, so the files may be less protected than they were."
-                    + " To take the settings of the backup, run this command again with --apply-settings.");
+                    + " To take the settings of the backup, run this command again with --apply-settings. "
+                    + RestorePlan.RISK_OF_APPLYING + ".");
         }
     }
 

@@ -122,7 +122,7 @@ public final class Output {
     }
 
     /** Prints what went wrong to stderr, also with --quiet. */
-    void warning(String line) {
+    public void warning(String line) {
         if (!ended) {
             environment.err().println(Visible.text(line));
         }

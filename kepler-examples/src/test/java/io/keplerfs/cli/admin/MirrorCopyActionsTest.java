@@ -181,7 +181,41 @@ class MirrorCopyActionsTest {
                         .run("mirror", "restore", "offsite", "photos", "--overwrite", "--targets=" + file);
 
                 assertThat(restored.out()).contains("ACL of files differs");
-                assertThat(restored.err()).contains("--apply-settings");
+                assertThat(restored.err()).contains("--apply-settings", "files public");
+            }
+        }
+    }
+
+    @Test
+    void noFlagHidesTheWarningOfLaterGrants(@TempDir Path folder) throws IOException {
+        try (KeplerNode offsite = KeplerNode.start(options("offsite").build())) {
+            versionedPhotos(offsite);
+            Path file = targetsFile(folder, offsite.httpUri().orElseThrow().toString());
+            try (KeplerNode node =
+                    KeplerNode.start(options("a").targetsFile(file).build())) {
+                versionedPhotos(node).put("a", new byte[] {1});
+                Mirrors mirrors = ClusterAdmin.of(node.cluster()).mirrors();
+                mirrors.add("photos", "offsite", MirrorOptions.defaults());
+                await().atMost(Duration.ofMinutes(1))
+                        .until(() -> mirrors.list().get(0).lag().isPresent());
+                String to = "--to=" + Instant.now();
+                mirrors.pause("photos", "offsite");
+                node.cluster().createBucket("open", BucketSettings.DEFAULTS.withNote("s3.acl", "READ:*all"));
+
+                for (String flag : List.of("--dry-run", "--quiet", "--json")) {
+                    var restored = new Terminal()
+                            .calling(node)
+                            .run(
+                                    "mirror",
+                                    "restore",
+                                    "offsite",
+                                    "open",
+                                    "--target-bucket=photos",
+                                    to,
+                                    flag,
+                                    "--targets=" + file);
+                    assertThat(restored.err()).as(flag).contains("this restore can make private files public");
+                }
             }
         }
     }

@@ -119,6 +119,23 @@ public enum CopyGrants implements UnaryOperator<Notes> {
         }
     }
 
+    /** The settings of a backup with the policy of the bucket, if that is the backup's policy less some of its grants. */
+    public static BucketSettings withNarrowerPolicy(String name, BucketSettings backup, BucketSettings bucket) {
+        try {
+            boolean isNarrower = BucketRules.of(backup).policy(name).denies()
+                    && BucketRules.of(bucket).policy(name).denies()
+                    && Objects.equals(
+                            policyOf(backup).get("Version"), policyOf(bucket).get("Version"))
+                    && statementsOf(backup).containsAll(statementsOf(bucket))
+                    && statementsOf(bucket).containsAll(statementsOf(withoutGrants(name, backup)));
+            return isNarrower
+                    ? backup.withNote(S3Notes.POLICY, bucket.notes().getOrDefault(S3Notes.POLICY, ""))
+                    : backup;
+        } catch (MalformedPolicyException | JsonParseException unknown) {
+            return backup;
+        }
+    }
+
     private static Notes aclOf(BucketSettings settings) {
         return Notes.NONE
                 .with(S3Notes.ACL, settings.notes().getOrDefault(S3Notes.ACL, ""))

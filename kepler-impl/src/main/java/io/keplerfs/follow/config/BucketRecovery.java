@@ -8,6 +8,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.ConfigBackup.Action;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.base.notes.FollowRule;
+import io.keplerfs.base.rules.CopyGrants;
 import io.keplerfs.follow.config.ClusterConfig.Follower;
 import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.restore.RestoreDestination;
@@ -92,14 +93,16 @@ record BucketRecovery(
 
     /** A bucket that is in use keeps its settings in a restore. */
     private boolean protectsItsFiles(BucketInfo owner, BucketSettings planned, String target) {
-        Set<String> stricter = RestorePlan.stricter(owner.settings(), planned);
+        Set<String> stricter =
+                RestorePlan.stricter(CopyGrants.withNarrowerPolicy(owner.name(), owner.settings(), planned), planned);
         if (!stricter.isEmpty()) {
             steps.report(
                     Action.WAIT,
                     "bucket " + owner.name(),
                     "it is in use, and its backup has stricter settings: " + String.join(", ", stricter)
                             + ". Take them with 'kepler mirror restore " + target + " " + owner.name()
-                            + " --apply-settings'");
+                            + " --apply-settings'. " + RestorePlan.RISK_OF_APPLYING
+                            + ". After a restore with --to, repeat that option, or the later files come back");
         }
         return stricter.isEmpty();
     }

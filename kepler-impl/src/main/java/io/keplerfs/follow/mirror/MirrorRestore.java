@@ -15,6 +15,7 @@ import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.RestorePlan;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -98,6 +99,29 @@ record MirrorRestore(
         return isNew ? limited : latest;
     }
 
+    /** It only warns, because clients may depend on these grants, even if an earlier restore has set them. */
+    private void warnOfLaterGrants(BucketSettings present, Instant time) throws InterruptedIOException {
+        if (CopyGrants.withoutGrants(name, present).equals(present)) {
+            return;
+        }
+        BucketSettings earlier;
+        try {
+            earlier =
+                    walk.insist(() -> claimAt(time)).map(MirrorClaim::settings).orElse(BucketSettings.DEFAULTS);
+        } catch (InterruptedIOException interrupted) {
+            throw interrupted;
+        } catch (IOException unknown) {
+            // The files do not need the old claim. Without it, each grant counts as a later one.
+            earlier = BucketSettings.DEFAULTS;
+        }
+        if (!CopyGrants.withoutLaterGrants(name, present, earlier).equals(present)) {
+            walk.remark(
+                    "the policy or the ACL of " + name + " grants access that may not have been in effect at " + time
+                            + ", so this restore can make private files public. To prevent that, remove those grants,"
+                            + " or restore into a new bucket, in both cases without --apply-settings");
+        }
+    }
+
     /** Empty also if the site refuses that version, because the files are worth restoring without it. */
     private Optional<MirrorClaim> claimAt(Instant time) throws IOException {
         Optional<String> next = Optional.empty();
@@ -162,6 +186,9 @@ record MirrorRestore(
         RestorePlan plan = walk.insist(() -> options.isDryRun()
                 ? destination.plan(backup, options.appliesSettings())
                 : destination.prepare(backup, options.appliesSettings()));
+        if (options.time().isPresent()) {
+            warnOfLaterGrants(plan.present(), options.time().get());
+        }
         RestoredGrants grants = new RestoredGrants(plan);
         boolean isBackup = claim.isPresent() || refusal.isPresent() || proof.hasIndex();
         boolean isDrill = !options.isDryRun()

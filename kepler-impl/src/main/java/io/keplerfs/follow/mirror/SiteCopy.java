@@ -14,6 +14,7 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.base.notes.FollowRule;
+import io.keplerfs.base.rules.CopyGrants;
 import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.restore.InnerCopy;
@@ -230,13 +231,16 @@ public final class SiteCopy implements InnerCopy {
     /** The claim is the only record of the settings of a lost bucket. */
     private void requireNoLaxerSettings(BucketInfo source) throws IOException {
         Set<String> stricter = claimAt(site)
-                .map(claim -> RestorePlan.stricter(claim.settings(), source.settings()))
+                .map(claim -> RestorePlan.stricter(
+                        CopyGrants.withNarrowerPolicy(bucket, claim.settings(), source.settings()), source.settings()))
                 .orElse(Set.of());
         if (!stricter.isEmpty()) {
             throw new PreconditionFailedException("the backup has stricter settings than " + bucket + ": "
                     + String.join(", ", stricter)
                     + ". The mirror would replace its only record of them. Take them with 'kepler mirror restore "
-                    + link.target().name() + " " + bucket + " --apply-settings', or give them up with --force");
+                    + link.target().name() + " " + bucket + " --apply-settings', or give them up with --force. "
+                    + RestorePlan.RISK_OF_APPLYING
+                    + ". After a restore with --to, repeat that option, or the later files come back");
         }
     }
 

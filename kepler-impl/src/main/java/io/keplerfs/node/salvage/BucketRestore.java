@@ -76,7 +76,8 @@ record BucketRestore(
                         files, versions -> Iterables.any(versions, version -> UserFiles.includes(version.info()))));
         for (String note : plan.lostNotes(destination.change(plan::afterFiles))) {
             losses.accept("the note " + note + " of the bucket " + name
-                    + ". The cluster lacks this setting or has another one, and --apply-settings sets it");
+                    + ". The cluster lacks this setting or has another one, and --apply-settings sets it. "
+                    + RestorePlan.RISK_OF_APPLYING);
         }
     }
 

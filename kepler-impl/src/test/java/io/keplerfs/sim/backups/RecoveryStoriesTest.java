@@ -101,6 +101,51 @@ class RecoveryStoriesTest {
         });
     }
 
+    @ParameterizedTest
+    @CsvSource({"D, true", "aD, true", "a, false", "cD, false"})
+    void anAdoptionAcceptsAPolicyThatLacksOnlyGrants(String policy, boolean isAccepted) {
+        simulate(() -> {
+            RestoreOptions good = save("good");
+            scene.source.changeBucket(NAME, now -> granting("abD", now));
+            save("bad");
+            KeplerCluster home = newCluster();
+            restore(home, good);
+            home.changeBucket(NAME, now -> granting(policy, now));
+
+            if (isAccepted) {
+                adopt(home);
+            } else {
+                assertThatThrownBy(() -> adopt(home)).hasMessageContainingAll("stricter", "files public", "--to");
+            }
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"selection, a, 1", "full, a, 1", "live, a, 1", "flag, a, 1", "live, ab, 0", "new, a, 0"})
+    void aRestoreToATimeWarnsOfLaterGrantsBeforeItWrites(String way, String then, int warnings) {
+        simulate(() -> {
+            scene.source.changeBucket(NAME, now -> granting(then, now));
+            RestoreOptions good = save("good").withOverwrite(true).withApplySettings(way.equals("flag"));
+            scene.source.changeBucket(NAME, now -> granting("ab", now));
+            save("bad");
+            KeplerCluster home = way.equals("live") ? scene.source : newCluster();
+            if (way.equals("selection") || way.equals("full")) {
+                restore(home, way.equals("full") ? PLAIN : PLAIN.withKey(KEY));
+            }
+
+            for (RestoreOptions options : List.of(good.withDryRun(true), good)) {
+                List<Finding> findings = new ArrayList<>();
+                var report = scene.copy(home, NAME, scene.site).restore(options, findings::add);
+                assertThat(findings).hasSize(warnings + 1);
+                assertThat(findings.subList(0, warnings))
+                        .allMatch(first -> first.hasRemark() && first.detail().contains("files public"));
+                assertThat(report.isClean()).isTrue();
+                assertThat(report.count(Outcome.RESTORED)).isOne();
+                assertThat(report.count(Outcome.EQUAL)).isZero();
+            }
+        });
+    }
+
     private static BucketSettings granting(String folders, BucketSettings settings) {
         List<String> statements = folders.chars()
                 .mapToObj(folder -> """
