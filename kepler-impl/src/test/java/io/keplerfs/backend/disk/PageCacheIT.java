@@ -103,7 +103,8 @@ class PageCacheIT {
         assertThat(cachedBytes())
                 .as("after a put that follows repair and a scrub")
                 .containsOnly(0L);
-        assertThat(files.open("photo")).hasBinaryContent(photo);
+        // A stream that is compared byte by byte can count as slow, and then gets small pieces through the cache.
+        assertThat(files.get("photo")).isEqualTo(photo);
         files.put("long", randomBytes(16 * MIB, 3), ALL);
         assertThat(cachedBytes()).as("after a long upload with credit").containsOnly(0L);
 
