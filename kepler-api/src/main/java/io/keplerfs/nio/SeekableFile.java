@@ -29,6 +29,9 @@ final class SeekableFile extends OpenFile {
     /** The holes of a new file until its first store. Their zeros must not replace the bytes of another writer. */
     private final SkippedRanges holes = new SkippedRanges();
 
+    /** Stays set when the first holes are filled, because the writer may leave further ones. */
+    private boolean tracksHoles;
+
     private volatile boolean ignoresInterrupt;
 
     private SeekableFile(
@@ -164,7 +167,8 @@ final class SeekableFile extends OpenFile {
     synchronized long write(List<ByteBuffer> sources, long offset) throws IOException {
         if (offset > draft().sizeBytes()
                 && sources.stream().anyMatch(ByteBuffer::hasRemaining)
-                && (state() == OpenFileState.CREATED || sharesNewFile() || !holes.isEmpty())) {
+                && (state() == OpenFileState.CREATED || sharesNewFile() || tracksHoles)) {
+            tracksHoles = true;
             holes.add(draft().sizeBytes(), offset);
         }
         long count = writeDraft(sources, offset);
@@ -197,6 +201,7 @@ final class SeekableFile extends OpenFile {
 
     @Override
     FileInfo storeDraft(OpenFileState changes) throws IOException {
+        tracksHoles = false;
         if (!holes.isEmpty()) {
             holes.clear();
             Optional<FileInfo> current = FileTree.findFileToChange(path());

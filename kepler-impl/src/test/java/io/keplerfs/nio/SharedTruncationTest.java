@@ -180,6 +180,18 @@ class SharedTruncationTest {
         }
     }
 
+    @Test
+    void aSecondHoleDoesNotZeroTheBytesOfAnotherWriter() throws IOException {
+        FileChannel channel = FileChannel.open(mine, CREATE, WRITE, TRUNCATE_EXISTING);
+        for (int offset : new int[] {1, 0, 3}) {
+            channel.write(UTF_8.encode("a"), offset);
+        }
+        Files.writeString(theirs, "123");
+
+        assertThatThrownBy(channel::close).isInstanceOf(FileSystemException.class);
+        assertThat(mine).hasContent("123");
+    }
+
     @ParameterizedTest
     @EnumSource(names = {"TRUNCATE_EXISTING", "APPEND"})
     void aWriterKeepsItsPermissionsAfterARotation(StandardOpenOption option) throws IOException {
