@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.function.Predicate;
 
 /**
  * Restores a lost bucket from one of its mirrors, and adopts its copies. It never forces an adoption, so no copy is given up.
@@ -78,7 +79,9 @@ record BucketRecovery(
             }
             BucketSettings planned = afterRestore(owner);
             if (!protectsItsFiles(owner, planned, source)
-                    || !(hasClients ? equalsItsBackup(bucket, source) : restore(bucket, source))
+                    || !(hasClients
+                            ? equalsItsBackup(bucket, source)
+                            : undoesNoRollback(bucket, source) && restore(bucket, source))
                     || !adopt(bucket, source, true)) {
                 return Optional.empty();
             }
@@ -124,12 +127,7 @@ record BucketRecovery(
     private boolean equalsItsBackup(String bucket, String target) throws IOException {
         restored.add(bucket);
         return atTarget(bucket, target, copy -> {
-            Queue<MirrorCopy.Finding> differing = new ArrayBlockingQueue<>(MAX_NAMED_FILES);
-            copy.restore(MirrorCopy.RestoreOptions.defaults().withDryRun(true), finding -> {
-                if (finding.outcome() != MirrorCopy.Outcome.EQUAL) {
-                    differing.offer(finding);
-                }
-            });
+            Queue<MirrorCopy.Finding> differing = dryRun(copy, outcome -> outcome != MirrorCopy.Outcome.EQUAL);
             differing.forEach(one -> steps.report(
                     Action.WAIT,
                     one.ofBackup() ? "backup of " + bucket : "file " + bucket + "/" + one.key(),
@@ -148,6 +146,35 @@ record BucketRecovery(
             }
             return differing.isEmpty();
         });
+    }
+
+    /** After a restore to an earlier time, the latest copies may be what the operator wanted to get rid of. */
+    private boolean undoesNoRollback(String bucket, String target) throws IOException {
+        return atTarget(bucket, target, copy -> {
+            if (!new RestoreDestination(cluster, bucket).wasRestoredToATime()
+                    || dryRun(copy, MirrorCopy.Outcome.RESTORED::equals).isEmpty()) {
+                return true;
+            }
+            steps.report(
+                    Action.WAIT,
+                    "bucket " + bucket,
+                    "some of its files were restored with --to, and its backup has later or further files. Keep the bucket as it is with 'kepler mirror adopt "
+                            + bucket + " " + target + "', or take the latest files with 'kepler mirror restore "
+                            + target + " " + bucket + "'");
+            return false;
+        });
+    }
+
+    /** Returns the first findings with one of these outcomes. */
+    private static Queue<MirrorCopy.Finding> dryRun(InnerCopy copy, Predicate<MirrorCopy.Outcome> outcomes)
+            throws IOException {
+        Queue<MirrorCopy.Finding> first = new ArrayBlockingQueue<>(MAX_NAMED_FILES);
+        copy.restore(MirrorCopy.RestoreOptions.defaults().withDryRun(true), finding -> {
+            if (outcomes.test(finding.outcome())) {
+                first.offer(finding);
+            }
+        });
+        return first;
     }
 
     private boolean restore(String bucket, String target) throws IOException {

@@ -381,6 +381,34 @@ class ConfigBackupTest {
         });
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRestoreToAnEarlierTimeStaysUntilTheOperatorDecides(boolean keepsIt) {
+        tell(18, story -> {
+            story.clusters.pause(Duration.ofSeconds(10));
+            MirrorCopy.RestoreOptions latest = MirrorCopy.RestoreOptions.defaults();
+            MirrorCopy.RestoreOptions earlier = latest.withTime(story.clusters.wall());
+            story.clusters.pause(Duration.ofSeconds(10));
+            story.old.admin().quotas().set("photos", Quota.NONE);
+            story.old.bucket("photos").put("a", "later".getBytes(UTF_8));
+            story.mirror.send(FILES);
+            SavedConfig saved = story.export(story.old);
+            story.copy(story.fresh).restore(earlier, any -> {});
+
+            assertThat(subjects(story.apply(saved, RESTORE), Action.WAIT)).contains("bucket photos");
+            assertThat(story.fresh.bucket("photos").get("a")).asString(UTF_8).isEqualTo("a");
+            assertThat(story.fresh.admin().accessKeys().list()).isEmpty();
+
+            if (keepsIt) {
+                story.copy(story.fresh).adopt(false, any -> {});
+            } else {
+                story.copy(story.fresh).restore(latest, any -> {});
+            }
+            assertThat(story.apply(saved, RESTORE)).noneMatch(Difference::needsALook);
+            assertThat(story.fresh.bucket("photos").get("a")).asString(UTF_8).isEqualTo(keepsIt ? "a" : "later");
+        });
+    }
+
     private static String policy(String effect, String bucket) {
         return "{\"Version\":\"2012-10-17\",\"Statement\":[{\"Effect\":\"" + effect
                 + "\",\"Principal\":\"*\",\"Action\":\"s3:GetObject\",\"Resource\":\"arn:aws:s3:::" + bucket
