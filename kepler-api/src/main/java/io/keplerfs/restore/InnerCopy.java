@@ -16,7 +16,15 @@ public interface InnerCopy extends MirrorCopy {
      */
     record Restored(Report report, boolean canApplySettings) {}
 
-    Restored restoreWithAdvice(RestoreOptions options, Consumer<Finding> listener) throws IOException;
+    /** @param warnings hears of risks before the first file is written. They say nothing against a file or the backup */
+    Restored restoreWithAdvice(RestoreOptions options, Consumer<Finding> listener, Consumer<String> warnings)
+            throws IOException;
+
+    /** Logs the warnings. */
+    default Restored restoreWithAdvice(RestoreOptions options, Consumer<Finding> listener) throws IOException {
+        System.Logger log = System.getLogger(MirrorCopy.class.getName());
+        return restoreWithAdvice(options, listener, warning -> log.log(System.Logger.Level.WARNING, warning));
+    }
 
     @Override
     default Report restore(RestoreOptions options, Consumer<Finding> listener) throws IOException {

@@ -205,24 +205,21 @@ final class MirrorCopyActions {
     /** A path without a slash at its end names a file, or else a folder. */
     private InnerCopy.Restored restorePath(
             InnerCopy copy, String path, MirrorCopy.RestoreOptions options, Output output) throws IOException {
-        Consumer<MirrorCopy.Finding> printer = finding -> {
-            if (finding.ofBackup() && finding.outcome() == MirrorCopy.Outcome.EQUAL) {
-                JsonObject json = new JsonObject();
-                json.addProperty("warning", finding.detail());
-                output.warning(output.json() ? json.toString() : "Warning: " + finding.detail());
-            } else {
-                print(finding, output);
-            }
+        Consumer<MirrorCopy.Finding> printer = finding -> print(finding, output);
+        Consumer<String> warnings = text -> {
+            JsonObject json = new JsonObject();
+            json.addProperty("warning", text);
+            output.warning(output.json() ? json.toString() : "Warning: " + text);
         };
         if (path.isEmpty() || path.endsWith("/")) {
-            return copy.restoreWithAdvice(path.isEmpty() ? options : options.withPrefix(path), printer);
+            return copy.restoreWithAdvice(path.isEmpty() ? options : options.withPrefix(path), printer, warnings);
         }
         try {
-            return copy.restoreWithAdvice(options.withKey(path), printer);
+            return copy.restoreWithAdvice(options.withKey(path), printer, warnings);
         } catch (NotFoundException noFile) {
             gaps = 0;
             try {
-                return copy.restoreWithAdvice(options.withPrefix(path + "/"), printer);
+                return copy.restoreWithAdvice(options.withPrefix(path + "/"), printer, warnings);
             } catch (NotFoundException noFolder) {
                 noFile.addSuppressed(noFolder);
                 throw noFile;

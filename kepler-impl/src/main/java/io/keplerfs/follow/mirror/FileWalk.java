@@ -80,11 +80,6 @@ public final class FileWalk extends BulkRun {
         return walk.runToEnd(() -> plan.submitTo(walk));
     }
 
-    /** Tells the listener something that concerns no single file, and leaves the report as it is. */
-    synchronized void remark(String text) {
-        listener.accept(new MirrorCopy.Finding(SiteKeys.CLAIM, MirrorCopy.Outcome.EQUAL, 0, text, true));
-    }
-
     /** The result of a job that has neither proven nor restored any bytes. */
     static Optional<MirrorCopy.Finding> found(String key, MirrorCopy.Outcome outcome, String detail) {
         return Optional.of(new MirrorCopy.Finding(key, outcome, 0, detail));

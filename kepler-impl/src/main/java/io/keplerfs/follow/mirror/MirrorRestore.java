@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /** Copies the files of a site into a bucket. It never deletes, and passes over the files that are there. */
@@ -29,7 +30,8 @@ record MirrorRestore(
         Site site,
         FileWalk walk,
         MirrorCopy.RestoreOptions options,
-        FollowClock clock) {
+        FollowClock clock,
+        Consumer<String> warnings) {
     InnerCopy.Restored run() throws IOException {
         if (options.time().isPresent() && !walk.insist(site::keepsVersions)) {
             throw new InvalidRequestException(site.whyNoVersions() + ", so no earlier state can be restored");
@@ -115,7 +117,7 @@ record MirrorRestore(
             earlier = BucketSettings.DEFAULTS;
         }
         if (!CopyGrants.withoutLaterGrants(name, present, earlier).equals(present)) {
-            walk.remark(
+            warnings.accept(
                     "the policy or the ACL of " + name + " grants access that may not have been in effect at " + time
                             + ", so this restore can make private files public. To prevent that, remove those grants,"
                             + " or restore into a new bucket, in both cases without --apply-settings");

@@ -61,8 +61,11 @@ public final class SiteCopy implements InnerCopy {
     }
 
     @Override
-    public Restored restoreWithAdvice(RestoreOptions options, Consumer<Finding> listener) throws IOException {
-        return walk(listener, walk -> new MirrorRestore(cluster, bucket, site, walk, options, link.clock()).run());
+    public Restored restoreWithAdvice(RestoreOptions options, Consumer<Finding> listener, Consumer<String> warnings)
+            throws IOException {
+        return walk(
+                listener,
+                walk -> new MirrorRestore(cluster, bucket, site, walk, options, link.clock(), warnings).run());
     }
 
     /** A policy or a disabled KMS key may refuse a whole folder. That costs only these files, while the site lists its copies. */

@@ -15,6 +15,7 @@ import io.keplerfs.admin.MirrorCopy.Outcome;
 import io.keplerfs.admin.MirrorCopy.RestoreOptions;
 import io.keplerfs.follow.mirror.KeplerSite;
 import io.keplerfs.follow.mirror.Site;
+import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.sim.plans.SeedRuns;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.text.S3Notes;
@@ -135,10 +136,15 @@ class RecoveryStoriesTest {
 
             for (RestoreOptions options : List.of(good.withDryRun(true), good)) {
                 List<Finding> findings = new ArrayList<>();
-                var report = scene.copy(home, NAME, scene.site).restore(options, findings::add);
-                assertThat(findings).hasSize(warnings + 1);
-                assertThat(findings.subList(0, warnings))
-                        .allMatch(first -> first.hasRemark() && first.detail().contains("files public"));
+                List<String> heard = new ArrayList<>();
+                var report = ((InnerCopy) scene.copy(home, NAME, scene.site))
+                        .restoreWithAdvice(options, findings::add, warning -> {
+                            assertThat(findings).isEmpty();
+                            heard.add(warning);
+                        })
+                        .report();
+                assertThat(findings).extracting(Finding::key).containsExactly(KEY);
+                assertThat(heard).hasSize(warnings).allMatch(warning -> warning.contains("files public"));
                 assertThat(report.isClean()).isTrue();
                 assertThat(report.count(Outcome.RESTORED)).isOne();
                 assertThat(report.count(Outcome.EQUAL)).isZero();
