@@ -377,6 +377,9 @@ public final class FaultInjector {
             if (restored.size() > 1 || before.current().owners().size() == 1) {
                 run.losses.undo(node, snapshot);
             }
+            if (before.current().owners().equals(List.of(node.id()))) {
+                run.invariants.excuseViewsBetween(before.newest(), now.newest());
+            }
             newerDirectories.put(node, node.diskContent.copy());
             node.diskContent.restore(snapshot);
             (world.oneIn(2) ? node.spoilStarts(world.random) : node).start();

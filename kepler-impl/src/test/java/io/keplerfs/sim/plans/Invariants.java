@@ -51,6 +51,7 @@ public final class Invariants {
     private final Simulation run;
     private final World world;
     private final Map<String, View> decided = new HashMap<>();
+    private final Set<String> forgottenEpochs = new HashSet<>();
     private final Map<WholeNode, View> newestViews = new HashMap<>();
     private final Set<UUID> ended = new HashSet<>();
     private final Set<NodeId> everDrained = new HashSet<>();
@@ -111,9 +112,24 @@ public final class Invariants {
     }
 
     private void agree(WholeNode node, View view) {
-        View same = decided.putIfAbsent(view.clusterId() + " " + view.lineage() + " " + view.epoch(), view);
-        if (same != null && view.epoch() > 1 && !same.equals(view)) {
+        String epoch = nameOfEpoch(view, view.epoch());
+        View same = decided.putIfAbsent(epoch, view);
+        if (same != null && view.epoch() > 1 && !same.equals(view) && !forgottenEpochs.contains(epoch)) {
             world.violation("two views of one epoch: " + node.name() + " knows " + view + ", others " + same);
+        }
+    }
+
+    private static String nameOfEpoch(View ofLineage, long epoch) {
+        return ofLineage.clusterId() + " " + ofLineage.lineage() + " " + epoch;
+    }
+
+    /**
+     * Call it when a sole owner is put back. It is also the only voter, so it can decide the views since its snapshot anew. The guarantees
+     * say: "The node was the only owner of data when the snapshot was taken, and reaches no other member."
+     */
+    void excuseViewsBetween(View ofSnapshot, View newest) {
+        for (long epoch = ofSnapshot.epoch() + 1; epoch <= newest.epoch(); epoch++) {
+            forgottenEpochs.add(nameOfEpoch(ofSnapshot, epoch));
         }
     }
 
