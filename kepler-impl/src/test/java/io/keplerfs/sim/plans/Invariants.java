@@ -184,7 +184,18 @@ public final class Invariants {
                 .filter(view -> view.isDraining(member.id()) || view.departed().contains(member.id()));
         return () -> before.filter(
                         view -> run.newestAround(through).map(Ownership::newest).equals(before))
+                .filter(view -> !mayEndMoveForLackOfRoom(view, through))
                 .ifPresent(view -> world.violation("a cancel is agreed, but " + member.name() + " leaves " + view));
+    }
+
+    /** Whether this view undoes the move that the node is still in. That takes no vote, so even a majority may not know of it. */
+    private boolean mayEndMoveForLackOfRoom(View view, WholeNode node) {
+        return run.plan.has(Fault.SMALL_DISK)
+                && node.lastOwnership()
+                        .filter(known ->
+                                known.next().isPresent() && known.newest().epoch() + 1 == view.epoch())
+                        .filter(known -> known.current().owners().equals(view.owners()))
+                        .isPresent();
     }
 
     /** Returns the check whether a shrink was hopeless from its command to its agreement, while all nodes could tell their room. */
