@@ -378,7 +378,7 @@ public final class FaultInjector {
                 run.losses.undo(node, snapshot);
             }
             if (before.current().owners().equals(List.of(node.id()))) {
-                run.invariants.excuseViewsBetween(before.newest(), now.newest());
+                run.invariants.excuseViewsIfCutOff(node, before.newest(), now.newest());
             }
             newerDirectories.put(node, node.diskContent.copy());
             node.diskContent.restore(snapshot);

@@ -127,10 +127,20 @@ public final class Invariants {
      * Call it when a sole owner is put back. It is also the only voter, so it can decide the views since its snapshot anew. The guarantees
      * say: "The node was the only owner of data when the snapshot was taken, and reaches no other member."
      */
-    void excuseViewsBetween(View ofSnapshot, View newest) {
-        for (long epoch = ofSnapshot.epoch() + 1; epoch <= newest.epoch(); epoch++) {
-            forgottenEpochs.add(nameOfEpoch(ofSnapshot, epoch));
+    void excuseViewsIfCutOff(WholeNode owner, View ofSnapshot, View newest) {
+        if (world.nodes.stream()
+                .noneMatch(other -> other != owner && ofSnapshot.has(other.id()) && reaches(owner, other))) {
+            for (long epoch = ofSnapshot.epoch() + 1; epoch <= newest.epoch(); epoch++) {
+                forgottenEpochs.add(nameOfEpoch(ofSnapshot, epoch));
+            }
         }
+    }
+
+    private boolean reaches(WholeNode node, WholeNode other) {
+        return other.isUp()
+                && !other.isPaused()
+                && world.network().isOpen(node.machine(), other.machine())
+                && world.network().isOpen(other.machine(), node.machine());
     }
 
     /** Whether a member has left a view without a drain. Its disk may have replicas that no member has. */
@@ -191,6 +201,7 @@ public final class Invariants {
     /** Whether this view undoes the move that the node is still in. That takes no vote, so even a majority may not know of it. */
     private boolean mayEndMoveForLackOfRoom(View view, WholeNode node) {
         return run.plan.has(Fault.SMALL_DISK)
+                && world.nodes.stream().anyMatch(any -> any.isAfterCancel(view))
                 && node.lastOwnership()
                         .filter(known ->
                                 known.next().isPresent() && known.newest().epoch() + 1 == view.epoch())

@@ -173,7 +173,7 @@ public final class FaultyNetwork {
         return probability > 0 && random.nextDouble() < probability;
     }
 
-    boolean isOpen(NodeId from, NodeId to) {
+    public boolean isOpen(NodeId from, NodeId to) {
         return !cutSince.containsKey(new Link(from, to));
     }
 

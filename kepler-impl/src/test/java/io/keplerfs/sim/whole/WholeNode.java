@@ -13,6 +13,7 @@ import io.keplerfs.cluster.view.LevelAdmin;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.Releases;
+import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewPolicy;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.context.TestCalls;
@@ -101,6 +102,7 @@ public class WholeNode {
     private @Nullable SimDisk disk;
     private @Nullable NodeParts parts;
     private Optional<Ownership> knownAtCrash = Optional.empty();
+    private Optional<View> afterCancelAtCrash = Optional.empty();
     private Duration skew = Duration.ZERO;
     private int lives;
     /** Whether its disk is gone, so that it never returns. */
@@ -345,6 +347,7 @@ public class WholeNode {
         if (isUp()) {
             world.trace().note("crash " + name());
             knownAtCrash = lastOwnership();
+            afterCancelAtCrash = knownAtCrash.map(Ownership::current).filter(this::isAfterCancel);
             life.kill();
             parts = null;
             if (disk != null) {
@@ -392,6 +395,12 @@ public class WholeNode {
 
     public FormatLevel level() {
         return running().views().level();
+    }
+
+    /** Whether this node has seen a cancelled move end in this view, even if it has crashed since. */
+    public boolean isAfterCancel(View view) {
+        return afterCancelAtCrash.equals(Optional.of(view))
+                || (parts != null && parts.views().isAfterCancel(view));
     }
 
     public Store store() {
