@@ -127,7 +127,7 @@ record BucketRecovery(
     private boolean equalsItsBackup(String bucket, String target) throws IOException {
         restored.add(bucket);
         return atTarget(bucket, target, copy -> {
-            Queue<MirrorCopy.Finding> differing = dryRun(copy, outcome -> outcome != MirrorCopy.Outcome.EQUAL);
+            Queue<MirrorCopy.Finding> differing = dryRun(copy, one -> one.outcome() != MirrorCopy.Outcome.EQUAL);
             differing.forEach(one -> steps.report(
                     Action.WAIT,
                     one.ofBackup() ? "backup of " + bucket : "file " + bucket + "/" + one.key(),
@@ -152,7 +152,7 @@ record BucketRecovery(
     private boolean undoesNoRollback(String bucket, String target) throws IOException {
         return atTarget(bucket, target, copy -> {
             if (!new RestoreDestination(cluster, bucket).wasRestoredToATime()
-                    || dryRun(copy, MirrorCopy.Outcome.RESTORED::equals).isEmpty()) {
+                    || dryRun(copy, one -> mayBeWritten(bucket, one)).isEmpty()) {
                 return true;
             }
             steps.report(
@@ -165,12 +165,27 @@ record BucketRecovery(
         });
     }
 
-    /** Returns the first findings with one of these outcomes. */
-    private static Queue<MirrorCopy.Finding> dryRun(InnerCopy copy, Predicate<MirrorCopy.Outcome> outcomes)
+    /** Judges a finding of a dry run. A copy without proof replaces no file, but fills a gap. */
+    private boolean mayBeWritten(String bucket, MirrorCopy.Finding finding) {
+        try {
+            return switch (finding.outcome()) {
+                case RESTORED -> true;
+                case DIFFERENT, EXTRA ->
+                    !finding.ofBackup()
+                            && cluster.bucket(bucket).find(finding.key()).isEmpty();
+                default -> false;
+            };
+        } catch (KeplerException unknown) {
+            return true;
+        }
+    }
+
+    /** Returns the first of the wanted findings. */
+    private static Queue<MirrorCopy.Finding> dryRun(InnerCopy copy, Predicate<MirrorCopy.Finding> wanted)
             throws IOException {
         Queue<MirrorCopy.Finding> first = new ArrayBlockingQueue<>(MAX_NAMED_FILES);
         copy.restore(MirrorCopy.RestoreOptions.defaults().withDryRun(true), finding -> {
-            if (outcomes.test(finding.outcome())) {
+            if (wanted.test(finding)) {
                 first.offer(finding);
             }
         });

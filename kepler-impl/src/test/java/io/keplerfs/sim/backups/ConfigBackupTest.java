@@ -44,6 +44,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Loses a cluster in virtual time, and brings it back from its configuration and its mirror. */
@@ -406,6 +407,26 @@ class ConfigBackupTest {
             }
             assertThat(story.apply(saved, RESTORE)).noneMatch(Difference::needsALook);
             assertThat(story.fresh.bucket("photos").get("a")).asString(UTF_8).isEqualTo(keepsIt ? "a" : "later");
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"further, WAIT", "a, FAIL"})
+    void aCopyWithoutProofFillsNoGapAfterARestoreToAnEarlierTime(String key, Action expected) {
+        tell(19, story -> {
+            story.clusters.pause(Duration.ofSeconds(10));
+            MirrorCopy.RestoreOptions earlier =
+                    MirrorCopy.RestoreOptions.defaults().withTime(story.clusters.wall());
+            story.clusters.pause(Duration.ofSeconds(10));
+            SavedConfig saved = story.export(story.old);
+            story.copy(story.fresh).restore(earlier, any -> {});
+            story.offsite.bucket("photos").put(key, "foreign".getBytes(UTF_8));
+
+            List<Difference> steps = story.apply(saved, RESTORE);
+
+            assertThat(story.fresh.bucket("photos").find("further")).isEmpty();
+            assertThat(story.fresh.bucket("photos").get("a")).asString(UTF_8).isEqualTo("a");
+            assertThat(subjects(steps, expected)).contains(expected == Action.WAIT ? "bucket photos" : "file photos/a");
         });
     }
 
