@@ -16,14 +16,17 @@ public interface InnerCopy extends MirrorCopy {
      */
     record Restored(Report report, boolean canApplySettings) {}
 
-    /** @param warnings hears of risks before the first file is written. They say nothing against a file or the backup */
-    Restored restoreWithAdvice(RestoreOptions options, Consumer<Finding> listener, Consumer<String> warnings)
-            throws IOException;
+    /** Logs its warnings. */
+    Restored restoreWithAdvice(RestoreOptions options, Consumer<Finding> listener) throws IOException;
 
-    /** Logs the warnings. */
-    default Restored restoreWithAdvice(RestoreOptions options, Consumer<Finding> listener) throws IOException {
-        System.Logger log = System.getLogger(MirrorCopy.class.getName());
-        return restoreWithAdvice(options, listener, warning -> log.log(System.Logger.Level.WARNING, warning));
+    /**
+     * Passes its warnings on. The default leaves them in the log.
+     *
+     * @param warnings hears of risks before the first file is written. They say nothing against a file or the backup
+     */
+    default Restored restoreWithAdvice(RestoreOptions options, Consumer<Finding> listener, Consumer<String> warnings)
+            throws IOException {
+        return restoreWithAdvice(options, listener);
     }
 
     @Override

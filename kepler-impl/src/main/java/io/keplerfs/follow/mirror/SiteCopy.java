@@ -11,6 +11,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.base.notes.FollowRule;
@@ -58,6 +59,12 @@ public final class SiteCopy implements InnerCopy {
         BucketInfo source = source();
         return walk(
                 listener, walk -> new MirrorVerification(cluster, source, ruleOf(source), site, walk, readBytes).run());
+    }
+
+    @Override
+    public Restored restoreWithAdvice(RestoreOptions options, Consumer<Finding> listener) throws IOException {
+        System.Logger log = System.getLogger(MirrorCopy.class.getName());
+        return restoreWithAdvice(options, listener, warning -> log.log(System.Logger.Level.WARNING, warning));
     }
 
     @Override
@@ -152,8 +159,7 @@ public final class SiteCopy implements InnerCopy {
                         SiteKeys.CLAIM,
                         Outcome.EQUAL,
                         0,
-                        "the bucket at the target is now private: its policy and its ACLs grant nothing",
-                        true));
+                        "the bucket at the target is now private: its policy and its ACLs grant nothing"));
             }
         } catch (ForbiddenException refused) {
             listener.accept(new Finding(

@@ -20,13 +20,19 @@ import io.keplerfs.sim.plans.SeedRuns;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
+import java.util.logging.StreamHandler;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -150,6 +156,26 @@ class RecoveryStoriesTest {
                 assertThat(report.count(Outcome.EQUAL)).isZero();
             }
         });
+    }
+
+    @Test
+    void aProgramFindsTheWarningOfLaterGrantsInItsLog() {
+        ByteArrayOutputStream logged = new ByteArrayOutputStream();
+        StreamHandler handler = new StreamHandler(logged, new SimpleFormatter());
+        handler.setLevel(Level.WARNING);
+        Logger log = Logger.getLogger("io.keplerfs.admin.MirrorCopy");
+        log.addHandler(handler);
+        try {
+            simulate(() -> {
+                RestoreOptions good = save("good").withOverwrite(true);
+                scene.source.changeBucket(NAME, now -> granting("a", now));
+                restore(scene.source, good);
+            });
+        } finally {
+            log.removeHandler(handler);
+            handler.close();
+        }
+        assertThat(logged.toString(Charset.defaultCharset())).contains("can make private files public");
     }
 
     private static BucketSettings granting(String folders, BucketSettings settings) {

@@ -267,6 +267,7 @@ class SecondSiteTest {
             abandonGoingBack(findings::add);
             assertThat(findings)
                     .filteredOn(one -> one.detail().contains("private"))
+                    .noneMatch(MirrorCopy.Finding::ofBackup)
                     .extracting(MirrorCopy.Finding::key)
                     .containsExactly(SiteKeys.CLAIM, "stays");
         });
