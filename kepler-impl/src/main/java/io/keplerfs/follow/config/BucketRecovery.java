@@ -158,18 +158,22 @@ record BucketRecovery(
             steps.report(
                     Action.WAIT,
                     "bucket " + bucket,
-                    "some of its files were restored with --to, and its backup has later or further files. Keep the bucket as it is with 'kepler mirror adopt "
-                            + bucket + " " + target + "', or take the latest files with 'kepler mirror restore "
+                    "some of its files were restored with --to, and its backup has files that are later, are not in the bucket, or could not be compared."
+                            + " If that restore was incomplete, first repeat it for the whole bucket with the same --to."
+                            + " Then keep that state with 'kepler mirror adopt "
+                            + bucket + " " + target
+                            + "', which needs --force to give up the files that the bucket lacks."
+                            + " To take the latest files instead, run 'kepler mirror restore "
                             + target + " " + bucket + "'");
             return false;
         });
     }
 
-    /** Judges a finding of a dry run. A copy without proof replaces no file, but fills a gap. */
+    /** Judges a finding of a dry run. A copy without proof replaces no file, but fills a gap. A failure may not recur. */
     private boolean mayBeWritten(String bucket, MirrorCopy.Finding finding) {
         try {
             return switch (finding.outcome()) {
-                case RESTORED -> true;
+                case RESTORED, FAILED -> true;
                 case DIFFERENT, EXTRA ->
                     !finding.ofBackup()
                             && cluster.bucket(bucket).find(finding.key()).isEmpty();

@@ -2,10 +2,16 @@ package io.keplerfs.sim.backups;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.mockito.AdditionalAnswers.delegatesTo;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.ArgumentMatchers.eq;
+import static org.mockito.Mockito.doThrow;
+import static org.mockito.Mockito.mock;
 
 import com.google.common.util.concurrent.MoreExecutors;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.AccessKeyOptions;
@@ -25,6 +31,7 @@ import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.follow.mirror.KeplerSite;
 import io.keplerfs.follow.mirror.ManualMirror;
 import io.keplerfs.follow.mirror.MirrorPromotion;
+import io.keplerfs.follow.mirror.Site;
 import io.keplerfs.follow.mirror.SiteCopy;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.restore.RestorePlan;
@@ -386,13 +393,8 @@ class ConfigBackupTest {
     @ValueSource(booleans = {false, true})
     void aRestoreToAnEarlierTimeStaysUntilTheOperatorDecides(boolean keepsIt) {
         tell(18, story -> {
-            story.clusters.pause(Duration.ofSeconds(10));
             MirrorCopy.RestoreOptions latest = MirrorCopy.RestoreOptions.defaults();
-            MirrorCopy.RestoreOptions earlier = latest.withTime(story.clusters.wall());
-            story.clusters.pause(Duration.ofSeconds(10));
-            story.old.admin().quotas().set("photos", Quota.NONE);
-            story.old.bucket("photos").put("a", "later".getBytes(UTF_8));
-            story.mirror.send(FILES);
+            MirrorCopy.RestoreOptions earlier = story.writeLater("a");
             SavedConfig saved = story.export(story.old);
             story.copy(story.fresh).restore(earlier, any -> {});
 
@@ -427,6 +429,49 @@ class ConfigBackupTest {
             assertThat(story.fresh.bucket("photos").find("further")).isEmpty();
             assertThat(story.fresh.bucket("photos").get("a")).asString(UTF_8).isEqualTo("a");
             assertThat(subjects(steps, expected)).contains(expected == Action.WAIT ? "bucket photos" : "file photos/a");
+        });
+    }
+
+    @Test
+    void aCopyThatCannotBeComparedDoesNotUndoARestoreToAnEarlierTime() {
+        tell(20, story -> {
+            MirrorCopy.RestoreOptions earlier = story.writeLater("a");
+            story.copy(story.fresh).restore(earlier, any -> {});
+            Site real = new KeplerSite(story.offsite, "photos");
+            Site site = mock(Site.class, delegatesTo(real));
+            doThrow(new ForbiddenException("not now"))
+                    .doAnswer(delegatesTo(real))
+                    .when(site)
+                    .stat(eq("a"), any());
+            SavedConfig saved = new SavedConfig(
+                    story.export(story.old).config(),
+                    (into, bucket, target) -> new SiteCopy(into, bucket, site, story.link()),
+                    new Random(1));
+
+            assertThat(subjects(story.apply(saved, RESTORE), Action.WAIT)).contains("bucket photos");
+            assertThat(story.fresh.bucket("photos").get("a")).asString(UTF_8).isEqualTo("a");
+        });
+    }
+
+    @Test
+    void theAdviceAfterAPartialRestoreToAnEarlierTimeKeepsAllFilesOfThatTime() {
+        tell(21, story -> {
+            MirrorCopy.RestoreOptions earlier = story.writeLater("further");
+            SavedConfig saved = story.export(story.old);
+            story.copy(story.fresh).restore(earlier.withPrefix("c/"), any -> {});
+
+            assertThat(story.apply(saved, RESTORE).toString())
+                    .containsSubsequence("whole bucket with the same --to", "mirror adopt photos offsite", "--force");
+            story.copy(story.fresh).restore(earlier, any -> {});
+            story.copy(story.fresh).adopt(true, any -> {});
+
+            assertThat(story.apply(saved, RESTORE)).noneMatch(Difference::needsALook);
+            for (String key : FILES) {
+                assertThat(story.fresh.bucket("photos").get(key))
+                        .asString(UTF_8)
+                        .isEqualTo(key);
+            }
+            assertThat(story.fresh.bucket("photos").find("further")).isEmpty();
         });
     }
 
@@ -556,6 +601,17 @@ class ConfigBackupTest {
                     Thread::new,
                     count -> MoreExecutors.newDirectExecutorService(),
                     new Random(world.random.nextLong()));
+        }
+
+        /** Writes and mirrors a file. Returns the options that restore the state before it. */
+        MirrorCopy.RestoreOptions writeLater(String key) throws IOException {
+            clusters.pause(Duration.ofSeconds(10));
+            Instant before = clusters.wall();
+            clusters.pause(Duration.ofSeconds(10));
+            old.admin().quotas().set("photos", Quota.NONE);
+            old.bucket("photos").put(key, "later".getBytes(UTF_8));
+            mirror.send(List.of(key));
+            return MirrorCopy.RestoreOptions.defaults().withTime(before);
         }
 
         SiteCopy copy(KeplerCluster cluster) {
