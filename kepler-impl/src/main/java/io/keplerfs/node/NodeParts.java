@@ -367,15 +367,18 @@ public final class NodeParts {
         return data;
     }
 
-    private HealthService buildHealth() {
-        new DiskUsageRpc(rpc).serve(store);
-        ClusterContact contact = new ClusterContact(
+    private ClusterContact contact() {
+        return new ClusterContact(
                 rpc,
                 environment.membership(),
                 members,
                 () -> founding,
                 () -> registryProblem.map(Supplier::get).orElse(""),
                 capacity);
+    }
+
+    private HealthService buildHealth() {
+        new DiskUsageRpc(rpc).serve(store);
         return new HealthService(
                 environment.loop(),
                 rpc,
@@ -384,7 +387,7 @@ public final class NodeParts {
                 environment.clock(),
                 views,
                 redundancy,
-                contact,
+                contact(),
                 guard,
                 environment.calls(),
                 new Provisioning(),
@@ -560,8 +563,8 @@ public final class NodeParts {
                         proposer::expectFirstMembers)
                 : new NonOwnerEntry(loop, rpc, views, membership);
         founding = Optional.of(founder);
-        ClusterMerge merge =
-                new ClusterMerge(loop, views, proposer, new Survivors(loop, store, views, membership::seeds));
+        ClusterMerge merge = new ClusterMerge(
+                loop, views, proposer, new Survivors(loop, store, views, membership::seeds, contact()::answers));
         membership.start(local, new Members.Host(loop, disk, members, guard, founder, merge));
         return founder;
     }

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -37,6 +38,7 @@ public final class Survivors {
     private final Store store;
     private final Views views;
     private final Supplier<List<Membership.Seed>> seeds;
+    private final Predicate<NodeId> answers;
 
     /** Nodes that are being asked, or will be asked again. */
     private final Set<NodeId> asked = new HashSet<>();
@@ -49,12 +51,17 @@ public final class Survivors {
 
     private record Survivor(ClusterEncounter encounter, long heardNanos) {}
 
-    /** @param seeds returns what the membership knows of the seeds. Thread-safe */
-    public Survivors(Loop loop, Store store, Views views, Supplier<List<Membership.Seed>> seeds) {
+    /**
+     * @param seeds returns what the membership knows of the seeds. Thread-safe
+     * @param answers whether a member of this cluster answers
+     */
+    public Survivors(
+            Loop loop, Store store, Views views, Supplier<List<Membership.Seed>> seeds, Predicate<NodeId> answers) {
         this.loop = loop;
         this.store = store;
         this.views = views;
         this.seeds = seeds;
+        this.answers = answers;
     }
 
     /**
@@ -152,8 +159,8 @@ public final class Survivors {
 
     private String advice(ClusterEncounter met) {
         View theirs = met.theirs();
-        String answering = labels(theirs, true);
-        String silent = labels(theirs, false);
+        String answering = labels(theirs, survivors::containsKey);
+        String silent = labels(theirs, id -> !survivors.containsKey(id));
         return "the files are in the earlier cluster " + theirs.clusterId() + ", of which " + answering
                 + " still runs. This cluster was founded without them. Both merge by themselves if a majority of that one runs"
                 + (silent.isEmpty()
@@ -161,7 +168,18 @@ public final class Survivors {
                         : ". If the disks of " + silent + " are lost for good, run on "
                                 + answering.split(",")[0] + ": kepler force-view --survivors " + answering
                                 + " --i-accept-data-loss")
+                + (areMajorityOf(theirs) ? adviceOnOwnMajority(met.ours()) : "")
                 + adviceOnLevels(met);
+    }
+
+    /** This cluster must agree on the merge too, and the suspension hides the usual advice for a lost majority. */
+    private String adviceOnOwnMajority(View ours) {
+        return Ownership.isMajority(ours.ring().voters(Ring.MAX_VOTERS), answers)
+                ? ""
+                : ". This cluster needs a majority too, so start its other nodes. Only if the disks of "
+                        + labels(ours, answers.negate())
+                        + " are lost for good, run here: kepler force-view --survivors "
+                        + labels(ours, answers) + " --i-accept-data-loss";
     }
 
     /** Survivors cannot rise while they have a silent member, and three members cannot evict one. */
@@ -175,9 +193,9 @@ public final class Survivors {
                         + "nodes of this cluster with empty directories, and restore their files with 'kepler rebuild --into URL OLD_DATA_DIR...'";
     }
 
-    private String labels(View view, boolean answering) {
+    private static String labels(View view, Predicate<NodeId> which) {
         return view.members().stream()
-                .filter(member -> survivors.containsKey(member.id()) == answering)
+                .filter(member -> which.test(member.id()))
                 .map(ViewMember::label)
                 .sorted()
                 .collect(Collectors.joining(","));

@@ -123,6 +123,22 @@ class ReplacementStoriesTest {
     }
 
     @Test
+    void replacementsThatHaveLostTheirOwnMajorityAdviseASecondForcedView() {
+        lose(2, Release.THIS, Release.THIS);
+        replacements.remove(1).crash();
+        world.pass(Duration.ofMinutes(1));
+        assertThat(advice()).doesNotContain("run here");
+        force();
+        world.pass(Duration.ofMinutes(1));
+
+        assertThat(advice()).containsSubsequence("disks of n3 ", "run here: kepler force-view --survivors n2 ");
+        WholeNode last = replacements.get(0);
+        world.await(ClusterAdmin.of(last.cluster()).views().forceAsync(List.of(last.id())));
+
+        assertMerged();
+    }
+
+    @Test
     void aMajorityThatCannotRiseTakesAnEmptyReplacement() {
         lose(1, Release.FIRST, Release.THIS);
         assertThatThrownBy(() -> finishOn(survivors.get(0))).hasCauseInstanceOf(PreconditionFailedException.class);
