@@ -88,6 +88,21 @@ class VersionedAnswerTest {
         assertThat(repeat(first).versioned()).isFalse();
     }
 
+    @ParameterizedTest
+    @CsvSource({"0", "1"})
+    void aRepeatedPutDoesNotPromiseAVersionThatASlowerPutHasReplaced(int laterPuts) {
+        bucket.set(Versioning.SUSPENDED);
+        VersionId slower = bucket.put("other", CONTENT, PutOptions.defaults()).version();
+        cluster.pass(Duration.ofMillis(100));
+        VersionId first = bucket.put("a", CONTENT, PutOptions.defaults()).version();
+        bucket.put("a", CONTENT, PutOptions.defaults().withVersion(slower));
+        bucket.set(Versioning.ON);
+        bucket.putHeavy("a", 0, laterPuts);
+        assertThat(bucket.ids("a")).doesNotContain(first);
+
+        assertThat(repeat(first).versioned()).isFalse();
+    }
+
     private FileInfo repeat(VersionId first) {
         return cluster.await(
                 bucket.at(2).putAsync("a", CONTENT, PutOptions.defaults().retryOf(first)));

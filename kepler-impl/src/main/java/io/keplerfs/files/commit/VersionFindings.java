@@ -6,6 +6,7 @@ import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.values.VersionId;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Finds out whether a put or a delete was stored as a version that stays. The bucket cannot tell: its versioning may have changed since
@@ -59,11 +60,19 @@ final class VersionFindings {
         }
         History history = History.of(current);
         return history.find(VersionId.NONE)
-                        .filter(other -> isNotOlder(other.id()))
+                        .filter(other -> isNotOlder(other.id()) || wasWrittenLater(other.id(), current))
                         .isPresent()
                 || history.pages()
                         .anyMatch(page ->
                                 page.hasUnversioned() && isNotOlder(page.ids().lowest()));
+    }
+
+    /** A slow write has an older id than the version that it replaces. */
+    private boolean wasWrittenLater(VersionId other, RegisterValue current) {
+        return Stream.concat(
+                        Stream.of(current.id()), current.ancestors().stream().map(RegisterValue.PastWrite::id))
+                .takeWhile(write -> !write.equals(id))
+                .anyMatch(other::equals);
     }
 
     private boolean isNotOlder(VersionId other) {
