@@ -7,6 +7,7 @@ import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
 import io.keplerfs.ClusterStatus;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
@@ -644,9 +645,24 @@ public final class Operator {
         DeleteOptions options = DeleteOptions.defaults().withHoldOverridden();
         CompletableFuture<?> deleted = bucket.deleteAsync(file.key(), options);
         for (VersionId version : file.versions()) {
-            deleted = deleted.thenCompose(before -> bucket.versions().deleteAsync(file.key(), version, options));
+            deleted = deleted.thenCompose(before -> bucket.versions()
+                    .deleteAsync(file.key(), version, options)
+                    .exceptionallyCompose(refused -> String.valueOf(refused.getMessage())
+                                    .contains("has a legal hold")
+                            ? clearLegalHold(bucket, file.key(), version)
+                                    .thenCompose(cleared -> bucket.versions().deleteAsync(file.key(), version, options))
+                            : CompletableFuture.failedFuture(refused)));
         }
         return deleted;
+    }
+
+    private static CompletableFuture<FileInfo> clearLegalHold(Bucket bucket, String key, VersionId version) {
+        return bucket.versions().findAsync(key, Optional.of(version)).thenCompose(found -> {
+            FileInfo held = found.orElseThrow().file();
+            return bucket.versions()
+                    .replaceNotesAsync(
+                            held, held.notes().withHold(held.notes().hold().withLegal(false)), false);
+        });
     }
 
     /** Gives a command about the view. It must be agreed, refused or unavailable, and the advice in a refusal is followed. */
