@@ -83,6 +83,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
     private long longestDoubtNanos;
     private String story = "";
     private @Nullable CompletableFuture<?> pathChange;
+    private @Nullable CompletableFuture<?> lastAnswer;
 
     /**
      * @param peers the nodes that may take its requests at present
@@ -112,6 +113,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         failsOver = false;
         story = "";
         pathChange = null;
+        lastAnswer = null;
         if (trouble == Trouble.INTERRUPT && requestsBeforeTrouble == 0) {
             interrupt();
         }
@@ -161,6 +163,11 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         return pathChange == null || pathChange.isDone() ? Optional.empty() : Optional.of(pathChange);
     }
 
+    /** Whether a node still runs the last request of the present call, whose caller has died. */
+    boolean hasRunningRequest() {
+        return lastAnswer != null && !lastAnswer.isDone();
+    }
+
     /** What has happened to the requests of the present call. */
     String story() {
         return story;
@@ -195,6 +202,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         } else {
             answer = world.call(node, any -> invoke(target, method, arguments));
         }
+        lastAnswer = answer;
         pathChange = method.getName().equals("changePathAsync") ? answer : null;
         requireAlive(dies);
         long sentNanos = nanoTime();

@@ -80,6 +80,7 @@ final class Retries {
         for (int number = 1; !Thread.currentThread().isInterrupted() && number <= MOST; number++) {
             world.threads.sleep(world.upTo(number == 1 ? 10 : 2_000));
             call.remarks += " (retried)";
+            boolean overlaps = caller.connection.hasRunningRequest();
             caller.connection.failOver();
             try {
                 return attempt.send(Optional.of(id));
@@ -88,7 +89,9 @@ final class Retries {
                     break;
                 }
             } catch (KeplerException refused) {
-                if (!caller.pair.isDestroyed(caller.pool.plan) && !caller.hasEnded()) {
+                // The guarantees say: "Of two requests that run at the same time, one can ... miss its source".
+                boolean mayStillSucceed = overlaps && refused instanceof NotFoundException;
+                if (!mayStillSucceed && !caller.pair.isDestroyed(caller.pool.plan) && !caller.hasEnded()) {
                     throw refused;
                 }
                 break;
