@@ -159,10 +159,10 @@ record BucketRecovery(
                     Action.WAIT,
                     "bucket " + bucket,
                     "some of its files were restored with --to, and its backup has files that are later, are not in the bucket, or could not be compared."
-                            + " If that restore was incomplete, first repeat it for the whole bucket with the same --to."
-                            + " Then keep that state with 'kepler mirror adopt "
+                            + " First restore every folder that you need, with the same --to for the state of that time, or without it for the latest state."
+                            + " Then keep the result with 'kepler mirror adopt "
                             + bucket + " " + target
-                            + "', which needs --force to give up the files that the bucket lacks."
+                            + "'. That gives up the later copies, and with --force also the files that the bucket lacks."
                             + " To take the latest files instead, run 'kepler mirror restore "
                             + target + " " + bucket + "'");
             return false;

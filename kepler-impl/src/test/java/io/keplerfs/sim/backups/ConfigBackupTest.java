@@ -461,7 +461,11 @@ class ConfigBackupTest {
             story.copy(story.fresh).restore(earlier.withPrefix("c/"), any -> {});
 
             assertThat(story.apply(saved, RESTORE).toString())
-                    .containsSubsequence("whole bucket with the same --to", "mirror adopt photos offsite", "--force");
+                    .containsSubsequence(
+                            "every folder that you need, with the same --to",
+                            "mirror adopt photos offsite",
+                            "later copies",
+                            "--force");
             story.copy(story.fresh).restore(earlier, any -> {});
             story.copy(story.fresh).adopt(true, any -> {});
 
