@@ -10,6 +10,7 @@ import io.keplerfs.sim.whole.World;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 
 /**
@@ -18,6 +19,7 @@ import java.util.function.Function;
  */
 final class Retries {
     private static final int MOST = 3;
+    private static final Set<Kind> WITH_SOURCE = Set.of(Kind.COPY, Kind.JOIN, Kind.MOVE, Kind.RESTORE);
 
     private final Caller caller;
     private final World world;
@@ -90,7 +92,8 @@ final class Retries {
                 }
             } catch (KeplerException refused) {
                 // The guarantees say: "Of two requests that run at the same time, one can ... miss its source".
-                boolean mayStillSucceed = overlaps && refused instanceof NotFoundException;
+                boolean mayStillSucceed =
+                        overlaps && WITH_SOURCE.contains(call.kind) && refused instanceof NotFoundException;
                 if (!mayStillSucceed && !caller.pair.isDestroyed(caller.pool.plan) && !caller.hasEnded()) {
                     throw refused;
                 }
