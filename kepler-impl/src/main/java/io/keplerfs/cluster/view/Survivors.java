@@ -32,6 +32,9 @@ public final class Survivors {
     /** A survivor that is silent for so long was stopped, which is how an operator gives up its files. */
     private static final Duration SILENCE = Duration.ofSeconds(10);
 
+    private static final String START_ANEW =
+            "start the nodes of this cluster with empty directories, and restore their files with 'kepler rebuild --into URL OLD_DATA_DIR...'";
+
     private static final Logger log = LoggerFactory.getLogger(Survivors.class);
 
     private final Loop loop;
@@ -172,14 +175,13 @@ public final class Survivors {
                 + adviceOnLevels(met);
     }
 
-    /** This cluster must agree on the merge too, and the suspension hides the usual advice for a lost majority. */
+    /** This cluster must agree on the merge too. A forced view here could make it the cluster whose id and settings stay. */
     private String adviceOnOwnMajority(View ours) {
         return Ownership.isMajority(ours.ring().voters(Ring.MAX_VOTERS), answers)
                 ? ""
                 : ". This cluster needs a majority too, so start its other nodes. Only if the disks of "
                         + labels(ours, answers.negate())
-                        + " are lost for good, run here: kepler force-view --survivors "
-                        + labels(ours, answers) + " --i-accept-data-loss";
+                        + " are lost for good, " + START_ANEW;
     }
 
     /** Survivors cannot rise while they have a silent member, and three members cannot evict one. */
@@ -189,8 +191,8 @@ public final class Survivors {
         }
         return met.theirs().level().has(met.ours().level())
                 ? ". They need the same format level, so also run here: kepler upgrade finish"
-                : ". They need the same format level, so also run there: kepler upgrade finish. If that is refused, start the "
-                        + "nodes of this cluster with empty directories, and restore their files with 'kepler rebuild --into URL OLD_DATA_DIR...'";
+                : ". They need the same format level, so also run there: kepler upgrade finish. If that is refused, "
+                        + START_ANEW;
     }
 
     private static String labels(View view, Predicate<NodeId> which) {

@@ -221,6 +221,8 @@ public final class Operator {
                     || world.nodes.stream().anyMatch(lost -> lost.ownsData && lost.destroyed)) {
                 force(node);
             }
+        } else if (message.contains("This cluster needs a majority too")) {
+            startEmptyIfMajorityIsLost(node);
         } else if (evict.find()) {
             NodeId dead = new NodeId(UUID.fromString(evict.group(1)));
             command(node, Order.EVICT, "as advised " + dead, views -> views.evictAsync(dead), () -> {});
@@ -235,6 +237,20 @@ public final class Operator {
         } else if (message.contains("kepler upgrade finish") && run.plan.has(Order.UPDATE)) {
             world.call(node, cluster -> cluster.admin().upgrade().finishAsync());
         }
+    }
+
+    /** This operator leaves out the rebuild that the message advises, so the old directory counts as lost. */
+    private void startEmptyIfMajorityIsLost(WholeNode node) {
+        withStatus(node, status -> {
+            long lost = membersOf(status).stream()
+                    .filter(member -> member.destroyed)
+                    .count();
+            if (watches && !node.destroyed && 2 * lost >= membersOf(status).size()) {
+                run.losses.lose(List.of(node));
+                wipe(node);
+                run.startBeside(world.someNode(), fresh -> fresh.labelOf = node.labelOf);
+            }
+        });
     }
 
     /** Passes on the new nodes of this view that report to be in another cluster. A move would wait for them for ever. */
@@ -657,12 +673,8 @@ public final class Operator {
     }
 
     private static CompletableFuture<FileInfo> clearLegalHold(Bucket bucket, String key, VersionId version) {
-        return bucket.versions().findAsync(key, Optional.of(version)).thenCompose(found -> {
-            FileInfo held = found.orElseThrow().file();
-            return bucket.versions()
-                    .replaceNotesAsync(
-                            held, held.notes().withHold(held.notes().hold().withLegal(false)), false);
-        });
+        return bucket.annotateAsync(
+                key, Optional.of(version), notes -> notes.withHold(notes.hold().withLegal(false)));
     }
 
     /** Gives a command about the view. It must be agreed, refused or unavailable, and the advice in a refusal is followed. */

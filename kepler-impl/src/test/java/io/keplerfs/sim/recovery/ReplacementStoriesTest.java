@@ -123,19 +123,18 @@ class ReplacementStoriesTest {
     }
 
     @Test
-    void replacementsThatHaveLostTheirOwnMajorityAdviseASecondForcedView() {
+    void replacementsThatHaveLostTheirOwnMajorityAdviseEmptyDirectories() {
         lose(2, Release.THIS, Release.THIS);
         replacements.remove(1).crash();
         world.pass(Duration.ofMinutes(1));
-        assertThat(advice()).doesNotContain("run here");
+        assertThat(advice()).doesNotContain("empty directories");
         force();
         world.pass(Duration.ofMinutes(1));
 
-        assertThat(advice()).containsSubsequence("disks of n3 ", "run here: kepler force-view --survivors n2 ");
-        WholeNode last = replacements.get(0);
-        world.await(ClusterAdmin.of(last.cluster()).views().forceAsync(List.of(last.id())));
-
-        assertMerged();
+        assertThat(advice())
+                .containsSubsequence("disks of n3 ", "empty directories", "kepler rebuild --into")
+                .doesNotContain("force-view");
+        assertAnEmptyReplacementJoins();
     }
 
     @Test
@@ -144,6 +143,10 @@ class ReplacementStoriesTest {
         assertThatThrownBy(() -> finishOn(survivors.get(0))).hasCauseInstanceOf(PreconditionFailedException.class);
 
         assertThat(advice()).contains("empty directories", "kepler rebuild --into");
+        assertAnEmptyReplacementJoins();
+    }
+
+    private void assertAnEmptyReplacementJoins() {
         WholeNode stopped = replacements.remove(0);
         stopped.crash();
         WholeNode empty = world.newNode(false);
