@@ -40,7 +40,7 @@ class PlantedWorldBugsTest {
                         arguments("FORCED_VIEW_DROPS_GAINED_REGISTERS", "SHRINK DISK_LOSS drains"),
                         arguments("DAMAGED_REGISTER_STAYS", "SHRINK DAMAGED_ROW"),
                         arguments("APPEND_IGNORES_A_CLAIM", "APPENDS"),
-                        arguments("CHANGE_DROPS_A_FAST_PUT", "FAST_WRITES"),
+                        arguments("CHANGE_DROPS_A_FAST_PUT", "FAST_WRITES APPENDS REPAIR busy unversioned"),
                         arguments("REPEATED_APPEND_HAPPENS_TWICE", "APPENDS"))
                 : RecordedSeeds.countedBugs().stream().map(bug -> arguments(bug, ""));
     }
@@ -92,6 +92,8 @@ class PlantedWorldBugsTest {
                         plan.pageTime.toSeconds() > 2
                                 && plan.limits.thresholds().pageRows() < 5
                                 && shrinksOnlyAfterMerge(plan);
+                    case "busy" -> plan.callMillis <= 200;
+                    case "unversioned" -> !plan.has(Feature.VERSIONS) && !plan.has(Feature.SETTINGS);
                     case "large" -> plan.clusters.get(0) > 3;
                     case "drains" -> plan.strikesDrains;
                     default ->
