@@ -33,8 +33,7 @@ class MixedClientsIT {
     @ValueSource(strings = {"old nodes", "new nodes"})
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void eachRaceHasOneWinnerAndNoLineIsLostOrDoubled(String release) throws Exception {
-        ReleasedJar last =
-                ReleasedJar.of(Files.readString(Path.of("../.ci/last-release")).strip());
+        ReleasedJar last = ReleasedJar.of(ReleasedJar.names().get(0));
         try (Daemons nodes = Daemons.prepare(home, 3, Map.of())) {
             if (release.equals("old nodes")) {
                 nodes.all().forEach(last::install);

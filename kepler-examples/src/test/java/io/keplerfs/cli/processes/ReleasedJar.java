@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.List;
 
 /**
  * The jar of an earlier release. Its nodes start from an archive of its classes, which lies beside the jar. If there is none yet, one node
@@ -27,13 +28,21 @@ final class ReleasedJar {
         this.draft = Path.of(archive + "." + ProcessHandle.current().pid());
     }
 
-    static ReleasedJar of(String commit) throws IOException, InterruptedException {
-        Process script = new ProcessBuilder("../.ci/build-last-release", "--path", commit)
+    /** The names of all releases, newest first. */
+    static List<String> names() throws IOException {
+        return Files.readAllLines(Path.of("../.ci/releases")).stream()
+                .filter(line -> !line.isBlank() && !line.startsWith("#"))
+                .map(line -> line.substring(0, line.indexOf(' ')))
+                .toList();
+    }
+
+    static ReleasedJar of(String name) throws IOException, InterruptedException {
+        Process script = new ProcessBuilder("../.ci/build-last-release", "--path", name)
                 .redirectErrorStream(true)
                 .start();
         String output = new String(script.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
         assertThat(script.waitFor()).as(output).isZero();
-        ToolCheck.require(Files.exists(Path.of(output)), "build the release first: .ci/build-last-release " + commit);
+        ToolCheck.require(Files.exists(Path.of(output)), "build the release first: .ci/build-last-release " + name);
         return new ReleasedJar(Path.of(output));
     }
 

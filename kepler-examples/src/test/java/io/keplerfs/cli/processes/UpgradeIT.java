@@ -54,16 +54,14 @@ class UpgradeIT {
     private MixedWrites writes;
 
     static Stream<String> releases() throws IOException {
-        return Stream.concat(
-                Files.readAllLines(Path.of("../.ci/last-release")).stream(),
-                Files.readAllLines(Path.of("../.ci/earlier-releases")).stream());
+        return ReleasedJar.names().stream();
     }
 
     @ParameterizedTest
     @MethodSource("releases")
     @Timeout(value = 30, unit = TimeUnit.MINUTES)
-    void nodesAreUpdatedGoBackAndAreUpdatedAgainUnderWritesOfEveryKind(String commit) throws Exception {
-        lastRelease = ReleasedJar.of(commit);
+    void nodesAreUpdatedGoBackAndAreUpdatedAgainUnderWritesOfEveryKind(String name) throws Exception {
+        lastRelease = ReleasedJar.of(name);
         nodes = Daemons.prepare(home, 3, SECRET);
         nodes.all()
                 .forEach(node ->
