@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  * }</pre>
  *
  * <p>A repeated import copies only what has changed at the source. It replaces only files that an import from the same address and bucket
- * has written or found equal, and that nobody has changed since. A file that was deleted in the cluster is copied again. See docs/operating/s3.md.
+ * has written or found equal, and that nobody has changed since. A file that was deleted in the cluster is copied again. See docs/reference/s3.md.
  */
 public final class BucketImport {
     /** The number of objects at a time, unless {@link #withParallelism} sets another. */

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Compiles the Java samples of the guides, which are the pages outside reference/ and internals/. A sample is a whole file, a
+ * Compiles the Java samples of the guides, which are s3.md and the pages outside reference/ and internals/. A sample is a whole file, a
  * class, methods, or statements. It may use the names in {@link #GIVEN}, and those that its page declares in a comment
  * such as {@code <!-- given: InputStream content; -->}.
  */
@@ -115,7 +115,7 @@ class GuideSamplesTest {
     private static boolean isGuide(Path file) {
         return file.toString().endsWith(".md")
                 && !file.endsWith("quarkus.md") // Quarkus is no dependency of this build
-                && !file.startsWith(DOCS.resolve("reference"))
+                && (!file.startsWith(DOCS.resolve("reference")) || file.endsWith("s3.md"))
                 && !file.startsWith(DOCS.resolve("internals"));
     }
 
@@ -125,6 +125,9 @@ class GuideSamplesTest {
         for (Matcher block = BLOCK.matcher(text); block.find(); ) {
             if (block.group(1).contains("S3Client.builder()") && page.endsWith("junit.md")) {
                 continue; // SdkOnTestClusterTest runs it, in the module that has the AWS SDK
+            }
+            if (block.group(1).contains("MinioClient.builder()")) {
+                continue; // this module has no S3 client
             }
             String code =
                     "\n".repeat((int) text.substring(0, block.start(1)).lines().count())

@@ -145,7 +145,7 @@ class ImportServersIT {
     private void assertTheGuideFindsWhatMinioHides(Path home, KeplerCluster cluster) throws Exception {
         fill("photos", false, List.of("p/1", "p/1/image", "p/1/small/image", "p/2/image", "p/10"));
         assertThat(BucketImport.from(target).into(cluster, "photos").listed()).isEqualTo(3);
-        String check = Files.readAllLines(Path.of("../docs/operating/s3.md")).stream()
+        String check = Files.readAllLines(Path.of("../docs/reference/s3.md")).stream()
                 .filter(line -> line.startsWith("find . -name xl.meta"))
                 .findFirst()
                 .orElseThrow();
