@@ -209,6 +209,11 @@ public final class KeplerOptions {
         return Settings.WEIGHT.get(settings);
     }
 
+    /** See {@link Builder#autopilot}. */
+    public boolean autopilot() {
+        return Settings.AUTOPILOT.get(settings);
+    }
+
     /** See {@link Builder#ownsData}. */
     public boolean ownsData() {
         return Settings.OWNS_DATA.get(settings);
@@ -441,11 +446,26 @@ public final class KeplerOptions {
 
         /**
          * Sets how many nodes must have met before they found a cluster, up to 1000. Then {@link #foundAfter} has no effect.
-         * Default 0, which means a majority of the {@link #seeds}. Use the same on every node. It has no effect once the
-         * cluster exists, so it can stay when the cluster grows or shrinks.
+         * Default 0, which means a majority of the {@link #seeds}. Use the same on every node. Without {@link #autopilot}, it
+         * has no effect once the cluster exists, so it can stay when the cluster grows or shrinks.
          */
         public Builder expectedNodes(int value) {
             return set(Settings.EXPECTED_NODES, value);
+        }
+
+        /**
+         * With true, the cluster follows the deploys of its application without an operator. It needs {@link #expectedNodes}, and
+         * removes an owner only if so many others remain. Default false.
+         *
+         * <ul>
+         *   <li>A new node serves calls at once, and becomes an owner 10 s after its start. Make {@link
+         *       io.keplerfs.admin.NodeAdmin#rolloutObstacle} a part of your readiness probe.
+         *   <li>{@link KeplerNode#close} hands the data over first, so call it when the process gets SIGTERM.
+         *   <li>An owner that has been dead for 60 s is evicted. A new node that waits to replace it counts among the others.
+         * </ul>
+         */
+        public Builder autopilot(boolean value) {
+            return set(Settings.AUTOPILOT, value);
         }
 
         /**

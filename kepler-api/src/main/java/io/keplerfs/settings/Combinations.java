@@ -16,6 +16,7 @@ public record Combinations(Map<Setting<?>, Object> values) {
         checkAccess();
         checkSeeds();
         checkInitialKey();
+        checkAutopilot();
         if (Settings.NODE_TLS_CERT.find(values).isPresent() && !hasSecret()) {
             throw new IllegalArgumentException(
                     "NODE_TLS_CERT (nodeTls) is set, but nodes encrypt only with a cluster secret. "
@@ -69,6 +70,24 @@ public record Combinations(Map<Setting<?>, Object> values) {
                 .filter(secret ->
                         StoredLabel.in(Settings.DATA_DIRECTORY.get(values)).isEmpty())
                 .ifPresent(secret -> Words.named("INITIAL_KEY_SECRET (initialKey)", () -> Placeholders.secret(secret)));
+    }
+
+    /** A node without data may share the configuration of the owners, and has no use for the setting. */
+    private void checkAutopilot() {
+        if (!Settings.AUTOPILOT.get(values) || !Settings.OWNS_DATA.get(values)) {
+            return;
+        }
+        int expected = Settings.EXPECTED_NODES.get(values);
+        int minimum = Settings.MINIMUM_OWNERS.find(values).orElse(1);
+        if (expected == 0) {
+            throw new IllegalArgumentException("AUTOPILOT (autopilot) needs EXPECTED_NODES (expectedNodes). "
+                    + "Set it to the fewest instances that you ever run, such as 3");
+        } else if (minimum > expected) {
+            throw new IllegalArgumentException(
+                    "AUTOPILOT (autopilot) lets the owners fall to EXPECTED_NODES (expectedNodes), which is " + expected
+                            + ", but MINIMUM_OWNERS (minimumOwners) is " + minimum
+                            + ". Raise the first number, or remove the second");
+        }
     }
 
     private boolean hasSecret() {

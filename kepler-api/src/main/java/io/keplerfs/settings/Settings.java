@@ -98,6 +98,9 @@ public final class Settings {
     public static final Setting<Integer> EXPECTED_NODES = declare("expected-nodes", number(0, 1000), 0)
             .means(
                     "Nodes that must meet to bootstrap a cluster, up to 1000, or 0 for a majority of the seeds. The same on every node");
+    public static final Setting<Boolean> AUTOPILOT = declare("autopilot", BOOLEAN, false)
+            .means(
+                    "Whether nodes join once they are stable, hand their data over when they stop, and replace dead ones. It needs the number of expected nodes, and keeps at least so many owners");
     public static final Setting<Integer> REPLICATION_FACTOR = declare("replication-factor", number(1, 7), 3)
             .means("Number of replicas of each file, 1 to 7. The first node of a cluster decides");
     public static final Setting<Integer> CHUNK_SIZE = declare(
