@@ -24,6 +24,11 @@ import javax.crypto.spec.SecretKeySpec;
  * tag    = HMAC-SHA256( u8 1, text caller, text bucket, text key, bytes saved )
  * key    = HMAC-SHA256( u8 2, tag )
  * </pre>
+ *
+ * <p>The chunks of a replaced version stay for a day, so a remote reader needs only this handle to go on. A table of
+ * open readers would need a limit and renewals, and would be lost with its node. A handle needs no time limit, because
+ * it gives only bytes that its access key could have downloaded. The price is that each request for a replaced version
+ * sends the handle, which has about 11 KB for each GB of the file, and rarely more than 44 KB.
  */
 public final class SnapshotSeal {
     private static final int TAG_BYTES = 32;

@@ -20,8 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Waits until no node sends for a rule that was just paused or removed. It serves one call, and never blocks. See
- * docs/internals/protocol.md#pausing.
+ * Waits until no node sends for a rule that was just paused or removed. It serves one call, and never blocks.
  */
 final class StopConfirmation {
     /** Longer than a lease and than the wait for a webhook's response, and shorter than the deadline of a client. */

@@ -14,6 +14,15 @@
  * metrics:   NodeMeters → NodeMeasures;  buckets → CallTimes → call listeners, FlightEvents
  * rescue:    Salvage → DirectorySalvageProvider → DirectorySalvage → RegisterCopies
  * </pre>
+ *
+ * <p>A node must restart after an {@code OutOfMemoryError}. But a library does not own its process, so only
+ * {@code kepler node} halts. An embedded node records the failure, and its {@code Watchdog} ends the calls. It does not
+ * try to recover, because a future can swallow the error in any step.
+ *
+ * <p>Netty and OkHttp are optional and not relocated, so an application can fix a vulnerability on its own. The gateway
+ * uses what Netty 4.1 and 4.2 both have, and refuses ambiguous requests itself. At its start, a node tries out the
+ * libraries that it finds instead of comparing their versions, because many combinations work, and a merged jar has no
+ * versions. The price is that a rare path can still fail later.
  */
 @NullMarked
 package io.keplerfs.node;

@@ -13,6 +13,10 @@
  *
  * <p>These classes are compiled against Spring Boot 3.5, and may call only what 4.x has too. In particular, Spring's {@code
  * HttpHeaders} is no map there. kepler-examples/spring-start tests both versions.
+ *
+ * <p>Under Spring, a node that drains at shutdown does so when beans are destroyed, because Spring also stops contexts
+ * that it will start again. {@code KeplerProperties} explains why there is no {@code @ConfigurationProperties} class.
+ * The price is that {@code /actuator/configprops} lists nothing.
  */
 @NullMarked
 package io.keplerfs.spring;

@@ -13,6 +13,9 @@
  *   <li>The samples of one target form a {@code Series}, and those of all targets a {@code Comparison}. A {@code Report} becomes
  *       text, a {@code JsonReport}, or an {@code HtmlReport} with {@code Charts}.
  * </ul>
+ *
+ * <p>The benchmark has a small HTTP client of its own, because SDKs would compare clients as much as stores, and hide
+ * failures by retrying. So it does not show what the remote Java client costs.
  */
 @NullMarked
 package io.keplerfs.cli.bench;

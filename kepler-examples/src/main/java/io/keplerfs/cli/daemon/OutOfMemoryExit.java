@@ -11,8 +11,7 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Ends the process when it runs out of memory, so that its supervisor restarts it
- * (docs/internals/decisions.md#a-node-never-ends-its-host). It halts without closing the node,
+ * Ends the process when it runs out of memory, so that its supervisor restarts it. It halts without closing the node,
  * because closing needs memory. A node loses nothing by a crash.
  */
 public final class OutOfMemoryExit implements Thread.UncaughtExceptionHandler {

@@ -18,6 +18,9 @@
  * death of a member:  Prober.failed → Roster.apply (SUSPECT) → Detector.expireSuspicions → Roster.become (DEAD)
  *                     → Effect.MemberChanged → SwimRunner.notifyHost → Membership.Host.memberChanged
  * </pre>
+ *
+ * <p>The failure detector uses the timeouts of HashiCorp's memberlist. Shorter ones would declare living nodes dead, or
+ * cost more traffic.
  */
 @NullMarked
 package io.keplerfs.backend.swim;

@@ -12,6 +12,14 @@
  * both:      FrameHeader, FrameReader, FrameWriter (bytes), Ticker (every time limit), Threads (every thread)
  * secret:    Tickets (who is worth a handshake), TlsChannel (below greeting and frames)
  * </pre>
+ *
+ * <p>Each connection has a thread that writes, because a socket can block and the node's loop must not. The thread
+ * sends all waiting frames with one system call. The price is a thread switch, which makes small gets slightly slower.
+ *
+ * <p>Two nodes prove to each other that they know the cluster secret. These proofs cover both TLS certificates, so no
+ * CA is needed. A node never falls back to an older handshake, because a man in the middle could force that.
+ * Connections are not limited per address, because behind NAT unauthenticated clients would push out members. The price
+ * is that a flood of 512 connections can make a member try again.
  */
 @NullMarked
 package io.keplerfs.backend.tcp;

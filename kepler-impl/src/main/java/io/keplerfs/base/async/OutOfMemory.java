@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Passes an {@link OutOfMemoryError} that the node has caught to the handler of uncaught exceptions. The owner of the process sets
- * that handler, and so decides whether the process ends (docs/internals/decisions.md#a-node-never-ends-its-host). Thread-safe.
+ * that handler, and so decides whether the process ends. Thread-safe.
  */
 public final class OutOfMemory {
     /** Causes can form a ring. */

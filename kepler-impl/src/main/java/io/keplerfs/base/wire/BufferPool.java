@@ -15,8 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lends large buffers off the heap, which sockets and disks use without a copy
- * (docs/internals/decisions.md#large-chunks-bypass-the-page-cache). Thread-safe.
+ * Lends large buffers off the heap, which sockets and disks use without a copy. Thread-safe.
  *
  * <p>The pool never waits. Its callers have budgets of their own. Beyond its limit, and for a few bytes, it allocates on the heap.
  *

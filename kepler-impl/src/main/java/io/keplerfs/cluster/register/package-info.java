@@ -20,6 +20,68 @@
  * </pre>
  *
  * <p>The rules are in docs/internals/protocol.md.
+ *
+ * <h2>Writes in doubt</h2>
+ *
+ * <p>{@code AtMostOnce} applies rules a to e of docs/internals/protocol.md#at-most-once. Before it applies rule c, the
+ * proposer waits for the answers of all owners. The doubt also ends when every owner has refused the attempt
+ * permanently.
+ *
+ * <p>For rule e, each value has the time of the last unconditional write that it was built on. The proposer compares
+ * that time with the ballots that a majority had accepted when it answered this write. If the time is above them all,
+ * the other write came later, whatever the clocks say. The rule does not apply to a retry, whose first attempt may
+ * still be running.
+ *
+ * <p>Writes that an owner has forgotten cause no doubt if they are older than the first attempt, or than the id of the
+ * write. So a caller can flag an attempt as the first, and the id can contain a time. The remote client takes that time
+ * from the cluster, because its own clock may be wrong.
+ *
+ * <p>The flag can be wrong, because a proxy may repeat a request, and a first attempt may arrive after its retry. These
+ * rules find such a repetition:
+ *
+ * <ul>
+ *   <li>If an owner remembers the write, the proposer treats it as a retry. That owner also refuses an accept of it
+ *       that had no prepare. {@code OlderWrites} and {@code SeenWrites} keep further ids in memory for busy keys.
+ *   <li>A write uses a cached promise only if its condition names one version, or if the ancestors go back beyond the
+ *       time in its id. The clock that made the id may be a second ahead of the cluster's time, so there must also be
+ *       no unconditional write in the second before the time in the id.
+ *   <li>An append takes a new condition in each attempt, so it looks for its id in each value that it reads
+ *       ({@code RepetitionCheck}). If the ancestors do not go back far enough, it asks the owners
+ *       ({@code WriteRecall}). From format level 6 on, a silent owner counts as one that has forgotten. Below that
+ *       level, its release may not know the question, so it does not count.
+ * </ul>
+ *
+ * <h2>The change feed</h2>
+ *
+ * <ul>
+ *   <li>If an owner reports a ballot above the one that the feed has read, the feed writes the current value again.
+ *       That write in doubt can then never happen behind the cursor.
+ *   <li>A register that moves keeps its stamp. When ownership has changed, all owners are read from the lowest position
+ *       of the cursor ({@code ChangeCursor}).
+ *   <li>The floor inherits the stamp of a removed tombstone. An older cursor has missed a delete, and fails.
+ *   <li>To notice a restored cluster, the cursor keeps the marks of up to five owners, its <i>witnesses</i>. An owner
+ *       first tells its mark to other members. So if only that owner is restored, the others notice it. It then becomes
+ *       a new member, and is no witness any more.
+ *   <li>If a witness does not know its mark, the cluster was restored and the cursor fails. But if another witness
+ *       knows its own mark and an owner is unreachable, the scan is only unavailable, because that owner may know that
+ *       just one node was restored. If no witness can be reached, everything is read again.
+ *   <li>A cursor also fails if its stage is ahead of the owners', or from before a forced view.
+ * </ul>
+ *
+ * <p>A scan can name prefixes. Each owner then looks at up to 4,096 stamps, and returns the matching registers and the
+ * last stamp that it has looked at. So the cursor keeps advancing while only other keys change.
+ *
+ * <ul>
+ *   <li>Advancing a cursor needs a new mark, which costs an fsync. So without a match, the owner returns the stamp only
+ *       after 128 other keys, or if the stamp is a minute ahead of the cursor.
+ *   <li>A floor always matches, because the tombstones that it stands for may have matched.
+ *   <li>A file system that watches a directory adds its prefix before it lists it. If a running scan lacks that prefix,
+ *       it is repeated from the same cursor ({@code ChangeSubscription}).
+ * </ul>
+ *
+ * <p>A subscriber can also wait for up to ten seconds, and an owner wakes it when a matching key changes
+ * ({@code FeedWakeups}). So a quiet subscriber costs each owner one query in ten seconds, and a lost wake-up delays a
+ * change by at most that time.
  */
 @NullMarked
 package io.keplerfs.cluster.register;

@@ -28,6 +28,10 @@
  *       moves to the trash. An upload of the same content still brings it back.
  *   <li>A day later {@code GarbageCollector} deletes its file.
  * </ol>
+ *
+ * <p>Repair yields bandwidth ({@code Bandwidth}) and CPU ({@code CatchUpPace}) to clients, so a node that returns to a
+ * busy cluster catches up slowly. What a node serves to new owners does not count against its limit. An operator's
+ * pause or throttle ends with the process, so that nobody forgets a cluster that does not heal.
  */
 @NullMarked
 package io.keplerfs.cluster.repair;

@@ -19,6 +19,20 @@
  *
  * queue    ReplicationQueue (lanes, CopyWindow) → StoredTasks (rows, backoff), AbsentTargets (expiry), QueueCounts
  * </pre>
+ *
+ * <p>In a chain, an owner answers its predecessor when it no longer needs the buffer, and the coordinator keeps its own
+ * buffer until the head has answered. That answer is no receipt. These cases add to
+ * docs/internals/protocol.md#receipts:
+ *
+ * <ul>
+ *   <li><b>Hints</b> are no receipts. They may reach a former owner, or be dropped when their target leaves. Their
+ *       chunk always has a reference on a member, from which comparisons bring it to the present owners.
+ *   <li><b>A fast write</b> has its references on its own node, whose drain waits for them and for the delivery. A node
+ *       that drains or has left turns a fast write into an ordinary one.
+ *   <li><b>A reader</b> that finds no replica compares views, and begins again if the stage has changed.
+ *   <li><b>Old releases</b> send no stage. Their receipts always count, so readers also ask drained nodes that still
+ *       run.
+ * </ul>
  */
 @NullMarked
 package io.keplerfs.cluster.replication;

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets a bounded number of calls run, and queues the others before they have cost anything. Without it, the rounds of a burst expire
- * in the queues of loop and disk, and are repeated. See docs/internals/decisions.md#overload-waits-at-the-entrance. Thread-safe.
+ * in the queues of loop and disk, and are repeated. Thread-safe.
  *
  * <p>A call first enters its {@linkplain Demand#lane lane}, then the line of its kind, and then runs. While nobody waits, a call starts
  * on the thread of its caller, and the loop gets no task or timer.

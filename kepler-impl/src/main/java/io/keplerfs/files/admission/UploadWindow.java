@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lets the uploads of a node read their streams no faster than their chunks leave. The window holds the chunks that are being read or
  * are not yet durable, and is as large as what the owners store in {@link #HORIZON}. So a put ends soon after its last byte was read.
- * See docs/internals/decisions.md#uploads-wait-before-they-are-read. Confined to the loop.
+ * Confined to the loop.
  *
  * <p>The oldest upload is served first. An upload whose caller's time already runs goes before it.
  */

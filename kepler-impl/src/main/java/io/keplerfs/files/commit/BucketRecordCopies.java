@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A copy is an ordinary row with a chosen value and its ballot, like the row of a former owner. It counts for no majority. A forced
  * view, a merge, the repair of a damaged row and a rebuild all take the rows of every member, and prefer the highest ballot. So they need
- * no rule for copies. See docs/internals/protocol.md#copies-of-bucket-records.
+ * no rule for copies.
  */
 public final class BucketRecordCopies {
     /** Between two scans. They only find the changes of which this node was not told. */

@@ -53,8 +53,7 @@ import java.util.function.Function;
  *   ^------- a file is found, or a write ends -------'
  * </pre>
  *
- * <p>A writer looks at the record after its commit. If the bucket is open, the delete looks for files later, and finds this one. See
- * docs/internals/protocol.md#deleting-a-bucket.
+ * <p>A writer looks at the record after its commit. If the bucket is open, the delete looks for files later, and finds this one.
  */
 public record BucketRemoval(
         NodeContext node,

@@ -31,7 +31,7 @@ import java.util.function.Predicate;
 
 /**
  * Decides every change of a file: a state and a change go in, and a verdict comes out. It has no disk, clock or thread. The commit calls
- * it on the value that the owners have promised. See docs/internals/protocol.md#the-rules-of-a-change.
+ * it on the value that the owners have promised.
  */
 public final class FileRules {
     private FileRules() {}

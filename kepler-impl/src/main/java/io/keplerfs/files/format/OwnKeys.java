@@ -12,10 +12,17 @@ import java.util.regex.Pattern;
 
 /**
  * Recognizes what a file system writes for itself: the leases behind its locks and reservations, and the implicit markers that keep a
- * directory when its entries go. See docs/internals/protocol.md#the-keys-of-a-file-system.
+ * directory when its entries go.
  *
  * <p>A name alone proves nothing. A version must also be empty, and have exactly the description that a file system gives it. With any
  * further metadata, note, tag or hold, it is a file of the user.
+ *
+ * <p>These keys take no quota, and do not keep a bucket from being deleted, below whichever prefix they lie. Listings
+ * and the change feed leave leases out. They show markers, because clients find directories by listing.
+ *
+ * <p>Any client can write a key of that form. So such a file must be empty, only a limited number of them is free of
+ * quota, and a write that turns one into an ordinary file needs quota ({@code QuotaGuard}). {@code DeadLeaseSweep}
+ * removes a lease that was not renewed for an hour, and keeps its token.
  */
 public final class OwnKeys {
     /** The metadata of a lease. Only the holder may be missing. */

@@ -40,8 +40,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Runs one move, delete or change of attributes for a file system. Like an append, it waits for its turn, reads the current version, and
- * commits on the condition that this is still current. Each step waits for the one before. See
- * docs/internals/protocol.md#changes-that-a-node-runs.
+ * commits on the condition that this is still current. Each step waits for the one before.
  *
  * <p>The id of the request is that of its first write, so the file tells whether a repeated request has happened. For a move, it is the id
  * of both the claim and the copy. So one request never makes a second claim.

@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Follows one bucket for one target, in steps that block and never wait. One thread at a time calls it, while its node holds the lease
- * of the target. See docs/internals/protocol.md#followers.
+ * of the target.
  *
  * <p>A step takes a {@link Batch} from the feed, from the failed keys or from a comparison, and delivers it. Then it stores the failed
  * keys, and last the state with the cursor. So a crash repeats changes and loses none.

@@ -18,8 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Lets a mirror write only while the site holds the copies of this very bucket, and the bucket has not gone back in time. See
- * docs/internals/protocol.md#mirrors.
+ * Lets a mirror write only while the site holds the copies of this very bucket, and the bucket has not gone back in time.
  *
  * <p>Before each page of changes the source stores a new {@link MirrorMark}. Each copy carries its mark, and the claim carries at
  * least the first one of each run. A cluster that was put back to a snapshot has forgotten the later marks. It finds one in the claim

@@ -10,6 +10,11 @@
  * names        EscapedNames and ProviderNames for keys that servers change;  FolderClashes for a file beside a folder of its name
  * requests     SiteRequest → S3Sender signs and repeats → WatchedExchange, AnswerStream;  S3Address;  ErrorAnswer says whose fault it is
  * </pre>
+ *
+ * <p>S3 servers disagree on how they encode keys and the marker at which the next page begins, and a misread marker
+ * silently loses objects. So KeplerFS infers the encoding from the keys of the page, and lists again from the last key
+ * to see whether the next page has skipped any. That costs one small request for each page, except at AWS and MinIO. A
+ * server that omits a key from both listings goes unnoticed.
  */
 @NullMarked
 package io.keplerfs.follow.s3;

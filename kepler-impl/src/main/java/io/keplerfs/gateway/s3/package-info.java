@@ -19,6 +19,14 @@
  * answer:    Call.answer → Replies, Xml;  SlowAnswer for long work;  RequestLog counts it
  * error:     S3Exception → S3Error;  Failures translates those of the store, after RepeatedWrite has tried again
  * </pre>
+ *
+ * <p>The endpoint is a client of the public API. Such a layer cannot make a condition or an object lock atomic, so the
+ * store itself has versions, notes and retentions. The other settings of S3 are kept in notes, and the Java and HTTP
+ * APIs ignore most of them.
+ *
+ * <p>Signature V4 is implemented here, because the SDKs sign and do not verify. A URL with Signature V2 is refused if
+ * it has a sub-resource that V2 does not sign. Only the owner of a bucket, or a key with {@code read}, {@code write}
+ * and {@code buckets}, may manage it, because a policy would let an access key raise its own permissions.
  */
 @NullMarked
 package io.keplerfs.gateway.s3;

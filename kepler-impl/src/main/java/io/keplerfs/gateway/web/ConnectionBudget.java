@@ -10,8 +10,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shares the memory of a gateway among its connections, and evicts connections when it runs out
- * (docs/internals/decisions.md#all-connections-share-one-budget). Thread-safe.
+ * Shares the memory of a gateway among its connections, and evicts connections when it runs out. Thread-safe.
  *
  * <p>A connection belongs to a caller while it serves a request of that caller. At all other times it belongs to a stranger.
  * Strangers get half of the budget at most, and evict only each other. Callers get seven eighths at most. They evict only

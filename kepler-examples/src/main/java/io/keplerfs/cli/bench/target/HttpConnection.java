@@ -18,7 +18,7 @@ import java.util.Locale;
 
 /**
  * One blocking HTTP/1.1 connection. A small request costs one write and one read, and bodies stay outside the heap.
- * docs/internals/decisions.md#the-benchmark-measures-from-outside says why this is no library. An interrupt closes the connection.
+ * The package {@code bench} says why this is no library. An interrupt closes the connection.
  */
 final class HttpConnection implements Closeable {
     /** Takes the pieces of a body. */

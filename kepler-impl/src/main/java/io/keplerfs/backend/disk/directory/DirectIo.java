@@ -13,8 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves bytes between a file and a buffer without the page cache (O_DIRECT,
- * docs/internals/decisions.md#large-chunks-bypass-the-page-cache).
+ * Moves bytes between a file and a buffer without the page cache (O_DIRECT).
  *
  * <p>Each method returns how many bytes it has moved. That is 0 if the buffer, the platform or the file system does not allow
  * direct I/O. The caller moves the rest through the page cache. A real error of the disk shows there again.

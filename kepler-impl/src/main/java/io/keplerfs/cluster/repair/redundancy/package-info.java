@@ -8,6 +8,16 @@
  * SoleHolders       remembers which members must not be evicted
  * CopyReporter      what this node lacks and owes, for the event stream
  * </pre>
+ *
+ * <p>A demanded comparison leaves no register out. If the owner must refuse a value because it has promised a higher
+ * ballot, it waits 250 ms for the write of that ballot. If none arrives, it writes the value again.
+ *
+ * <p>Doubts are kept only in memory, because a node that restarts doubts all owners. If a node outside the view has
+ * sent writes to an owner, the check needs its answer too. When it is dead, that owner doubts all owners. So a cluster
+ * in which such a node stops every few seconds is seldom redundant.
+ *
+ * <p>An older release ignores a demand, which then counts as confirmed. Updating that node restarts it, and so causes
+ * new comparisons.
  */
 @NullMarked
 package io.keplerfs.cluster.repair.redundancy;

@@ -24,9 +24,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Serves {@code /v1/cluster/events}. While anybody listens, it takes one snapshot of the cluster each second and sends
- * the same bytes to all listeners (docs/internals/decisions.md#watching-changes-nothing).
+ * the same bytes to all listeners.
  *
  * <p>Its state is confined to one event loop. The methods that other classes call are thread-safe.
+ *
+ * <p>Nothing is gossiped or stored for a snapshot, and damage that no node has found yet does not show. Replication is
+ * shown as complete only when every member has answered for the same view. No event names a bucket or file, so every
+ * access key may listen. The price is that one key can use up all event streams of a node.
  */
 public final class EventFeed {
     static final int MOST_STREAMS = 64;
