@@ -25,6 +25,9 @@ import java.util.regex.Pattern;
  *
  * <p>Size and time prove nothing about a local file: reproducible builds give every file the same time. So a hash decides, or
  * the bytes themselves if the stored file has none.
+ *
+ * <p>An upload stores {@code folder-sha256}, the hash of the content in hex, and {@code folder-modified-at}, the time
+ * of the local file in ISO 8601.
  */
 final class ContentCheck {
     private static final String SHA256 = "folder-sha256";

@@ -17,6 +17,11 @@ import java.util.regex.Pattern;
  * </pre>
  *
  * <p>One blank separates the fields, and the keys are URL-encoded.
+ *
+ * <p>On the source version, an open {@code nio-move} is the claim that reserves the file for this move. On the version
+ * with the id of the copy, it tells where that came from. On any other it means nothing. A claim also sets the tag
+ * {@code <version of the source>-moved}, unless a writer has given the file a tag. That serves older nodes, which do
+ * not read the note. No copy inherits that tag.
  */
 public record MoveNote(boolean isOpen, String sourceKey, String source, String targetKey, String replaced, String id) {
     public static final String NAME = "nio-move";

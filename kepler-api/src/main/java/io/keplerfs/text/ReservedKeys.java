@@ -8,7 +8,18 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Map;
 
-/** Names the files that a file system keeps in its bucket for itself. No directory lists them, and no folder transfers them. */
+/**
+ * Names the files that a file system keeps in its bucket for itself. No directory lists them, and no folder transfers them.
+ *
+ * <ul>
+ *   <li>{@code .kepler-nio/locks/<SHA-256 of the key, in hex>}: the lock file of a {@code FileLock}. Its token is a
+ *       multiple of 65,536 while it is held, and one more after its release. Older releases count in steps of 1
+ *   <li>{@code .kepler-nio/reservations/<SHA-256 of the key, in hex>}: the lock file of a name that was opened with
+ *       {@code CREATE_NEW}, with the token 0. {@code lease-owner} is {@code creator} if the holder creates the file at
+ *       once, and otherwise {@code writer}
+ *   <li>{@code .kepler-nio/drafts/<UUID>}: a large file that is not yet stored under its own name
+ * </ul>
+ */
 public final class ReservedKeys {
     /** The directory below the root that has them all. */
     public static final String DIRECTORY = ".kepler-nio";

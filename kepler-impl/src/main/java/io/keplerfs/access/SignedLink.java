@@ -14,6 +14,16 @@ import java.util.Optional;
 /**
  * What the signature of a link covers.
  *
+ * <p>Two values are derived from a cluster secret, each as lower-case base32 of 20 bytes of HKDF-SHA256 without a salt.
+ * With the info {@code keplerfs root key 1} it is the secret of the root key. With {@code keplerfs link key 1} its
+ * ASCII bytes are the key for links. The signature of a link is the hexadecimal HMAC-SHA256 of:
+ *
+ * <pre>
+ * text id of the maker | text its secret, empty unless it is a stored key | text bucket | text key | text version, or empty | long expires, s since 1970
+ * </pre>
+ *
+ * <p>The link to a re-created bucket has the time of its space in the query.
+ *
  * @param by id of the key that made the link
  * @param bucket the {@linkplain BucketNames space} of the bucket, so that the link shows no file of a later namesake
  * @param version the only version that the link shows, or empty for the current one

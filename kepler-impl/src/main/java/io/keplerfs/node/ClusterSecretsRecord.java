@@ -13,6 +13,10 @@ import java.util.stream.Stream;
 /**
  * Stored record of the cluster secrets of a node. The later of two changes counts, in the configuration or at run time.
  *
+ * <pre>
+ * setting "cluster-keys"   list of text added | list of text configured | text primary | list of text removed
+ * </pre>
+ *
  * @param added secrets that were added at run time and are not configured
  * @param configured fingerprints of the configured secrets at the last start, in their order
  * @param primary fingerprint of the secret that was chosen at run time, or empty for the first configured one

@@ -17,6 +17,8 @@ import java.util.Optional;
  * lease-holder      unique id of the holder, missing while the lease is free
  * </pre>
  *
+ * <p>The file is written with the token as its fencing token.
+ *
  * @param token token of the last holder
  * @param ttl how long other processes respect the lease after the last change of the file
  * @param holderName name of the last holder, for people

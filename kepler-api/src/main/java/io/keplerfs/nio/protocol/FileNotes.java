@@ -14,7 +14,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Names the notes that hold the attributes of a file, and says which notes outlive a change of its content. */
+/**
+ * Names the notes that hold the attributes of a file, and says which notes outlive a change of its content.
+ *
+ * <p>They are ordinary notes, and need no format level. A directory has its notes on its marker, and
+ * {@code nio-implicit} is {@code true} on a marker that the file system has written by itself.
+ */
 public final class FileNotes {
     /** As in {@code rw-r--r--}. */
     public static final String PERMISSIONS = "nio-permissions";

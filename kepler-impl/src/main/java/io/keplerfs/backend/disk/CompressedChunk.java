@@ -22,6 +22,8 @@ import java.util.zip.CRC32C;
  * <p>A block holds one piece of {@link PieceChecksums}, so a range reads only the blocks that it touches. It is a raw Deflate
  * stream, or the piece itself if it has the length of the piece. No chunk begins with its own hash, so the id tells this file
  * from a plain one. It is also always shorter than the plain one.
+ *
+ * <p>A node decompresses and hashes such a file before it replaces the plain one.
  */
 final class CompressedChunk {
     private static final byte DEFLATE = 1;

@@ -38,7 +38,7 @@
  * <li>{@code CommitLog} appends them and calls fdatasync. SQLite commits and syncs seconds later
  * </ol>
  *
- * <p>{@code docs/internals/formats.md} draws the formats, and so does the class that writes each of them.
+ * <p>{@code docs/internals/formats.md} names the classes that draw the formats.
  *
  * <h2>The commit log</h2>
  *

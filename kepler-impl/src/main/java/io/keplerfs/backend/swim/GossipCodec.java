@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 
 /**
  * Encodes gossip messages to bytes and decodes them. {@link Seal} wraps the bytes in an envelope. The types of the values are
- * those of {@link WireWriter}, and docs/internals/formats.md shows an example of each message.
+ * those of {@link WireWriter}, and {@code GossipCodecTest} has an example.
  *
  * <pre>
  * message     u8 type, member sender (ALIVE or LEFT), then by type:
@@ -36,6 +36,15 @@ import java.util.regex.Pattern;
  *             u8 state (0 ALIVE, 1 SUSPECT, 2 DEAD, 3 LEFT)
  * card        cluster: bool present [uuid], uint owners, bool hasData, uint replicationFactor
  * </pre>
+ *
+ * <p>The types 1 to 5 travel over UDP, and 1, 2 and 6 to 11 over TCP. The buckets are a set of bits for 64 groups of
+ * members. A relay sends its Nack at 80 % of waitMillis. A member that a SyncReply reports as dead counts only as
+ * suspect, unless the receiver did not know it. A member leaves with a Ping in which it is LEFT, and the Ack confirms
+ * it. The card of a node without a cluster can end with {@code uuid founder}.
+ *
+ * <p>A label has 1 to 63 of {@code A-Za-z0-9._-}, a zone up to 63 characters, and a host up to 253 bytes. The gossip
+ * port is at least 1. A weight is 1 to 100, or from format level 3 on 0 for a member without data. An incarnation is at
+ * most 2^62, waitMillis at most 60,000, and ageMinutes at most 527,040.
  */
 final class GossipCodec {
     /** Fits an Ethernet frame of 1500 bytes with IPv6 and tunnel headers, so that no packet is ever fragmented. */

@@ -39,6 +39,10 @@ import org.jspecify.annotations.Nullable;
  * {@code u16 pieces before it, u16 pieces after it, u64 counter}, so a piece opens only in its place. No nonce repeats for a key,
  * no matter how many nodes send and how often they restart, even from a copied data directory.
  * {@link ReplayGuard} accepts each sealed envelope once.
+ *
+ * <p>A datagram is one envelope of at most 1,400 bytes. A node with secrets takes only sealed envelopes, and others
+ * only unsealed ones. A node drops and counts these without an answer: a broken seal, an envelope that it has opened
+ * before, another cluster, too many bytes, an unknown type, or a value out of its bounds.
  */
 final class Seal {
     static final byte MAGIC = 'K';

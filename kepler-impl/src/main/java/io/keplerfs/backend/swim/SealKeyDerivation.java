@@ -13,6 +13,15 @@ import javax.crypto.spec.SecretKeySpec;
 /**
  * Derives the key of each run from one cluster secret, with HKDF-SHA256 (RFC 5869) and one output block per run.
  *
+ * <p>The envelope names the secret by its fingerprint: the first four bytes of SHA-256 of the ASCII text
+ * {@code keplerfs key fingerprint:} and the secret in UTF-8 (1 if they are all zero); operators see it as eight
+ * hexadecimal digits.
+ *
+ * <pre>
+ * prk            HMAC-SHA256(key "keplerfs gossip v2", secret)
+ * key of a run   HMAC-SHA256(prk, "aes-256-gcm" | run | 0x01)
+ * </pre>
+ *
  * @param id the {@link Keyring#fingerprint} as a number, never 0
  * @param extracted the extracted key of HKDF
  */

@@ -38,6 +38,10 @@ import org.slf4j.LoggerFactory;
  * <p>For maintainers: sockets block, and a peer may stop reading or writing at any byte. So each socket has one deadline. The
  * membership's thread calls {@link #closeOverdue} again and again, which closes the expired sockets and so ends the blocked
  * calls.
+ *
+ * <p>An envelope has at most 10 MiB here, and a connection lasts at most 10 s. A node reads the second piece only after
+ * it could open the first. At most 512 connections may wait for their first piece. All requests of several pieces
+ * together may have 20 MiB.
  */
 final class TcpExchanges implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(TcpExchanges.class);

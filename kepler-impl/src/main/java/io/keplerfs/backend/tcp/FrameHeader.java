@@ -24,6 +24,10 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * Requests travel from the side that opened the connection, answers and failures to it.
+ *
+ * <p>A node checks lengths before it allocates memory. A frame that breaks a rule ends its connection, and no other.
+ * Answers come in any order. If the connection ends before the answer, the request may or may not have been carried
+ * out.
  */
 record FrameHeader(Type type, long callId, int headBytes, int bodyBytes, int checksum) {
     static final int BYTES = 24;

@@ -35,6 +35,13 @@ import javax.net.ssl.SSLException;
  * certificates of its own, so the two nodes compute different proofs.
  *
  * <p>Without a secret the ids are not proven. They reveal another node behind an address, but do not protect.
+ *
+ * <p>TLS is version 1.3 with AES-GCM. Both nodes show a certificate, and no session is resumed. A node without
+ * {@code NODE_TLS_CERT} makes one at each start and accepts any.
+ *
+ * <p>A caller has 2 s for its hello or first TLS record, and at most 512 connections may be in that state. At most 64
+ * may be in the rest of the greeting, which must end within 2 s, or 4 s with TLS. If there are more, the oldest is
+ * closed.
  */
 final class Handshake {
     private static final String ALGORITHM = "HmacSHA256";

@@ -19,6 +19,10 @@ import java.util.regex.Pattern;
  *
  * <p>A ticket is the name of an application protocol (ALPN): "keplerfs/", a nonce, and the start of HMAC-SHA256(secret,
  * "keplerfs-ticket-1" and the nonce). Both are 32 hexadecimal digits.
+ *
+ * <p>The first record has at most 8 KiB. The called node begins the handshake only if the ticket fits one of its
+ * secrets and is not among the last 4,096. Otherwise it sends a challenge in the clear, with verdict 4 or 5. A hello
+ * without TLS gets verdict 3.
  */
 final class Tickets {
     private static final int DIGITS = 32;

@@ -11,7 +11,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The part of a mirror's format that its target needs too, in order to tell the source's data keys from its own. */
+/**
+ * The part of a mirror's format that its target needs too, in order to tell the source's data keys from its own.
+ *
+ * <ul>
+ *   <li>A KeplerFS target that encrypts the copy of a plain file drops {@code s3.checksum} and {@code s3.multipart}. So
+ *       that copy also has them with {@code kepler.origin.} before their names. The fingerprint tells such a copy from
+ *       that of an encrypted file.
+ *   <li>From level 6 on, a noncurrent copy at KeplerFS has its ACL in the note
+ *       {@code s3.inactiveAcl.<CRC-32 of kepler.origin, as little-endian hex>}.
+ * </ul>
+ */
 public final class CopyNotes {
     /** The key of the file that marks a bucket as the target of a mirror. */
     public static final String CLAIM = ".kepler/claim";

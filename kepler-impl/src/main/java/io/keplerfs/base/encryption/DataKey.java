@@ -13,7 +13,23 @@ import javax.crypto.Cipher;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 
-/** The random key of one object, which its copies, appends and patches keep. It encrypts nothing itself: each use derives a key from it with HMAC-SHA256. Immutable. */
+/**
+ * The random key of one object, which its copies, appends and patches keep. It encrypts nothing itself: each use derives a key from it with HMAC-SHA256. Immutable.
+ *
+ * <p>The data key has 32 random bytes, and is wrapped by RFC 3394. If the bucket's encryption was not set through S3, a
+ * note that begins with {@code S3} may name any key of the key file. A node recognizes such a bucket because the XML of
+ * its encryption rule lacks the {@code xmlns} that PutBucketEncryption stores. For {@code S3} without a name, the
+ * wrapping key is 32 zero bytes. With {@code H(text)} for the HMAC-SHA256 of a text under the data key:
+ *
+ * <ul>
+ *   <li>content of a put or a part: AES-256-CTR under {@code H("content " + salt)}, with a counter from 0. The salt of
+ *       a put is empty
+ *   <li>value of its checksum: the same under {@code H("content checksum " + salt)}. The salt of a completed object is
+ *       empty
+ *   <li>its ETag, for {@code KMS} and {@code CUSTOMER}: the first 16 bytes of
+ *       {@code H("etag " + MD5 in hexadecimal digits)}
+ * </ul>
+ */
 public final class DataKey {
     static final int BYTES = 32;
 

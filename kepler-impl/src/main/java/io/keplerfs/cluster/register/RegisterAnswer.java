@@ -32,6 +32,9 @@ import java.util.Optional;
  * 15 recalled  bool may have accepted the write, bool remembers it
  * 16 repeated  the owner has accepted this write before. An older release takes it for no answer
  * </pre>
+ *
+ * <p>"Voted" is false for an inherited value. In 8, a key that stands for a folder has a zero ballot and an empty
+ * value, and a value without payload ends with its summary. The list of 13 ends with the value that reaches 1 MiB.
  */
 sealed interface RegisterAnswer {
     void write(WireWriter out);

@@ -33,6 +33,8 @@ import java.util.Optional;
  * BULK_QUERY  list of register key, bool with values. From level 5 on
  * BULK_ACCEPT list of (register key, ballot, bytes value). From level 5 on
  * </pre>
+ *
+ * <p>A bulk request has at most 512 registers. STAMPED has at most 64 prefixes, with 2 KiB together.
  */
 sealed interface RegisterRequest {
     long stage();

@@ -24,6 +24,8 @@ import io.keplerfs.spi.Message;
  *
  * <p>The answers to pin, pin stored and put are <em>receipts</em>. They end with {@code long stage}, which the node had entered when
  * all was durable. Releases up to 9536aa84 neither send nor read it.
+ *
+ * <p>The request "pin stored" names up to 1,000 chunks.
  */
 final class ChunkMessages {
     static final int FOUND = 0;

@@ -2,7 +2,16 @@ package io.keplerfs.cluster.rpc;
 
 import io.keplerfs.base.wire.WireWriter;
 
-/** The first byte of every request between nodes. A number is never reused. */
+/**
+ * The first byte of every request between nodes. A number is never reused.
+ *
+ * <p>CHUNK_PUT, CHUNK_GET, CHUNK_CHAIN, SYNC_VALUES and the question {@code verify} of COMPARE use the bulk lane. All
+ * others use the control lane.
+ *
+ * <p>SYNC_VALUES, SYNC_HURRY and FIRST_KEYS need format level 3. CHUNK_CHAIN and CHUNK_RECEIPT need level 4.
+ * FEED_WAKEUP, BULK_QUERY and BULK_ACCEPT need level 5. RECALL, PENDING_DELETE, GIVE_WAY, ID_SPENT and SOLE_HOLDERS are
+ * sent at any level. An older release refuses them, which does no harm.
+ */
 public enum MessageKind {
     /** Register: promise a ballot, tell the accepted value. */
     PREPARE(1),

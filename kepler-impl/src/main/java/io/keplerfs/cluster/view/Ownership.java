@@ -26,6 +26,10 @@ import java.util.stream.Stream;
  * view current | bool moving | [ view next ] | list of uuid synced, ascending
  * </pre>
  *
+ * <p>The mark of a member that has withdrawn is its id with all bits inverted, which older releases keep without
+ * effect. While a view is settled, {@code synced} has the members that have entered it. If the next view is one of
+ * another cluster, this cluster has ended.
+ *
  * @param synced while ownership moves, the members that have merged the registers they will own, and a mark for each that has
  *     {@linkplain #withWithdrawn withdrawn}
  */

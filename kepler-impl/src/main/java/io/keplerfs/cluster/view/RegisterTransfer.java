@@ -55,6 +55,9 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>The first two are answered with a {@link MovedRow.Page}.
+ *
+ * <p>A page of SYNC_PULL ends after 500 rows looked at, or with the row that brings it above 1 MiB of values and
+ * memories. The answer to SYNC_VALUES has the first 512 KiB.
  */
 public final class RegisterTransfer {
     private static final Duration PULL_TIMEOUT = Duration.ofSeconds(10);

@@ -31,6 +31,14 @@ import org.slf4j.LoggerFactory;
  *       owners have them since the view settled that moved them. A node that was no member before sets them aside. A member keeps its
  *       {@linkplain OwnerLookup#BUCKET_RECORDS records of buckets}, whose tombstones are never removed.
  * </ul>
+ *
+ * <pre>
+ * setting "cluster"          uuid of the cluster that this node is in or joins
+ * setting "ownership"        ownership. Empty after the node has left an empty cluster of one node for another
+ * setting "member since"     long epoch in which the membership began for which the rows of registers count
+ * setting "lowest stage"     long stage below which the node does not answer, because it sets those registers aside
+ * setting "former clusters"  list of (last ownership | long time of leaving | long time of handing over the files, or 0)
+ * </pre>
  */
 final class StoredOwnership {
     /** The stage of a node that answers no request, because it knows no view or is between two stages. */

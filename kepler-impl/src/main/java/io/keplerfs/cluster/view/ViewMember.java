@@ -9,6 +9,10 @@ import io.keplerfs.values.NodeId;
 /**
  * A member of a view.
  *
+ * <pre>
+ * member      uuid id, text label, address, text zone, uint weight, bool draining, long since
+ * </pre>
+ *
  * @param id id of the node
  * @param label configured name of the node
  * @param address address when the view was agreed. The membership may know a newer one

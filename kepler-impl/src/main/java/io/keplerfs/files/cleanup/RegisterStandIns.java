@@ -30,6 +30,9 @@ import org.slf4j.LoggerFactory;
  * bucket             the record that this node has last seen, or else one that makes all calls for the bucket fail
  * any other record   a tombstone: an access key is revoked, a multipart upload ends, and usage is counted again
  * </pre>
+ *
+ * <p>The stand-in of a file is inline content with a hash of zeros. That of a bucket may have 0 shards, and has the
+ * flag "overwritten", which later values inherit.
  */
 public record RegisterStandIns(Loop loop, BucketCatalog buckets, Supplier<FormatLevel> level) implements StandIns {
     private static final Logger log = LoggerFactory.getLogger(RegisterStandIns.class);

@@ -54,6 +54,8 @@ import java.util.function.Function;
  * </pre>
  *
  * <p>A writer looks at the record after its commit. If the bucket is open, the delete looks for files later, and finds this one.
+ *
+ * <p>The notice of a delete is a tombstone whose key consists of 1,025 times {@code ~}.
  */
 public record BucketRemoval(
         NodeContext node,

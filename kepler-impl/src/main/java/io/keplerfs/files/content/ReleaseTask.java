@@ -20,6 +20,9 @@ import java.util.List;
  *
  * <p>The ids of earlier releases end after the version.
  *
+ * <p>The kind of the task is {@code replaced} for a replaced version, and {@code ended} for a commit in doubt, an
+ * overwritten fast write or a dropped conflict.
+ *
  * @param notBeforeMillis the earliest time of the cluster at which it may run. The queue may try it sooner
  * @param partitions see {@link ChunkOwners#partitionsOf}. Empty for a shared upload, which may have chunks that this version lacks
  */

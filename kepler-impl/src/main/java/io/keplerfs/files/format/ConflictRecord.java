@@ -20,6 +20,9 @@ import java.util.Optional;
  * u8 format = 1 | uuid winner | long detected, ms since 1970 | rest: register value of the loser, without ancestors
  * </pre>
  *
+ * <p>The value has the id of its version, also after a change of notes. A fast delete is stored as an empty version
+ * with the content type {@code application/x-keplerfs-delete}.
+ *
  * @param winner the version that was visible instead
  * @param detectedMillis time of detection by the clock of the node that found the conflict, in milliseconds since 1970
  * @param loser a version with content, no tombstone

@@ -35,6 +35,10 @@ import java.util.stream.IntStream;
  *
  * <p>A single version that needs none of this is written as earlier releases wrote it: {@link Summary} of (u8 format = 2 | summary) |
  * content.
+ *
+ * <p>A delete marker has no content. No version that was committed after {@code intact since} has been removed, and the
+ * first version has been the newest since {@code newest since}. Both are times of register values. Format 4 is written
+ * by a change that adds no version.
  */
 public final class HistoryFormat {
     private static final int FORMAT = 3;

@@ -59,6 +59,14 @@ import java.util.zip.CRC32C;
  * <p>The payload of a tombstone is {@code u8 2, bool fenced, [ long token ], long date, long cluster time, bool fast}, because a
  * token outlives its file. Format 1 had one stamp in place of the last three, and its tombstones had no format.
  *
+ * <p>In 1 and 2, all chunks but the last have the chunk size. A manifest names up to 1000 chunks directly (1). For more
+ * it names index chunks (2). An index chunk is stored like any other, and has the ids of min(8192, chunk size / 32)
+ * data chunks one after the other. The last one may have fewer.
+ *
+ * <p>A <i>joined</i> file is made from parts, appends or ranges of other files, and its chunks have any size. A list of
+ * segments above 16 KiB goes into index chunks (4). Each holds a list of segments with up to 2,048 chunks. The copy of
+ * a whole file has the content of its source. The cluster time is 0 if the write came from another cluster.
+ *
  * @param upload the upload that stored the chunks. Each attempt to write a version in chunks has an id of its
  *     own. A version without chunks has its own id here
  * @param sizeBytes length of the content

@@ -14,6 +14,9 @@ import java.util.Locale;
  * part     bucket "$parts.BUCKET"     key "ID/00017/KEY"          an ordinary manifest
  * </pre>
  *
+ * <p>The manifest of a part is never inline. Its metadata has its {@code tag}, and {@code kept} if it is a range of the
+ * version that the upload replaces. Such a part does not count towards the usage for a minute.
+ *
  * @param bucket the {@linkplain BucketNames space} of the bucket
  * @param id 32 hexadecimal digits
  */

@@ -15,6 +15,9 @@ import java.util.Set;
 /**
  * Tells which parts of a configuration a cluster has had, so that an apply does not undo a removal, such as that of a leaked key.
  * The cluster of the export has had all of them. Any other cluster gets an empty file in its system bucket for each part.
+ *
+ * <p>The files are {@code applied/buckets/NAME}, {@code applied/keys/ID} and {@code applied/followers/TARGET/BUCKET}.
+ * For a promoted bucket, the third name ends with a slash and the time of the promotion.
  */
 record AppliedMarks(KeplerCluster cluster, boolean isOrigin, Set<String> marks) {
     private static final String PREFIX = "applied/";

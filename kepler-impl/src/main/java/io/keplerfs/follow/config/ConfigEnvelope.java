@@ -26,6 +26,11 @@ import javax.crypto.spec.SecretKeySpec;
  * </pre>
  *
  * <p>The key is PBKDF2-HMAC-SHA256 of the passphrase. The tag covers the header too. The checksum tells damage from a wrong passphrase.
+ *
+ * <p>The file has Base64 between the lines {@code -----BEGIN KEPLERFS CONFIGURATION-----} and
+ * {@code -----END KEPLERFS CONFIGURATION-----}. A reader ignores whitespace and all text outside these lines. The
+ * passphrase is taken in NFC and UTF-8, and a writer uses 600,000 iterations. Each later format keeps the first byte
+ * and the checksum.
  */
 final class ConfigEnvelope {
     /** Makes each guess of the passphrase take a good part of a second. */

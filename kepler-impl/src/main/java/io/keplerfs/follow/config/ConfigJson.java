@@ -16,7 +16,19 @@ import io.keplerfs.json.NotesJson;
 import io.keplerfs.json.UsageJson;
 import java.util.UUID;
 
-/** The JSON inside a {@link ConfigEnvelope}. It is a stored format: see docs/internals/formats.md. */
+/**
+ * The JSON inside a {@link ConfigEnvelope}. It is a stored format.
+ *
+ * <pre>
+ * {"cluster":UUID,"createdAt":TIME,
+ *  "buckets":[{"name","createdAt","settings":{"versioning","holds","notes"},"quota":{"bytes","files"},
+ *              "followers":[{"target","rule":{"kind","paused","options"}}]}],
+ *  "accessKeys":[{"key":{"id","name","rights","createdAt","expiresAt","disabled","user"},"secret"}]}
+ * </pre>
+ *
+ * <p>The values are those of the HTTP API. A reader ignores unknown fields, so a field that restricts anything needs a
+ * new format. The fixture is {@code config/format-1.config}.
+ */
 final class ConfigJson {
     private static final Codec<Follower> FOLLOWER = object(json -> new Follower(
             json.field("target", Follower::target, TEXT), json.field("rule", Follower::rule, MirrorJson.RULE)));

@@ -16,6 +16,10 @@ import java.util.Optional;
 /**
  * How far a follower has come, as one line of JSON with these fields and {@code "format":1}. Times are those of the cluster, in
  * milliseconds. An empty field is left out. Its one {@link BucketFollower} changes it.
+ *
+ * <p>From format level 3 on, the {@code note} of a mirror has the {@code id} and {@code serial} of its index, and says
+ * whether a {@code PASS} or a {@code COMPARISON} is filling it, or it is {@code DONE}. The {@code FailedChanges} count
+ * only while {@code failedKeys} is above 0. {@code src/test/resources/follow} has samples.
  */
 public final class FollowerState {
     private static final int FORMAT = 1;

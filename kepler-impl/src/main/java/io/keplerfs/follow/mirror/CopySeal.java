@@ -28,6 +28,13 @@ import java.util.Optional;
  * </pre>
  *
  * Of the wrapped data key, the description has only the kind here. So a rewrap leaves the seal valid.
+ *
+ * <p>Date and size take 8 bytes each, and the hash of the description is the whole second hash of the
+ * {@code Fingerprint}. In the tags of a plain file's parts, {@code %20} is hashed as a blank, because a target that
+ * encrypts escapes blanks. A checksum keeps the first 8 digits of the version's hash, and adds the first 8 of the
+ * digest. The MAC is the first 16 digits of its HMAC-SHA256, under the key that the data key derives for
+ * {@code mac of a copy}. {@code src/test/resources/follow/sealed-copy.properties} is a sample. The MAC has only 64 bits
+ * because earlier releases refuse a copy with another field or note. A forger cannot test a guess without a node.
  */
 final class CopySeal {
     private static final String HAS_NONE = OldReleases.detailWithoutMac("the copy has none");

@@ -12,6 +12,10 @@ import java.util.Map;
 /**
  * Tells without a look at the bytes whether a copy is of a version. It has 16 hexadecimal digits for the id of the version, and 16
  * for type, metadata and notes. The second half outlasts a restore, which gives the file a new id.
+ *
+ * <p>Each half is the start of a SHA-256. The first is of the text of the version's id, and the second is of type, tag,
+ * metadata and notes. Each text there follows its length in bytes, and the sorted pairs follow their number. Both take
+ * 4 bytes, the lowest first.
  */
 final class Fingerprint {
     private static final int HALF = CopyNotes.HALF;

@@ -31,6 +31,9 @@ import java.util.Optional;
  *  "settings":{"versioning":"on","holds":false,"notes":{}}}
  * </pre>
  *
+ * <p>{@code complete} says that a pass over all files has ended. Without {@code indexSince}, readers ignore the index
+ * of the backup. The settings never have the notes that a restore or a promotion leaves on a bucket.
+ *
  * @param settings without mirrors and webhooks
  * @param mark how far the mirror had come when it wrote the claim
  * @param serial counts the claims that the source has written

@@ -18,6 +18,10 @@ import java.util.stream.Stream;
  * <p>Earlier releases refuse a copy with another field or another note. So a {@link CopySeal} takes the place of the first half of the
  * fingerprint, without which they compare the hashes. Leading zeros of the step, which they ignore, tell the kind of the seal.
  *
+ * <p>The copy of a rebuilt or restored version has the date of the original, but never an earlier one than the copy
+ * that it replaces. If that copy is at least five seconds newer than the original, the date is that of the rebuild or
+ * restore. One leading zero of the step marks a MAC, and two mark a checksum.
+ *
  * @param fingerprint see {@link Fingerprint}
  * @param sha256 of all bytes of the file
  * @param writtenAt the date of the version in its own cluster

@@ -34,6 +34,11 @@ import java.util.Optional;
  *
  * <p>An object with parts in its JSON is a <i>table</i>. From format level 6 on, its last field, "of", is the SHA-256 of the name of
  * the described object.
+ *
+ * <p>The header is {@code x-amz-meta-kepler-file}, and {@code x-amz-meta-kepler-origin} has the {@code Origin}. The
+ * second form is used above 1,500 characters, and its JSON is written before the object. JSON with {@code of} is
+ * deleted after its object is replaced or deleted, and a reader then finds it among the noncurrent versions. Other JSON
+ * may be shared, and stays.
  */
 record DescriptionHeader(S3Sender sender) {
     static final String NAME = "x-amz-meta-kepler-file";

@@ -22,6 +22,8 @@ import java.util.regex.Pattern;
  *
  * <p>Of a key that is too long for this, the name has the first 350 bytes, and {@code -<SHA-256 of the key>.long} in place of
  * {@code .hex}. The object {@code .kepler/notes/<SHA-256>} then has the key.
+ *
+ * <p>A key is too long above 501 bytes.
  */
 final class EscapedNames {
     static final String PREFIX = ".kepler/keys/";

@@ -18,6 +18,8 @@ import java.util.concurrent.CompletionException;
  * nodes. Otherwise the real cluster would merge with it, and take its old files for new ones.
  *
  * <p>The mark is a setting of the store, so nobody can copy the files without it.
+ *
+ * <p>The setting is named {@code drill}, and has the byte 1.
  */
 public final class RestoreDrill {
     /** No real node starts in the directory by accident, because a directory refuses every label but its own. */

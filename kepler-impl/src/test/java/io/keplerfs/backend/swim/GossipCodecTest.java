@@ -75,7 +75,7 @@ class GossipCodecTest {
         }
     }
 
-    /** The bytes of docs/internals/formats.md. A change of the format must change both, and the version in {@link Seal}. */
+    /** The bytes that {@link GossipCodec} draws. A change of the format must change both, and the version in {@link Seal}. */
     @Test
     void theBytesAreThoseOfTheDocument() {
         MemberInfo sender = new MemberInfo(

@@ -29,6 +29,9 @@ import org.slf4j.LoggerFactory;
  * <i>padded</i>: it gets zeros ahead of its groups. No other segment has any, and nothing else is ever behind the last group.
  *
  * <p>Only the writer appends. The {@link io.keplerfs.backend.disk.LogCleaner} removes segments.
+ *
+ * <p>The number of the first segment is random. Checksums depend on it, so no caller can forge an entry inside a stored
+ * file. Padding needs format level 2. A segment loses it before the next one is created, and at a stop.
  */
 public final class CommitLog implements Closeable {
     public static final String DIRECTORY = "commitlog";

@@ -34,6 +34,10 @@ import org.jspecify.annotations.Nullable;
  *          2 removed        register
  *          4 delivered      register, uuid id
  * </pre>
+ *
+ * <p>A segment has no header. A start replays the kinds 6 to 8, and a rebuild reads the kinds 1 to 5. A statement
+ * without a text has the text that its number had last. The cell of a digest change is 64 times the id in
+ * {@code digests}, plus the cell's number.
  */
 public sealed interface LogEntry {
     /** Bytes of the length and the checksum. */

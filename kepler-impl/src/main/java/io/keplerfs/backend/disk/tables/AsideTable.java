@@ -15,6 +15,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Earlier releases must open the table, so its rows have no time. One setting has it for all. A node that returns sets its rows
  * aside before it is sure of the cluster's time, so the next purge sets it.
+ *
+ * <p>If a register is set aside again, its earlier rows are numbered from 1 in the upper 16 bits of {@code shard}. A
+ * row whose data a comparison has found in the cluster has the setting {@code aside covered in} as its {@code memory}:
+ * {@code uuid cluster | long lineage}.
  */
 record AsideTable(SqlConnection sql) {
     /** Setting of a long: the time from which the age counts. Missing if only earlier releases have set rows aside. */

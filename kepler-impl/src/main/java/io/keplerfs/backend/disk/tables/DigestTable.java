@@ -34,6 +34,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Changes go into the commit log and are collected here. They are written when SQLite commits, so thousands of puts rewrite
  * each row once. Used by one thread at a time.
+ *
+ * <p>Digests cover registers with an accepted ballot, except those of {@code $view}. They also cover all references
+ * except DROPPED ones.
  */
 public final class DigestTable {
     private static final int CELLS_BYTES = DigestCell.PER_PARTITION * Digest.BYTES;

@@ -14,7 +14,12 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps the tasks of the replication queue in the table {@code replication_queue}. */
+/**
+ * Keeps the tasks of the replication queue in the table {@code replication_queue}.
+ *
+ * <p>A task that copies no chunk has the priority SMALL and 0 {@code bytes}. The id of every other task begins with the
+ * 32 bytes of its chunk.
+ */
 interface QueueTable extends SqlTable {
     String COLUMNS = "kind, id, target_node_id, epoch, reason, attempts, last_attempt, next_attempt, priority, bytes";
     String SELECT = "SELECT " + COLUMNS + " FROM replication_queue ";

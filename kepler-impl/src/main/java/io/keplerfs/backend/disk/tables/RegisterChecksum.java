@@ -16,6 +16,10 @@ import java.util.zip.CRC32C;
  * </pre>
  *
  * <p>Rows of schemas up to 9 have none, until they are written again.
+ *
+ * <p>The checksum of the row covers
+ * {@code text bucket | long shard | text key | ballot promised | ballot accepted | bool live | bytes value | memory: the rest}.
+ * For a live row it is then xored with the number of bytes of the value that no listing needs.
  */
 final class RegisterChecksum {
     private static final int OF_ROW = Long.BYTES + Integer.BYTES;

@@ -30,6 +30,18 @@ import java.util.List;
  * digests            sums over files and chunk_refs, drawn at {@link DigestTable}; files.cell = the cell where a register is
  *                    counted, -1 for none
  * </pre>
+ *
+ * <p>The database has the journal mode WAL and {@code synchronous=NORMAL}, or OFF where fsync is off. A backup above
+ * format level 1 adds 1,000 times its level to {@code user_version}, so that older releases refuse it. Some columns
+ * have special values:
+ *
+ * <ul>
+ *   <li>{@code chunks.verified_at} is the time of the last full hash check, or 0 after a read error.
+ *   <li>{@code files.value} is empty above 512 bytes, except in a backup. The row with an empty key has the floor of
+ *       its shard as its promise. {@code files.cell} is 64 times the partition, plus the cell's number.
+ *   <li>{@code intents.checksum} has the length and the CRC-32C of the body of its log entry.
+ *   <li>{@code log_segments.live_bytes} is the most that cleaning the segment would append to the log.
+ * </ul>
  */
 public final class Schema {
     /** Above format level 1, a backup adds this to its {@code user_version} for each level. */

@@ -30,6 +30,8 @@ import java.util.function.Function;
  * request   u8 kind | uuid upload | list of chunk
  * answer    for each chunk u8: 0 complete, 1 incomplete, 2 no copy, 3 released
  * </pre>
+ *
+ * <p>A request names at most 200 chunks. A copy is incomplete if it lacks its reference or is in the trash.
  */
 public record AuditRpc(RepairContext node) {
     /** Chunks in one request, which the receiver looks up in a few milliseconds. */

@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * long items | long bytes | long found | long items before | long bytes before | [ bool urgent ]
  * </pre>
  *
+ * <p>The cursor of {@code audit} is a register, and that of {@code scrub} is a chunk. If the setting of the scrub is
+ * empty or has an older format, a new round begins.
+ *
  * @param <C> the key of the table
  */
 public abstract class PeriodicWalk<C> implements PausableJob {

@@ -47,6 +47,8 @@ import java.util.Map;
  * item        uint cell | digest
  * digest      16 bytes
  * </pre>
+ *
+ * <p>From format level 5 on, the size 0 in {@code verify} says that the sender has no good replica.
  */
 public final class DigestMessages {
     enum Question {

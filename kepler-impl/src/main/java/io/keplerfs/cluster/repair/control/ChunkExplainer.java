@@ -34,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  * request  u8 kind | chunk
  * answer   long informed epoch | text state of the copy | long unreferenced since, else 0 | list of reference, live ones first
  * </pre>
+ *
+ * <p>An answer has at most 1,000 references.
  */
 public final class ChunkExplainer {
     /** Content that many files share has a million references. The longest keys make these 1.2 MB long. */

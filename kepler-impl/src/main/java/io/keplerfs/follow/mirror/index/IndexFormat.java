@@ -29,6 +29,16 @@ import java.util.zip.GZIPOutputStream;
  * {"format":1,"id":"00c0ffee00c0ffee","serial":9,"whole":true,"completeAt":1767225660000,"step":12,"keepsDeleted":false,
  *  "runs":[{"name":"7-0","parts":1,"lines":230}]}
  * </pre>
+ *
+ * <p>The index needs format level 3, and lies below {@code .kepler/index/}. As in an LSM tree, it consists of a head
+ * and of runs, whose lines are in the byte order of the keys. {@code src/test/resources/follow/backup-level-3.tsv} is a
+ * sample.
+ *
+ * <ul>
+ *   <li>A head is named {@code head-<18 digits>}, and the highest one that is {@code whole} counts. It has all changes
+ *       before {@code completeAt}, and knows all copies up to {@code step}.
+ *   <li>A part is named {@code part-<name of the run>-<number>}. It has up to 2,000 lines, and never changes.
+ * </ul>
  */
 public final class IndexFormat {
     /** Of the keys at the target. */

@@ -6,6 +6,9 @@ import io.keplerfs.base.wire.StrictJson;
 /**
  * What the mirror has last done with one key. Its text is {@code identity step "key"}, with the key as a string of JSON.
  *
+ * <p>The identity is the first 16 digits of the copy's SHA-256, and the second half of its fingerprint. It is {@code -}
+ * for a deleted file, {@code !} while its copy is being deleted, and {@code ?} for a refused key.
+ *
  * @param identity tells the bytes and the description of the copy from those of other versions
  * @param step of the mirror when it wrote that copy
  */

@@ -1,4 +1,4 @@
-/** The index of a backup: which files the target should have, and as of when. See docs/internals/formats.md#the-index-of-a-backup. */
+/** The index of a backup: which files the target should have, and as of when. {@code IndexFormat} draws it. */
 @NullMarked
 package io.keplerfs.follow.mirror.index;
 

@@ -6,7 +6,15 @@ import java.util.Optional;
 
 /**
  * Names the pairs of the {@link Notes} in which S3 keeps what it knows about an object or a multipart upload. A file of the native
- * API has none of them. See docs/internals/formats.md.
+ * API has none of them.
+ *
+ * <p>The tag of an object is its ETag without quotes. {@code s3.encryption} is a {@code WrappedKey} of the kind
+ * {@code S3}, {@code KMS} or {@code CUSTOMER}. Two more notes have a format:
+ *
+ * <pre>
+ * s3.tags         a JSON object of texts
+ * s3.checksum     algorithm ":" base64 of the value [ "-" number of parts ]
+ * </pre>
  */
 public enum ObjectNote {
     OWNER(S3Notes.OWNER),

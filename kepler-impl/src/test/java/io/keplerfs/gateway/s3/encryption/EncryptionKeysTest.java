@@ -93,7 +93,7 @@ class EncryptionKeysTest {
                 .hasMessageContaining("HTTPS");
     }
 
-    /** The values were computed with OpenSSL by docs/internals/formats.md. If this test fails, stored objects are lost. */
+    /** The values were computed with OpenSSL by the comment of {@code DataKey}. If this test fails, stored objects are lost. */
     @Test
     void theStoredFormatStaysReadable() throws IOException {
         Notes notes = Notes.NONE
