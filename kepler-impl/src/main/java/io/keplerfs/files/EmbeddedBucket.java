@@ -193,13 +193,13 @@ final class EmbeddedBucket extends OwnHandle
 
     @Override
     public CompletableFuture<FileSnapshot> snapshotAsync(String key, GetOptions options) {
-        Demand demand = Demand.of(Demand.Kind.GET, options.timeout()).named("get", name, key);
+        Demand demand = Demand.of(Demand.Kind.GET, options).named("get", name, key);
         return async.read(demand, call -> services.get(async, options, call).run(name, key, Optional.empty()));
     }
 
     @Override
     public CompletableFuture<FileInfo> headAsync(String key, GetOptions options) {
-        Demand demand = Demand.of(Demand.Kind.HEAD, options.timeout()).named("get", name, key);
+        Demand demand = Demand.of(Demand.Kind.HEAD, options).named("get", name, key);
         return async.read(demand, call -> services.get(async, options, call).head(name, key));
     }
 

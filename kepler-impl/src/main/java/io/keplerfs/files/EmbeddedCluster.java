@@ -55,10 +55,12 @@ import io.keplerfs.files.content.EmbeddedFileSnapshot;
 import io.keplerfs.files.context.ApplicationCalls;
 import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.files.context.StartupWait;
 import io.keplerfs.files.expiry.WriteTimes;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.write.PartSweep;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.ChunkId;
@@ -139,6 +141,16 @@ public final class EmbeddedCluster
     public EmbeddedCluster forGateway() {
         return new EmbeddedCluster(
                 node, services, admin, new AsyncCalls(calls.running(), node.loop(), node.registers(), Runnable::run));
+    }
+
+    /** For the application, whose first calls wait for the other members. */
+    public EmbeddedCluster with(StartupWait wait) {
+        return new EmbeddedCluster(node, services, admin, calls.with(wait));
+    }
+
+    /** See {@link BucketCatalog#expect}. */
+    public void expectBucket(String name, CompletableFuture<Void> created) {
+        services.buckets.expect(name, created);
     }
 
     /** For tests of the parts. */
@@ -357,7 +369,7 @@ public final class EmbeddedCluster
 
     @Override
     public CompletableFuture<FileSnapshot> restore(String bucket, String key, byte[] saved, GetOptions options) {
-        Demand demand = Demand.of(Demand.Kind.GET, options.timeout()).named("get", bucket, key);
+        Demand demand = Demand.of(Demand.Kind.GET, options).named("get", bucket, key);
         return calls.read(demand, call -> services.get(calls, options, call).restore(bucket, key, saved));
     }
 

@@ -49,7 +49,7 @@ record EmbeddedConflicts(Bucket bucket, FileServices services, AsyncCalls calls)
                 .spaceOf(bucket.name(), options.timeout())
                 .thenCompose(space -> services.conflicts.require(space, key, loser, options.timeout()));
         return calls.read(
-                Demand.of(Demand.Kind.GET, options.timeout()),
+                Demand.of(Demand.Kind.GET, options),
                 call -> requireBucketOf(key, call.left())
                         .thenCompose(space -> services.conflicts.require(space, key, loser, call.left()))
                         .thenCompose(record -> {

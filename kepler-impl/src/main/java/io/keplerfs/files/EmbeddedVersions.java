@@ -97,7 +97,7 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
 
     @Override
     public CompletableFuture<FileSnapshot> snapshotAsync(String key, VersionId version, GetOptions options) {
-        Demand demand = Demand.of(Demand.Kind.GET, options.timeout()).named("get", bucket, key);
+        Demand demand = Demand.of(Demand.Kind.GET, options).named("get", bucket, key);
         return calls.read(demand, call -> services.get(calls, options, call).run(bucket, key, Optional.of(version)));
     }
 

@@ -5,6 +5,7 @@ import io.keplerfs.cluster.view.ClusterEntry;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewMember;
+import io.keplerfs.cluster.view.Views;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.values.MemberState;
@@ -36,7 +37,8 @@ record ClusterContact(
 
     /** Ends a reason that names members without which there is no majority. */
     static final String IF_LOST =
-            ". Only if the silent members have lost their disks for good, see 'kepler force-view --help'";
+            ". Only if the silent members have lost their disks for good, see 'kepler force-view --help'"
+                    + Views.FORCE_WITHOUT_GATEWAY;
 
     static String labels(View view, Predicate<ViewMember> which) {
         return view.members().stream().filter(which).map(ViewMember::label).collect(Collectors.joining(", "));

@@ -47,6 +47,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
     private final int s3Port;
 
     private final NodeParts parts;
+    private final EmbeddedCluster forApplication;
     private final ClusterKeys keys;
     private final HealthService health;
     private final RolloutGate rollout;
@@ -73,6 +74,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
         this.address = address;
         this.s3Port = s3Port;
         this.parts = parts;
+        this.forApplication = parts.openToApplication();
         this.keys = keys;
         this.health = parts.health();
         this.rollout = rollout;
@@ -117,7 +119,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
 
     @Override
     public KeplerCluster cluster() {
-        return parts.cluster();
+        return forApplication;
     }
 
     @Override

@@ -16,6 +16,7 @@ import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.files.context.ApplicationCalls;
+import io.keplerfs.files.context.StartupWait;
 import io.keplerfs.gateway.http.call.HealthCheck;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
@@ -112,10 +113,11 @@ record HealthService(
     /** Asks the members that answer whether their disks are full. While one falls silent, this takes up to half a second. */
     @Override
     public CompletableFuture<NodeHealth> health(boolean withRedundant) {
-        return calls.probe(loop, () -> check(withRedundant).thenApply(own -> withKeys(withRegistry(own))), () -> {
-            NodeHealth liveness = liveness().join();
-            return liveness.live() ? Condition.UNREADY.because(calls.whyCutOff()) : liveness;
-        });
+        return calls.probe(
+                loop, () -> check(withRedundant).thenApply(own -> withKeys(withLosses(withRegistry(own)))), () -> {
+                    NodeHealth liveness = liveness().join();
+                    return liveness.live() ? Condition.UNREADY.because(calls.whyCutOff()) : liveness;
+                });
     }
 
     /** A node that is ready needs no seeds, so its health does not depend on their registry. */
@@ -157,12 +159,41 @@ record HealthService(
         if (known.isEmpty() || (views.ownsData() && !known.get().newest().has(rpc.self()))) {
             return contact.reasonToBeOutside(known).thenApply(Condition.UNREADY::because);
         }
-        Set<NodeId> answering = known.get().allMembers().stream()
-                .filter(member -> contact.answers(member) && !hasJoinedElsewhere(known.get(), member))
-                .collect(Collectors.toSet());
+        Set<NodeId> answering = answering(known.get());
         CompletableFuture<NodeHealth> health =
                 new DiskUsageRpc(rpc).full(answering).thenApply(full -> asMember(known.get(), answering, full));
         return withRedundant ? health.thenCombine(redundancy.obstacle(), this::withRedundancy) : health;
+    }
+
+    private Set<NodeId> answering(Ownership ownership) {
+        return ownership.allMembers().stream()
+                .filter(member -> contact.answers(member) && !hasJoinedElsewhere(ownership, member))
+                .collect(Collectors.toSet());
+    }
+
+    /** Sends no message. */
+    StartupWait.Reach reach() {
+        return views.ownership()
+                .map(known -> known.writableShare(answering(known)))
+                .map(share -> share == 0
+                        ? StartupWait.Reach.NONE
+                        : share < 1 ? StartupWait.Reach.SOME : StartupWait.Reach.ALL)
+                .orElse(StartupWait.Reach.UNKNOWN);
+    }
+
+    private static String unavailable(double answeringShare) {
+        return answeringShare < 1
+                ? ". Until enough owners run again, " + (int) Math.ceil(100 * (1 - answeringShare))
+                        + "% of the files are unavailable"
+                : "";
+    }
+
+    /** The node stays ready and redundant, because no wait brings these files back. */
+    private NodeHealth withLosses(NodeHealth own) {
+        return views.forcedLoss()
+                .map(loss -> new NodeHealth(
+                        own.live(), own.ready(), own.writableShare(), own.redundant(), own.reason() + "; " + loss))
+                .orElse(own);
     }
 
     /** A new node may choose another cluster before it learns that this one has let it in. */
@@ -181,7 +212,7 @@ record HealthService(
         String members = guard.advice()
                 .orElse(reason(view, answering, full)
                         + (ownership.lacksMajority(answering)
-                                ? wayToMajority(ownership, answering)
+                                ? wayToMajority(ownership, answering) + unavailable(answeringShare)
                                 : wayOutOfMove(ownership, answering, full)));
         String reason = outage().map(own -> own + "; " + members).orElse(members);
         Optional<String> missing = provisioning.obstacle();
@@ -206,13 +237,19 @@ record HealthService(
                         here -> inCluster.map(other -> here + "; " + other).orElse(here))
                 .or(() -> inCluster);
         String reason = own.ready() ? obstacle.orElse("all members answer and have all their copies") : own.reason();
+        if (own.ready() && reach() == StartupWait.Reach.SOME) {
+            reason = own.reason()
+                    + obstacle.map(more -> ". The cluster is not redundant: " + more)
+                            .orElse("");
+        }
         return new NodeHealth(own.live(), own.ready(), own.writableShare(), obstacle.isEmpty(), reason);
     }
 
     private String wayOutOfMove(Ownership ownership, Set<NodeId> answering, Set<NodeId> full) {
         if (ownership.waitsForRestored(guard::hasForgotten)) {
             return ". The move of ownership needs the nodes that were put back, and they heal only after it. If you have newer copies of their data "
-                    + "directories, restart them with those first. Then run: kepler force-view --survivors "
+                    + "directories, restart them with those first. Then run" + Views.FORCE_WITHOUT_GATEWAY
+                    + ": kepler force-view --survivors "
                     + ownership.newest().members().stream()
                             .map(ViewMember::label)
                             .collect(Collectors.joining(",")) + " --i-accept-data-loss";
@@ -228,8 +265,8 @@ record HealthService(
         View view = ownership.newest();
         if (Sets.difference(ownership.allMembers(), answering).stream()
                 .allMatch(member -> hasJoinedElsewhere(ownership, member))) {
-            return ". These new nodes have joined another cluster. If this lasts for a minute, continue without them: "
-                    + "kepler force-view --survivors "
+            return ". These new nodes have joined another cluster. If this lasts for a minute, continue without them"
+                    + Views.FORCE_WITHOUT_GATEWAY + ": kepler force-view --survivors "
                     + view.members().stream()
                             .filter(member -> answering.contains(member.id()))
                             .map(ViewMember::label)

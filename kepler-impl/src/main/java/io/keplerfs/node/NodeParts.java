@@ -70,6 +70,7 @@ import io.keplerfs.files.HiddenValues;
 import io.keplerfs.files.cleanup.ReplacedVersionCleanup;
 import io.keplerfs.files.context.ApplicationCalls;
 import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.files.context.StartupWait;
 import io.keplerfs.follow.MirrorAdmin;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
@@ -124,6 +125,7 @@ public final class NodeParts {
     private final CopyReporter copyReporter;
     private final CompressionJob compression;
     private final HealthService health;
+    private final StartupWait startup;
     private final NodeContext nodeContext;
     private final EmbeddedCluster cluster;
     private final Repair repair;
@@ -264,12 +266,15 @@ public final class NodeParts {
                 () -> views.level().has(FormatLevel.THREE));
         reports = new NodeReportRpc(loop, rpc, store, copyReporter, compression);
         health = buildHealth();
+        startup = new StartupWait(loop, health::reach);
+        views.onChange(ownership -> startup.changed());
         environment.calls().refuseWhile(health::refusal);
         nodeContext = buildContext(replication);
         cluster = buildFiles(buildAdmin(replication, antiEntropy));
         members.onChange(member -> {
             cluster.memberChanged(member);
             demands.wakeUp();
+            startup.changed();
             proposer.memberChanged(member);
         });
         repair = buildRepair(replication, antiEntropy);
@@ -610,7 +615,14 @@ public final class NodeParts {
         return rpc;
     }
 
-    /** The cluster as the application uses it. */
+    /** Returns the cluster for the application, whose first calls wait for the members, and begins to log outages. Call once. Thread-safe. */
+    public EmbeddedCluster openToApplication() {
+        startup.start();
+        new OutageLog(loop, health).start();
+        return cluster.with(startup);
+    }
+
+    /** The cluster as the parts of this node use it. */
     public EmbeddedCluster cluster() {
         return cluster;
     }

@@ -16,6 +16,7 @@ import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Peer;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.spi.TransportException;
+import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -253,6 +254,11 @@ final class NodeRpc implements Rpc, Transport.Handler {
     @Override
     public boolean ownsData(NodeId node) {
         return addressBook.apply(node).map(MemberInfo::ownsData).orElse(true);
+    }
+
+    @Override
+    public MemberState stateOf(NodeId node) {
+        return addressBook.apply(node).map(MemberInfo::state).orElse(MemberState.SUSPECT);
     }
 
     private static Peer peer(MemberInfo member) {

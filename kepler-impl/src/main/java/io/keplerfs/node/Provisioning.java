@@ -8,6 +8,7 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.Waiting;
 import io.keplerfs.access.StoredKey;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.ClusterAdmin;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadFactory;
@@ -50,7 +52,7 @@ public final class Provisioning implements AutoCloseable {
         void run() throws KeplerException, ExecutionException, InterruptedException;
     }
 
-    private record Step(String name, Creation creation) {}
+    private record Step(String name, Creation creation, CompletableFuture<Void> ended) {}
 
     private final List<Step> missing = new CopyOnWriteArrayList<>();
     private volatile @Nullable Thread thread;
@@ -58,12 +60,23 @@ public final class Provisioning implements AutoCloseable {
     private volatile String lastFailure = "";
 
     public void addBuckets(KeplerCluster cluster, List<String> names) {
-        names.forEach(name -> missing.add(new Step("bucket " + name, () -> createBucket(cluster, name))));
+        names.forEach(name ->
+                missing.add(new Step("bucket " + name, () -> createBucket(cluster, name), expect(cluster, name))));
     }
 
     /** Creates the bucket if it is missing. Its other rules stay. */
     public void addExpiry(KeplerCluster cluster, String bucket, List<ExpiryRule> rules) {
-        missing.add(new Step("expiry rules of bucket " + bucket, () -> setExpiry(cluster, bucket, rules)));
+        missing.add(new Step(
+                "expiry rules of bucket " + bucket, () -> setExpiry(cluster, bucket, rules), expect(cluster, bucket)));
+    }
+
+    /** Calls through a node that miss the bucket wait for the returned future. */
+    private static CompletableFuture<Void> expect(KeplerCluster cluster, String bucket) {
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        if (cluster instanceof EmbeddedCluster node) {
+            node.expectBucket(bucket, ended);
+        }
+        return ended;
     }
 
     /** A format level that is too low must not keep the application from being ready, because its rollout would stop. */
@@ -95,7 +108,10 @@ public final class Provisioning implements AutoCloseable {
                     id);
             return;
         }
-        missing.add(new Step("access key " + id, () -> createKey(cluster, id, Placeholders.unescaped(secret))));
+        missing.add(new Step(
+                "access key " + id,
+                () -> createKey(cluster, id, Placeholders.unescaped(secret)),
+                new CompletableFuture<>()));
     }
 
     public void start(ThreadFactory threads) {
@@ -131,6 +147,7 @@ public final class Provisioning implements AutoCloseable {
                 }
                 lastFailure = "";
                 missing.remove(step);
+                step.ended().complete(null);
             }
         } catch (InterruptedException closing) {
             log.debug("stopped while {}", obstacle().orElse("nothing was missing"));
@@ -162,7 +179,11 @@ public final class Provisioning implements AutoCloseable {
     /** It reads first, so that a node with a full disk becomes ready. */
     private static void createBucket(KeplerCluster cluster, String name) throws KeplerException {
         try {
-            cluster.bucketInfo(name);
+            if (cluster instanceof EmbeddedCluster node) {
+                Waiting.forResult(node.newestBucketInfo(name));
+            } else {
+                cluster.bucketInfo(name);
+            }
         } catch (KeplerException notKnown) {
             cluster.createBucket(name);
         }
@@ -201,6 +222,7 @@ public final class Provisioning implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
+        missing.forEach(step -> step.ended().complete(null));
         Thread running = thread;
         if (running != null) {
             running.interrupt();

@@ -35,6 +35,7 @@ import org.springframework.lang.Nullable;
  */
 @Endpoint(id = "kepler", defaultAccess = Access.READ_ONLY)
 final class KeplerEndpoint {
+    private static final int MOST_MISSING_FILES = 500;
     private static final Logger log = LoggerFactory.getLogger(KeplerEndpoint.class);
 
     private final KeplerCluster cluster;
@@ -54,6 +55,7 @@ final class KeplerEndpoint {
             case "view" -> ClusterJson.VIEW.tree(cluster.admin().views().status());
             case "repair" -> ClusterJson.REPAIR.tree(cluster.admin().repair().status());
             case "upgrade" -> ClusterJson.UPGRADE.tree(cluster.admin().upgrade().status());
+
             default -> throw unknownTopic(topic);
         });
     }
@@ -76,7 +78,10 @@ final class KeplerEndpoint {
             JsonObject after = switch (topic) {
                 case "view" -> ClusterJson.VIEW.tree(changeView(action, nodes, Boolean.TRUE.equals(acceptDataLoss)));
                 case "repair" ->
-                    ClusterJson.REPAIR.tree(changeRepair(action, nodes.toArray(NodeId[]::new), job, bytesPerSecond));
+                    action.equals("missing")
+                            ? missingFiles()
+                            : ClusterJson.REPAIR.tree(
+                                    changeRepair(action, nodes.toArray(NodeId[]::new), job, bytesPerSecond));
                 case "upgrade" -> ClusterJson.UPGRADE.tree(changeUpgrade(action));
                 default -> throw unknownTopic(topic);
             };
@@ -104,6 +109,11 @@ final class KeplerEndpoint {
         return views.status();
     }
 
+    /** It changes nothing, but the names of files must not show at an endpoint that is only readable. */
+    private JsonObject missingFiles() throws KeplerException {
+        return ClusterJson.MISSING_FILES.tree(cluster.admin().repair().missingFiles("", MOST_MISSING_FILES));
+    }
+
     private RepairReport changeRepair(
             String action, NodeId[] nodes, @Nullable String job, @Nullable Long bytesPerSecond) throws KeplerException {
         ClusterRepair repair = cluster.admin().repair();
@@ -112,7 +122,7 @@ final class KeplerEndpoint {
             case "pause" -> repair.pause(RepairJob.parse(required("job", job)), nodes);
             case "resume" -> repair.resume(RepairJob.parse(required("job", job)), nodes);
             case "throttle" -> repair.throttle(required("bytesPerSecond", bytesPerSecond), nodes);
-            default -> throw unknownAction(action, "start, pause, resume or throttle");
+            default -> throw unknownAction(action, "missing, start, pause, resume or throttle");
         };
     }
 

@@ -90,7 +90,7 @@ class LayersTest {
             entry("files.cleanup", "ReplacedVersionCleanup"),
             entry("files.content", "EmbeddedFileSnapshot"),
             entry("files.admission", "NodeBudget"),
-            entry("files.context", "ApplicationCalls CallWatcher NodeContext"),
+            entry("files.context", "ApplicationCalls CallWatcher NodeContext StartupWait"),
             entry("files.expiry", "LifecycleRounds RuleSource"),
             entry("files.lookup", "SalvagedVersion SalvagedVersionReader"),
             entry("follow.config", "ClusterConfig SavedConfig"),

@@ -93,6 +93,12 @@ public final class ForceViewCommand extends ViewCommand {
         return outcome(before, nodes);
     }
 
+    /** The health has the share of the keys that had no surviving owner. */
+    @Override
+    String remark(KeplerCluster cluster) throws IOException {
+        return "\nHealth of this node: " + cluster.status().health().reason() + ".";
+    }
+
     private static String outcome(ViewStatus before, List<NodeId> survivors) {
         List<NodeId> lost = before.members().stream()
                 .map(ViewStatus.Member::id)

@@ -28,16 +28,23 @@ abstract class ViewCommand extends ClientCommand implements ErrorReport.WithAdvi
         ViewStatus before = views.status();
         String outcome = change(views, before);
         output.changes().add("changed the members");
+        String remark = remark(cluster);
         ViewStatus after = views.status();
         Map<NodeId, String> labels =
                 before.members().stream().collect(Collectors.toMap(ViewStatus.Member::id, ViewStatus.Member::label));
         output.result(
-                () -> ViewText.of(views, after, labels).afterOrder() + "\n\n" + outcome, () -> JsonShapes.view(after));
+                () -> ViewText.of(views, after, labels).afterOrder() + "\n\n" + outcome + remark,
+                () -> JsonShapes.view(after));
         return ExitCode.OK;
     }
 
     /** Returns what has happened, what is at risk, and which command to run next. */
     abstract String change(ClusterViews views, ViewStatus before) throws IOException;
+
+    /** Returns further lines for the outcome, which the view does not tell. */
+    String remark(KeplerCluster cluster) throws IOException {
+        return "";
+    }
 
     /** Call it when the order holds, and the command begins to wait for the drains. */
     void beginWait(String order) {

@@ -3,6 +3,7 @@ package io.keplerfs.backend.swim;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -26,6 +27,8 @@ final class Detector {
 
     /** Members that must confirm a leave. They spread it to the others. */
     private static final int LEAVE_ACKS_WANTED = 3;
+    /** A node that stops waits only half a second, so it repeats its pings sooner than a probe would. */
+    private static final long LEAVE_ROUND_NANOS = Duration.ofMillis(150).toNanos();
 
     private final SwimTimings timings;
     private final BroadcastQueue broadcasts = new BroadcastQueue();
@@ -42,6 +45,7 @@ final class Detector {
     private long nextLeavePingNanos;
     private final Set<NodeId> leaveHeardBy = new HashSet<>();
     private long firstLeaveSequence;
+    private int leaveRounds;
     private boolean departed;
     private long wakeNanos;
 
@@ -340,13 +344,16 @@ final class Detector {
         });
     }
 
+    /** Members that ignore two pings have probably stopped too. One confirmation is enough then, because gossip spreads it. */
     private boolean isLeaveConfirmed() {
-        return leaveHeardBy.size() >= Math.min(LEAVE_ACKS_WANTED, roster.living() - 1);
+        return leaveHeardBy.size() >= Math.min(leaveRounds > 2 ? 1 : LEAVE_ACKS_WANTED, roster.living() - 1);
     }
 
     private void announceLeave(long nowNanos) {
         if (!isLeaveConfirmed() && nextLeavePingNanos - nowNanos <= 0) {
-            nextLeavePingNanos = nowNanos + timings.probeTimeout().toNanos();
+            leaveRounds++;
+            nextLeavePingNanos = nowNanos
+                    + Math.min(LEAVE_ROUND_NANOS, timings.probeTimeout().toNanos());
             for (MemberRecord member : roster.pick(
                     2 * LEAVE_ACKS_WANTED, member -> member.isLiving() && !leaveHeardBy.contains(member.info.id()))) {
                 outbox.ping(member, nowNanos);

@@ -141,7 +141,7 @@ public final class SwimMembership implements Membership {
             current.leave().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException timedOut) {
             log.info(
-                    "left, but too few members confirmed it within {} ms. The others will consider this node dead",
+                    "left. No member has answered within {} ms, so any that still run may list this node as dead",
                     timeout.toMillis());
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();

@@ -230,7 +230,10 @@ public final class IdentityGuard {
                 .flatMap(known -> known.allMembers().stream())
                 .noneMatch(member -> !member.equals(rpc.self()) && rpc.reachable(member));
         return "It becomes a new member as soon as a majority of the others answers"
-                + (isAlone ? ". Only if they have lost their disks for good, see 'kepler force-view --help'" : "");
+                + (isAlone
+                        ? ". Only if they have lost their disks for good, see 'kepler force-view --help'"
+                                + Views.FORCE_WITHOUT_GATEWAY
+                        : "");
     }
 
     /** What the operator must do because too many members have forgotten. Empty if they heal by themselves. */
@@ -242,8 +245,8 @@ public final class IdentityGuard {
                 .map(known -> "Too many nodes were put back to heal by themselves: "
                         + runs.ledger().forgetful().stream().map(rpc::nameOf).collect(Collectors.joining(", "))
                         + ". They may have voted since, so only a forced view ends this. If you have newer copies of their data "
-                        + "directories, restart them with those first. Then go on with all that the nodes have: "
-                        + "kepler force-view --survivors "
+                        + "directories, restart them with those first. Then go on with all that the nodes have"
+                        + Views.FORCE_WITHOUT_GATEWAY + ": kepler force-view --survivors "
                         + known.allMembers().stream()
                                 .flatMap(id -> known.member(id).stream())
                                 .map(ViewMember::label)

@@ -9,10 +9,12 @@ import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Peer;
 import io.keplerfs.spi.Transport;
+import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -33,7 +35,8 @@ import org.slf4j.LoggerFactory;
  * host, and two processes never both give way.
  *
  * <p>A call that fails at once shows that nobody is there. One that <em>stalls</em> shows nothing, because either process may have been
- * paused, so it is repeated.
+ * paused, so it is repeated. But the former address of a pod swallows packets for ever. So one call is enough if no member has the id
+ * alive, and the call has found no listener or a member has seen the node leave.
  *
  * <p>Copies of a node that was alone have no member to tell them of each other. They meet as seeds, and then call each other in the same way. One
  * that has not served yet is <em>held</em>: it does not answer its own id, so the one that serves stays.
@@ -44,6 +47,8 @@ final class TwinCheck {
 
     /** A refusal is faster. The transport gives a connection up after a second. */
     private static final Duration STALL = Duration.ofMillis(900);
+    /** A call that has stalled for so long had a connection, or its caller was paused. */
+    private static final Duration LONG_STALL = Duration.ofMillis(2500);
     /**
      * Stalled calls until this node goes on without an answer: 10 s at an address that swallows packets, and 26 s beside a frozen
      * process. The members declare an original dead that is silent for so long. A node that has moved must not wait for ever.
@@ -79,6 +84,9 @@ final class TwinCheck {
 
     /** The copies that this node has met as seeds, and still calls. */
     private final Set<Peer> copies = new HashSet<>();
+
+    /** What the members that were asked last think of this id. Empty after the start, when they would speak of this process. */
+    private CompletableFuture<Set<MemberState>> opinions = CompletableFuture.completedFuture(Set.of());
 
     private volatile boolean awaitsSeeds;
     private volatile CompletableFuture<Void> held = CompletableFuture.completedFuture(null);
@@ -188,6 +196,7 @@ final class TwinCheck {
         });
         CompletableFuture<Void> first = checked;
         loop.when(CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new)), (done, failure) -> {
+            opinions = CompletableFuture.completedFuture(Set.of());
             first.complete(null);
             views.ownership().ifPresent(this::follow);
             loop.jobs().withPause("clone-check", AGAIN_AFTER, this::watch).start();
@@ -198,13 +207,14 @@ final class TwinCheck {
     private CompletableFuture<Ownership> newest(Ownership stored, int attempt) {
         long beganNanos = loop.nanoTime();
         return askMembers(stored)
-                .thenCompose(told -> told.isEmpty() && hasStalled(beganNanos) && attempt < MOST_STALLS_OF_MEMBERS
-                        ? loop.elapsed(BETWEEN_CALLS).thenCompose(later -> newest(stored, attempt + 1))
-                        : CompletableFuture.completedFuture(told.orElse(stored)));
+                .thenCompose(told ->
+                        told.isEmpty() && hasLasted(LONG_STALL, beganNanos) && attempt < MOST_STALLS_OF_MEMBERS
+                                ? loop.elapsed(BETWEEN_CALLS).thenCompose(later -> newest(stored, attempt + 1))
+                                : CompletableFuture.completedFuture(told.orElse(stored)));
     }
 
-    private boolean hasStalled(long beganNanos) {
-        return loop.nanoTime() - beganNanos >= STALL.toNanos();
+    private boolean hasLasted(Duration time, long beganNanos) {
+        return loop.nanoTime() - beganNanos >= time.toNanos();
     }
 
     /** Empty if none answers. */
@@ -214,12 +224,18 @@ final class TwinCheck {
                 .limit(ASKED)
                 .toList();
         CompletableFuture<Optional<Ownership>> told = new CompletableFuture<>();
-        Futures.all(
+        Set<MemberState> states = EnumSet.noneOf(MemberState.class);
+        opinions = Futures.all(
                         asked,
-                        node -> views.newerAt(node, TIMEOUT)
-                                .thenApply(newer -> told.complete(Optional.of(newer.orElse(stored))))
+                        node -> views.newsAt(node, TIMEOUT)
+                                .thenApply(news -> {
+                                    states.add(news.ownState());
+                                    return told.complete(
+                                            Optional.of(news.newer().orElse(stored)));
+                                })
                                 .exceptionally(silent -> false))
-                .whenComplete((all, failure) -> told.complete(Optional.empty()));
+                .whenComplete((all, failure) -> told.complete(Optional.empty()))
+                .thenApply(all -> states);
         return loop.onLoop(told);
     }
 
@@ -269,21 +285,37 @@ final class TwinCheck {
     private CompletableFuture<Void> insist(Peer there, int stallsBefore, boolean followsStall) {
         long beganNanos = loop.nanoTime();
         return call(there).thenCompose(ended -> {
-            boolean stalled = hasStalled(beganNanos);
-            int stalls = stallsBefore + (stalled ? 1 : 0);
+            boolean stalled = hasLasted(STALL, beganNanos);
+            boolean mayBeFrozen = hasLasted(LONG_STALL, beganNanos);
             if (verdict.isPresent() || (!stalled && !followsStall)) {
                 return CompletableFuture.completedFuture(null);
-            } else if (stalls < MOST_STALLS) {
-                return loop.elapsed(BETWEEN_CALLS).thenCompose(later -> insist(there, stalls, stalled));
+            } else if (!stalled) {
+                return callAgain(there, stallsBefore, false);
             }
-            log.warn(
-                    "this node cannot tell whether another process has its id: {} calls to {}:{} were neither answered nor "
-                            + "refused. It goes on as a node that has moved. If the original still runs there, stop one of the two",
-                    stalls,
-                    there.host(),
-                    there.transferPort());
-            return CompletableFuture.completedFuture(null);
+            return (opinions.isDone() ? opinions : loop.onLoop(opinions)).thenCompose(states -> {
+                boolean isAlive = states.contains(MemberState.ALIVE);
+                if (isAlive && !mayBeFrozen) {
+                    // The members need a few seconds to miss a process that was killed.
+                    var unused = views.ownership().map(this::askMembers);
+                }
+                return isAlive || (mayBeFrozen && !states.contains(MemberState.LEFT))
+                        ? callAgain(there, stallsBefore + 1, true)
+                        : CompletableFuture.completedFuture(null);
+            });
         });
+    }
+
+    private CompletableFuture<Void> callAgain(Peer there, int stalls, boolean followsStall) {
+        if (stalls < MOST_STALLS) {
+            return loop.elapsed(BETWEEN_CALLS).thenCompose(later -> insist(there, stalls, followsStall));
+        }
+        log.warn(
+                "this node cannot tell whether another process has its id: {} calls to {}:{} were neither answered nor "
+                        + "refused. It goes on as a node that has moved. If the original still runs there, stop one of the two",
+                stalls,
+                there.host(),
+                there.transferPort());
+        return CompletableFuture.completedFuture(null);
     }
 
     private CompletableFuture<Void> call(Peer there) {

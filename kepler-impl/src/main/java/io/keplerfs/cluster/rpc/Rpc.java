@@ -6,6 +6,7 @@ import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Transport;
+import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -61,6 +62,11 @@ public interface Rpc {
     /** See {@link Transport#silence}. */
     default Optional<Duration> silence(NodeId node, Lane lane) {
         return Optional.empty();
+    }
+
+    /** What the failure detector says of a node. One that it has not reported since the start is suspect. */
+    default MemberState stateOf(NodeId node) {
+        return MemberState.ALIVE;
     }
 
     /** False for a node that is known to own no data, and so is in no view. */

@@ -8,6 +8,8 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
+import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.IntPredicate;
@@ -213,5 +215,54 @@ final class StoredOwnership {
 
     private static void putLong(Store.Transaction tables, String name, long value) {
         tables.putSetting(name, new WireWriter().int64(value).toBytes());
+    }
+
+    /**
+     * The share of the keys that had no owner among the survivors of a forced view. No search can find these files, because their names are
+     * gone too. So each survivor keeps this record in a setting of its store, and its health mentions the loss for a week.
+     *
+     * <pre>
+     * uint percent, rounded up | long time of the cluster
+     * </pre>
+     */
+    record ForcedLoss(int percent, long atMillis) {
+        private static final String SETTING = "forced-loss";
+        private static final Duration MENTIONED_FOR = Duration.ofDays(7);
+
+        /** Empty if each key has an owner in the bridge of the forced view. */
+        static Optional<ForcedLoss> between(Ownership before, Ownership after, long nowMillis) {
+            if (!before.current().clusterId().equals(after.current().clusterId())) {
+                return Optional.empty();
+            }
+            long lost = before.partitions()
+                    .filter(partition ->
+                            before.current().ring().owners(partition).stream().noneMatch(after.current()::has)
+                                    && before.newest().ring().owners(partition).stream()
+                                            .filter(before.synced()::contains)
+                                            .noneMatch(after.current()::has))
+                    .count();
+            int percent = (int) Math.ceil(100.0 * lost / before.current().ring().partitions());
+            return lost == 0 ? Optional.empty() : Optional.of(new ForcedLoss(percent, nowMillis));
+        }
+
+        static Optional<ForcedLoss> read(Store.Snapshot tables) {
+            return tables.setting(SETTING)
+                    .map(bytes -> new WireReader(ByteBuffer.wrap(bytes)))
+                    .map(in -> new ForcedLoss(in.uint(), in.int64()));
+        }
+
+        void write(Store.Transaction tables) {
+            tables.putSetting(
+                    SETTING, new WireWriter().uint(percent).int64(atMillis).toBytes());
+        }
+
+        boolean isRecent(long nowMillis) {
+            return nowMillis - atMillis < MENTIONED_FOR.toMillis();
+        }
+
+        String describe() {
+            return "about " + percent
+                    + "% of the keys had no surviving owner when a view was forced. No node can list the files that were lost with them. Restore them from a backup, or from the disks of the lost nodes";
+        }
     }
 }

@@ -170,7 +170,7 @@ public final class Survivors {
                         ? ""
                         : ". If the disks of " + silent + " are lost for good, run on "
                                 + answering.split(",")[0] + ": kepler force-view --survivors " + answering
-                                + " --i-accept-data-loss")
+                                + " --i-accept-data-loss" + Views.FORCE_WITHOUT_GATEWAY)
                 + (areMajorityOf(theirs) ? adviceOnOwnMajority(met.ours()) : "")
                 + adviceOnLevels(met);
     }

@@ -8,12 +8,14 @@ import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.spi.Message;
+import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -30,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * request:  u8 kind | offer
- * answer:   offer
+ * answer:   offer | [ bool has left ], only if the asker does not count as alive. Releases up to 8795f032 end before it
  * offer:    uuid cluster id | long cluster time | long lineage | long stage, 0 for none | list of uuid synced
  *             | bool lacks views | bool with views | [ ownership ] | announcement
  * </pre>
@@ -189,6 +191,22 @@ final class ViewGossip {
                 .thenApplyAsync(told -> hear(peer, told), loop::execute);
     }
 
+    /** As {@link #ask}, together with what the peer thinks of this node. Thread-safe. */
+    CompletableFuture<Views.News> news(NodeId peer, Duration timeout) {
+        return rpc.ask(peer, request(false), timeout, in -> Map.entry(Offer.read(in), stateOfAsker(in)))
+                .thenApplyAsync(
+                        told -> new Views.News(
+                                Optional.ofNullable(hear(peer, told.getKey()).ownership()), told.getValue()),
+                        loop::execute);
+    }
+
+    private static MemberState stateOfAsker(WireReader in) {
+        if (in.remaining() == 0) {
+            return MemberState.ALIVE;
+        }
+        return in.bool() ? MemberState.LEFT : MemberState.SUSPECT;
+    }
+
     private WireWriter request(boolean withViews) {
         return write(MessageKind.VIEW_OFFER.request(), views.known(), false, withViews);
     }
@@ -205,7 +223,9 @@ final class ViewGossip {
                 && told.filter(known ->
                                 !known.current().clusterId().equals(offered.clusterId()) || offered.leadOver(known) < 0)
                         .isPresent();
-        return Message.of(write(new WireWriter(), told, lacksViews, withViews).toBuffer());
+        WireWriter out = write(new WireWriter(), told, lacksViews, withViews);
+        MemberState asker = rpc.stateOf(peer);
+        return Message.of((asker == MemberState.ALIVE ? out : out.bool(asker == MemberState.LEFT)).toBuffer());
     }
 
     private WireWriter write(WireWriter out, Optional<Ownership> known, boolean lacksViews, boolean withViews) {

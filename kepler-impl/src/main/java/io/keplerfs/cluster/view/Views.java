@@ -10,8 +10,10 @@ import io.keplerfs.cluster.register.RegisterHolders;
 import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.ring.Ring;
 import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.cluster.view.StoredOwnership.ForcedLoss;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
+import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,6 +39,10 @@ import org.slf4j.LoggerFactory;
  * an owner that has entered a transition never again accepts a message of the view before.
  */
 public final class Views implements OwnerLookup, OwnershipStageGate {
+    /** Is part of each advice to force a view. The command needs a gateway, which an embedded node may lack. */
+    public static final String FORCE_WITHOUT_GATEWAY =
+            " (without a gateway, use the action 'force' of /actuator/kepler/view in Spring Boot, or cluster.admin().views().force in Java)";
+
     private static final Duration LOOK_AGAIN = Duration.ofMillis(20);
     /** For how long a new owner must be unable to go on before it withdraws from a move. */
     static final Duration STUCK_FOR = Duration.ofSeconds(10);
@@ -71,6 +77,7 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     private volatile @Nullable View viewBefore;
     private volatile @Nullable View viewAfterCancel;
     private volatile @Nullable UUID clusterId;
+    private volatile Optional<ForcedLoss> forcedLoss = Optional.empty();
     private volatile Optional<String> suspension = Optional.empty();
     private volatile CompletableFuture<Ownership> whenKnown = new CompletableFuture<>();
 
@@ -91,7 +98,12 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     /** Reads what was known before the restart. Call it once, before any message arrives, and not on the loop. */
     public void load() {
         clusterId = store.read(StoredOwnership::cluster).join().orElse(null);
-        applied = store.read(stored::load).join().orElse(null);
+        applied = store.read(tables -> {
+                    forcedLoss = ForcedLoss.read(tables);
+                    return stored.load(tables);
+                })
+                .join()
+                .orElse(null);
         newest = applied;
         ownership().ifPresent(whenKnown::complete);
         formerClusters.load();
@@ -178,9 +190,17 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
         return now == null ? FormatLevel.OLDEST : now.newest().level();
     }
 
+    /**
+     * What a member tells a node that starts.
+     *
+     * @param newer its ownership, if that is newer
+     * @param ownState what it thinks of the id of the asker: alive, left, or else suspect
+     */
+    public record News(Optional<Ownership> newer, MemberState ownState) {}
+
     /** Asks a member for its ownership if that is newer, and does not adopt it. Fails if it does not answer. Thread-safe. */
-    public CompletableFuture<Optional<Ownership>> newerAt(NodeId member, Duration timeout) {
-        return gossip.ask(member, timeout).thenApply(told -> Optional.ofNullable(told.ownership()));
+    public CompletableFuture<News> newsAt(NodeId member, Duration timeout) {
+        return gossip.news(member, timeout);
     }
 
     /** Tells why this node serves no calls although it has a cluster, see {@link Survivors}. Thread-safe. */
@@ -492,7 +512,23 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     private Optional<RegisterKey> enter(
             Store.Transaction tables, @Nullable Ownership before, Ownership after, @Nullable RegisterKey cursor) {
         HybridClock.begin(tables, loop);
+        lossBetween(before, after).ifPresent(loss -> loss.write(tables));
         return stored.enter(tables, before, after, cursor);
+    }
+
+    /** Only a survivor is sure to know the view that was replaced, and to see the bridge. */
+    private Optional<ForcedLoss> lossBetween(@Nullable Ownership before, Ownership after) {
+        return before != null
+                        && before.lineage() != after.lineage()
+                        && after.current().epoch() == after.lineage()
+                        && after.current().has(self)
+                ? ForcedLoss.between(before, after, loop.time().millis())
+                : Optional.empty();
+    }
+
+    /** Tells which share of the keys a recent forced view has lost, if any. Thread-safe. */
+    public Optional<String> forcedLoss() {
+        return forcedLoss.filter(loss -> loss.isRecent(loop.time().millis())).map(ForcedLoss::describe);
     }
 
     /** Answers requests again, unless a transaction that ends the stage may be under way. */
@@ -599,6 +635,10 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
                             ? ""
                             : ". This node is not a survivor, so it sets its files aside if it joins again. 'kepler rebuild --set-aside' restores them");
         }
+        lossBetween(before, now).ifPresent(loss -> {
+            forcedLoss = Optional.of(loss);
+            log.error("{}", loss.describe());
+        });
     }
 
     /** An empty directory below an unmounted disk looks like a disk that was lost. */

@@ -1,6 +1,9 @@
 package io.keplerfs.files.admission;
 
+import io.keplerfs.Consistency;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.Durability;
+import io.keplerfs.GetOptions;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.PutOptions;
@@ -18,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param timeout for the wait and the work together
  * @param retried the id of a write that may have been sent before
  * @param isOffer whether a failed condition only means that the caller makes other calls, which the metrics count in its place
+ * @param isLocal whether it is a local read or a fast write, which must not wait for other nodes
  */
 public record Demand(
         Kind kind,
@@ -26,7 +30,8 @@ public record Demand(
         String key,
         Duration timeout,
         Optional<VersionId> retried,
-        boolean isOffer) {
+        boolean isOffer,
+        boolean isLocal) {
     public static final Demand OTHER = of(Kind.OTHER, PutOptions.DEFAULT_TIMEOUT);
     public static final Demand RECORD = of(Kind.RECORD, PutOptions.DEFAULT_TIMEOUT);
     public static final Demand LISTING = of(Kind.LISTING, PutOptions.DEFAULT_TIMEOUT);
@@ -54,12 +59,31 @@ public record Demand(
     }
 
     public static Demand of(Kind kind, Duration timeout) {
-        return new Demand(kind, "", "", "", timeout, Optional.empty(), false);
+        return new Demand(kind, "", "", "", timeout, Optional.empty(), false, false);
+    }
+
+    public static Demand of(Kind kind, GetOptions options) {
+        return new Demand(
+                kind,
+                "",
+                "",
+                "",
+                options.timeout(),
+                Optional.empty(),
+                false,
+                options.consistency() == Consistency.LOCAL);
     }
 
     public static Demand of(Kind kind, PutOptions options) {
         return new Demand(
-                kind, "", "", "", options.timeout(), options.isRetry() ? options.version() : Optional.empty(), false);
+                kind,
+                "",
+                "",
+                "",
+                options.timeout(),
+                options.isRetry() ? options.version() : Optional.empty(),
+                false,
+                options.durability() == Durability.FAST);
     }
 
     public static Demand put(String bucket, String key, int sizeBytes, PutOptions options) {
@@ -75,7 +99,8 @@ public record Demand(
                 key,
                 options.timeout(),
                 options.isRetry() ? options.version() : Optional.empty(),
-                false);
+                false,
+                options.durability() == Durability.FAST);
     }
 
     /** Whether one deadline holds for the whole call. The work of the others grows with what is stored, so each step has the timeout. */
@@ -87,11 +112,11 @@ public record Demand(
     }
 
     public Demand named(String call, String inBucket, String ofKey) {
-        return new Demand(kind, call, inBucket, ofKey, timeout, retried, isOffer);
+        return new Demand(kind, call, inBucket, ofKey, timeout, retried, isOffer, isLocal);
     }
 
     public Demand asOffer() {
-        return new Demand(kind, name, bucket, key, timeout, retried, true);
+        return new Demand(kind, name, bucket, key, timeout, retried, true, isLocal);
     }
 
     /** Is equal for calls that wait for each other further inside the node. Null if the call waits for no other. */

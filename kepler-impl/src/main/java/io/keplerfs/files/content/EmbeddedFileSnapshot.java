@@ -47,9 +47,8 @@ public record EmbeddedFileSnapshot(
     @Override
     public CompletableFuture<byte[]> readAsync(long offset, int length) {
         check(offset, length);
-        Demand demand = manifest.content() instanceof Manifest.Inline
-                ? Demand.EXEMPT
-                : Demand.of(Demand.Kind.CONTENT, options.timeout());
+        Demand demand =
+                manifest.content() instanceof Manifest.Inline ? Demand.EXEMPT : Demand.of(Demand.Kind.CONTENT, options);
         return calls.ordinary().read(demand, () -> read(offset, length));
     }
 
@@ -79,7 +78,7 @@ public record EmbeddedFileSnapshot(
 
     @Override
     public CompletableFuture<List<PartInfo>> partsAsync() {
-        return calls.ordinary().read(Demand.of(Demand.Kind.CONTENT, options.timeout()), this::partsInTurn);
+        return calls.ordinary().read(Demand.of(Demand.Kind.CONTENT, options), this::partsInTurn);
     }
 
     /** For a call that has its turn already. */

@@ -15,6 +15,7 @@ import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Starts the application's async calls and completes their futures. Thread-safe.
@@ -22,6 +23,7 @@ import java.util.function.Function;
  * @param callbacks completes futures that the application may add callbacks to
  * @param completion completes the futures of these calls
  * @param patience of the client that a gateway makes these calls for
+ * @param startup null for gateways, whose clients try another node, and for the work of the node itself
  */
 public record AsyncCalls(
         ApplicationCalls running,
@@ -29,23 +31,28 @@ public record AsyncCalls(
         Registers registers,
         Executor callbacks,
         Executor completion,
-        Patience patience) {
+        Patience patience,
+        @Nullable StartupWait startup) {
     public AsyncCalls(ApplicationCalls running, Loop loop, Registers registers, Executor callbacks) {
-        this(running, loop, registers, callbacks, callbacks, Patience.ENDLESS);
+        this(running, loop, registers, callbacks, callbacks, Patience.ENDLESS, null);
+    }
+
+    public AsyncCalls with(StartupWait wait) {
+        return new AsyncCalls(running, loop, registers, callbacks, completion, patience, wait);
     }
 
     public AsyncCalls within(Patience ofClient) {
-        return new AsyncCalls(running, loop, registers, callbacks, completion, ofClient);
+        return new AsyncCalls(running, loop, registers, callbacks, completion, ofClient, startup);
     }
 
     /** Completes futures on the thread that ends the call, often the loop. For a caller that only waits for one call. */
     public AsyncCalls direct() {
-        return new AsyncCalls(running, loop, registers, callbacks, Runnable::run, patience);
+        return new AsyncCalls(running, loop, registers, callbacks, Runnable::run, patience, startup);
     }
 
     /** Completes futures where callbacks may block. For every object that the application gets, even from a direct call. */
     public AsyncCalls ordinary() {
-        return new AsyncCalls(running, loop, registers, callbacks, callbacks, patience);
+        return new AsyncCalls(running, loop, registers, callbacks, callbacks, patience, startup);
     }
 
     /** Starts a call whose steps share its deadline, or refuses its arguments. */
@@ -67,7 +74,7 @@ public record AsyncCalls(
     }
 
     public <T> CompletableFuture<T> read(Demand demand, Stages<T> read) {
-        return unlessRefused(demand, call -> track(new CompletableFuture<>(), call, inTurn(read)));
+        return unlessRefused(demand, call -> track(new CompletableFuture<>(), call, asRead(inTurn(read))));
     }
 
     /**
@@ -78,7 +85,7 @@ public record AsyncCalls(
     public <R, T> CompletableFuture<T> readAndWait(
             Demand demand, Futures.Checked<R> read, BiFunction<R, BooleanSupplier, CompletableFuture<T>> wait) {
         CompletableFuture<T> result = new CompletableFuture<>();
-        Stages<R> reading = inTurn(call -> read.start());
+        Stages<R> reading = asRead(inTurn(call -> read.start()));
         Stages<T> both = call -> reading.start(call)
                 .thenCompose(found -> wait.apply(found, () -> result.isDone() || call.isOver() || running.isClosing()));
         return unlessRefused(demand, call -> track(result, call, both));
@@ -99,7 +106,7 @@ public record AsyncCalls(
 
     /** Starts a write once its id is known: the chosen one, or a new one. A caller that does not get its result learns the id. */
     public <T> CompletableFuture<T> write(Demand demand, Optional<VersionId> chosen, Write<T> write) {
-        return unlessRefused(demand, call -> track(call.newWrite(), call, withId(chosen, write)));
+        return unlessRefused(demand, call -> track(call.newWrite(), call, asWrite(withId(chosen, write))));
     }
 
     /** Writes even while this node is overloaded or {@linkplain ApplicationCalls#refuseWhile refuses calls}. */
@@ -119,11 +126,20 @@ public record AsyncCalls(
     /** Starts a put, which takes its turns and begins its commit itself. That of an interrupted thread never starts. */
     public <T> CompletableFuture<T> put(Demand demand, PutContent content, Stages<T> put) {
         boolean isInterrupted = content.caller() != null && Interrupts.mustStop();
-        return unlessRefused(demand, call -> isInterrupted ? call.newWrite() : track(call.newWrite(), call, put));
+        return unlessRefused(
+                demand, call -> isInterrupted ? call.newWrite() : track(call.newWrite(), call, asWrite(put)));
     }
 
     private <T> CompletableFuture<T> track(CompletableFuture<T> result, CallContext call, Stages<T> work) {
         return running.track(result, completion, call, () -> running.watched(call.demand, () -> work.start(call)));
+    }
+
+    private <T> Stages<T> asRead(Stages<T> work) {
+        return startup == null ? work : startup.read(work);
+    }
+
+    private <T> Stages<T> asWrite(Stages<T> work) {
+        return startup == null ? work : startup.write(work);
     }
 
     private static <T> Stages<T> inTurn(Stages<T> work) {

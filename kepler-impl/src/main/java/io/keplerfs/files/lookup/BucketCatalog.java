@@ -11,6 +11,7 @@ import io.keplerfs.Consistency;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Times;
@@ -70,6 +71,9 @@ public final class BucketCatalog {
     private final CurrentVersionReader versions;
     private final BiConsumer<String, RegisterValue> onChange;
     private final Map<String, Cached> cache = new ConcurrentHashMap<>();
+
+    /** The buckets that this node is about to create. */
+    private final Map<String, CompletableFuture<Void>> expected = new ConcurrentHashMap<>();
 
     /** The entries of the cache for deleted buckets, the oldest first. */
     @GuardedBy("this")
@@ -390,6 +394,28 @@ public final class BucketCatalog {
 
     /** As {@link #require}, but never from the cache. */
     public CompletableFuture<BucketRecord> newest(String bucket, Duration timeout) {
+        CompletableFuture<Void> created = expected.get(bucket);
+        if (created == null) {
+            return readNewest(bucket, timeout);
+        }
+        Deadline deadline = Deadline.after(loop, timeout);
+        return readNewest(bucket, timeout)
+                .exceptionallyCompose(Futures.recover(
+                        NotFoundException.class,
+                        missing -> CompletableFuture.anyOf(created, loop.elapsed(deadline.leftToWait()))
+                                .thenCompose(waited -> created.isDone()
+                                        ? readNewest(bucket, deadline.left())
+                                        : failedFuture(new UnavailableException("this node has yet to create bucket '"
+                                                + bucket + "' of its settings. Its health tells why")))));
+    }
+
+    /** Lets a call that misses this bucket wait until it is created. Its creator must use {@link #readWhole}, which never waits. */
+    public void expect(String bucket, CompletableFuture<Void> created) {
+        expected.putIfAbsent(bucket, created);
+        var unused = created.thenRun(() -> expected.remove(bucket, created));
+    }
+
+    private CompletableFuture<BucketRecord> readNewest(String bucket, Duration timeout) {
         long begunNanos = loop.nanoTime();
         return versions.newest(BucketRecord.registerOf(bucket), timeout)
                 .thenCompose(value -> orMissing(bucket, remember(bucket, value, begunNanos)));

@@ -255,6 +255,16 @@ class LifeguardRulesTest {
     }
 
     @Test
+    void aLeaveEndsInTimeIfOneMemberConfirmsAndAnotherHasStopped() {
+        knows(3);
+        GossipMessage.Ping ping =
+                sent(GossipMessage.Ping.class, detector.leave(now)).get(0);
+        detector.receive(new GossipMessage.Ack(known(ping.target()), ping.sequence(), ping.target(), List.of()), now);
+
+        assertThat(until(now + SECOND * 4 / 10)).contains(new Effect.Departed());
+    }
+
+    @Test
     void aLeaveEndsWhenTheLastOtherMemberLeavesToo() {
         knows(2);
         detector.leave(now);

@@ -82,6 +82,9 @@ public final class FaultyNetwork {
     public Watcher watcher = (to, kind, isAnswer, message) -> {};
     public Gate gate = (from, to, kind) -> false;
     public long messages;
+    /** When a call fails that finds no process. The real transport needs a second at an address that swallows packets. */
+    public Duration unreachableAfter = Duration.ofNanos(100_000);
+
     /** Chunks that an owner has got from another one. */
     public long chunksPassedOn;
 
@@ -292,7 +295,7 @@ public final class FaultyNetwork {
             }
             CompletableFuture<Message> answer = new CompletableFuture<>();
             if (!reachable(peer)) {
-                life.schedule(Duration.ofNanos(100_000), () -> refuse(answer, request, false, "no connection"));
+                life.schedule(unreachableAfter, () -> refuse(answer, request, false, "no connection"));
                 return answer;
             }
             life.schedule(timeout, () -> {

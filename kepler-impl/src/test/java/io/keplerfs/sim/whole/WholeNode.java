@@ -381,6 +381,11 @@ public class WholeNode {
         return running().cluster();
     }
 
+    /** See {@link NodeParts#openToApplication}. */
+    public KeplerCluster openToApplication() {
+        return running().openToApplication();
+    }
+
     public Transport.Handler handler() {
         return running().handler();
     }

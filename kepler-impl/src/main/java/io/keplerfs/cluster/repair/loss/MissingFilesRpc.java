@@ -106,7 +106,8 @@ public record MissingFilesRpc(RepairContext node) {
     /** Says that these files lack data, and what to do. */
     public static String warning(String files) {
         return "data is missing: no node has a complete copy of " + files
-                + ". Run 'kepler repair missing' before you wipe any disk";
+                + ". Run 'kepler repair missing' before you wipe any disk (without a gateway, use the action 'missing' of /actuator/kepler/repair in Spring Boot, "
+                + "or cluster.admin().repair().missingFiles in Java)";
     }
 
     /**
