@@ -1,4 +1,4 @@
-// Builds the state of the cluster from the events of docs/reference/http.md.
+// Builds the state of the cluster from the events that ClusterEvents.java describes.
 import { Store } from '../ui/store.js';
 
 /** The traffic of ten minutes. */

@@ -12,7 +12,7 @@ import okio.BufferedSink;
 import okio.ForwardingSink;
 import okio.Okio;
 
-/** Sends the content of a put in pieces, and then its notes, as docs/reference/http.md describes for {@code ?notes=after-content}. */
+/** Sends the content of a put in pieces, and then its notes, as {@code NotesAfterContent} describes for {@code ?notes=after-content}. */
 final class BodyWithNotes extends UploadBody {
     private final UploadBody content;
     private final Supplier<Notes> notes;

@@ -18,6 +18,9 @@ import java.util.Optional;
 /**
  * Gives a write that changes a part of a file the S3 notes of the version that it replaces: its encryption, tags, content headers and
  * grants. The client cannot send them itself, because most access keys may neither see nor write them.
+ *
+ * <p>The client asks for this with {@code X-Kepler-Inherit: true}, which needs the right to read and {@code X-Kepler-Bytes:
+ * content}. The notes come from the version in {@code If-Match}, or from the source of a copy.
  */
 public final class InheritedNotes {
 

@@ -27,7 +27,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Serves {@code /v1/access-keys}, {@code /v1/links}, {@code /v1/upload-links} and {@code /v1/session}. Thread-safe, and never blocks. */
+/**
+ * Serves {@code /v1/access-keys}, {@code /v1/links}, {@code /v1/upload-links} and {@code /v1/session}. Thread-safe, and never blocks.
+ *
+ * <p>{@code GET /v1/access-secrets} returns {@code {"accessKeys":[{"key":AccessKey,"secret"}]}}, only to the root key and the key in
+ * {@code admin.key}.
+ */
 final class AccessRoutes {
     private static final Duration DEFAULT_LINK_LIFETIME = Duration.ofHours(1);
 

@@ -12,7 +12,12 @@ import io.keplerfs.gateway.web.message.BodyPipe;
 import io.keplerfs.gateway.web.message.BodyReceiver;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 
-/** Serves {@code POST /v1/appends}: adds the body to the end of a file. Thread-safe, and never blocks. */
+/**
+ * Serves {@code POST /v1/appends}: adds the body to the end of a file. Thread-safe, and never blocks.
+ *
+ * <p>A rebuild appends with {@code X-Kepler-Bytes: stored}, which needs an ETag in {@code If-Match} and the right {@code buckets}.
+ * The file then inherits nothing. Encrypted bytes become a new part of the file, with the tag of the request's notes.
+ */
 final class AppendRoute {
     private AppendRoute() {}
 

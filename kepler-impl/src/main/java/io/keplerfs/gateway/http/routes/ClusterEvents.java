@@ -15,7 +15,44 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Turns a series of snapshots into server-sent events, and remembers what listeners know. Confined to the feed. */
+/**
+ * Turns a series of snapshots into server-sent events, and remembers what listeners know. Confined to the feed.
+ *
+ * <p>Every valid access key may listen. A stream begins with {@code status}, {@code repair} and {@code traffic}, so a listener can
+ * reconnect to any node. It must ignore unknown events and fields. A comment line comes every 10 s, so 25 s of silence mean a lost
+ * connection. {@code bye} says that the node stops. {@code missed} says that the listener fell more than 256 KiB behind, and the
+ * stream then begins again.
+ *
+ * <p>{@code status} is a ClusterStatus with {@code upgrade}, {@code writableShare} and the last 200 entries of {@code log}, oldest
+ * first. It comes again when a member is removed. {@code health} and {@code upgrade} come when they change, and {@code view} when
+ * {@code epoch} or {@code settled} does.
+ *
+ * <p>{@code member} has {@code {"member":Member}} when a member is new or has changed, apart from its usage and contact. In events,
+ * a member has a {@code role}: joining, active, draining or gone. While it responds, it has {@code version}, {@code startedAt},
+ * {@code diskBytes}, {@code freeBytes}, {@code diskFull} and possibly {@code compression}. A suspect has {@code
+ * verdictWithinSeconds}. One that is dead or has left has {@code evictedInSeconds}, counted from the event, or else {@code
+ * waitsBecause}: too-few-nodes, too-many-dead, whole-zone or only-replicas.
+ *
+ * <p>{@code log} is {@code {"at","tone","node","label","code","text"}}, without a node if it is about the whole cluster. The tone is
+ * plain, good, warn or bad. The code is node-started, member-met, member-alive, member-suspect, member-dead, member-left,
+ * member-moved, view-changed, copies-complete or scrub-finished.
+ *
+ * <p>{@code repair} comes after each status, on a change, and each second while there is work. It is {@code {"kind", "of",
+ * "totalBytes", "leftBytes", "bytesPerSecond", "remainingSeconds", "lackingChunks", "lastCopyChunks", "doubtfulChunks",
+ * "damagedCopies", "missingFiles", "capBytesPerSecond", "paused", "streams":[[from,to,bytesPerSecond]], "silent", "checking",
+ * "complete"}}. The kind is repair while queued chunks lack replicas, move while they only change owners, and otherwise none. {@code
+ * of} is the member that caused the work. The streams are the 14 fastest, and a node that fetches for itself is at both ends. {@code
+ * lastCopyChunks} are the lacking chunks with one replica, and {@code doubtfulChunks} are further ones that may lack a replica,
+ * mostly at a new owner. While a view change moves data, the figures count only that move.
+ *
+ * <p>A copy may be queued twice or not yet, so only {@code complete} says that nothing is missing. It is false while files are
+ * missing, or while a member is unreachable, compares or sends data, or has a damaged replica.
+ *
+ * <p>{@code traffic} comes every 5 s, and leaves out gossip. Its {@code members} map each id to {@code
+ * [receivedPerSecond,sentPerSecond,slowest1PercentMillis,bytesUsed,chunks]}, and {@code latest} maps it to {@code
+ * {"diskBytes","freeBytes","compression","contact"}}. Latency runs from the end of a request to the start of its response. The first
+ * event has {@code "history":true}, and up to 120 points for each member that answers, oldest first.
+ */
 final class ClusterEvents {
     private static final Duration HEARTBEAT = Duration.ofSeconds(10);
 

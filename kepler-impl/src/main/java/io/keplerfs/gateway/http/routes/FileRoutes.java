@@ -21,7 +21,13 @@ import io.keplerfs.work.FeedQuery;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Optional;
 
-/** Lists and deletes files and their conflicts, and serves the changes of a bucket. Thread-safe, and never blocks. */
+/**
+ * Lists and deletes files and their conflicts, and serves the changes of a bucket. Thread-safe, and never blocks.
+ *
+ * <p>{@code POST /v1/key-checks/{bucket}} takes {@code {"wrappedKey","seal":{"digest","mac"}}} of a file in a backup, and needs the
+ * rights read, write and buckets. It returns {@code mac}, which is {@code valid}, {@code invalid} or {@code unchecked}, and an
+ * {@code obstacle} if the node cannot decrypt the file.
+ */
 record FileRoutes(VersionRoutes versions) {
     void list(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         QueryParameters query = target.query();

@@ -18,7 +18,18 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
 import java.util.Optional;
 
-/** Serves {@code /v1/keys}, where operators change the cluster secrets of this node. Responses contain only fingerprints. */
+/**
+ * Serves {@code /v1/keys}, where operators change the cluster secrets of this node. Responses contain only fingerprints.
+ *
+ * <p>{@code GET /v1/keys} returns {@code {"keys":[{"fingerprint","primary","configured"}]}} with the secret in use first, and so
+ * does each change. {@code POST} with {@code {"secret"}} adds a secret and names its fingerprint in {@code added}, or gets 412 on a
+ * node without a secret. {@code PUT /v1/keys/{fingerprint}} uses a secret, and {@code DELETE} removes it. Removing the secret in use
+ * gets 400.
+ *
+ * <p>This class also rotates encryption keys. {@code POST /v1/data-keys/rewrap} takes {@code {"cursor"}}, or at first an empty
+ * object. It runs one step, and returns {@code {"counts","next","keys":[{"name","fingerprint","position","wraps","dataKeys"}]}},
+ * where {@code next} is the following cursor.
+ */
 record KeysRoute(GatewayContext gateway) {
     void list(Exchange exchange, RequestTarget target) throws RefusedRequestException {
         target.query().allowOnly();

@@ -17,7 +17,14 @@ import io.keplerfs.json.MirrorJson;
 import io.keplerfs.text.Words;
 import java.util.List;
 
-/** Serves {@code /v1/mirrors}. The name in a path is that of the target. Thread-safe, and never blocks. */
+/**
+ * Serves {@code /v1/mirrors}. The name in a path is that of the target. Thread-safe, and never blocks.
+ *
+ * <p>Below {@code /v1/mirrors/{bucket}/{target}}, {@code PUT /rule} with {@code {"kind","paused","options"}} adds a mirror or
+ * webhook from a backup of the configuration, leaves an existing one alone, and returns its status. {@code GET /key-warning} needs
+ * the right to operate. It returns {@code {"warning"}} if the target's access key can remove versions, and otherwise an empty
+ * object.
+ */
 final class MirrorRoutes {
     /** Those of the buckets that the caller may read. An operator sees all. */
     static List<FollowerStatus> shown(Caller caller, List<FollowerStatus> all) {

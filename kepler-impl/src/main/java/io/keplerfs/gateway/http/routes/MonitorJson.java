@@ -26,7 +26,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Converts what the monitor has found to the JSON of docs/reference/http.md. */
+/** Converts what the monitor has found to the JSON that {@link ClusterEvents} and {@link Routes} describe. */
 final class MonitorJson {
     private MonitorJson() {}
 

@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * body    any number of piece | u32 0 | the notes as JSON, up to the end of the body
  * piece   u32 length, big-endian and above 0 | so many bytes of the content
  * </pre>
+ *
+ * <p>If the body ends early or the notes are refused, nothing is stored.
  */
 final class NotesAfterContent implements BodyReceiver {
     static final String PARAMETER = "notes";

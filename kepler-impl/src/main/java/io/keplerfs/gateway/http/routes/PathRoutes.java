@@ -17,7 +17,13 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** Serves the changes that a file system leaves to a node. Like its single steps, they need the right to read too. Thread-safe, and never blocks. */
+/**
+ * Serves the changes that a file system leaves to a node. Like its single steps, they need the right to read too. Thread-safe, and never blocks.
+ *
+ * <p>The calls are {@code POST /v1/moves/{bucket}/{key}} with {@code {"to","replace"}}, {@code POST /v1/unlinks/{bucket}/{key}}, and
+ * {@code POST /v1/attributes/{bucket}/{key}} with {@code {"pairs"}}. Each returns {@code {"version"}}, or 412 if the node declines
+ * and changes nothing.
+ */
 record PathRoutes(Admission admission) {
     void move(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
         admit(exchange, target);

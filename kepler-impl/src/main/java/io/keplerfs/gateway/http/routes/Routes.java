@@ -26,7 +26,24 @@ import io.keplerfs.gateway.web.message.DiscardedBody;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import java.util.List;
 
-/** Declares each route of the HTTP API: method, path, who may call it, which body it takes, and its handler. Thread-safe. */
+/**
+ * Declares each route of the HTTP API: method, path, who may call it, which body it takes, and its handler. Thread-safe.
+ *
+ * <p>The following routes tell our own clients where data is. {@code /v1/cluster/former-members} returns {@code
+ * {"formerMembers":[{"id","label"}]}}, the drained, evicted and replaced nodes that this node has met. {@code /v1/owners} returns
+ * {@code {"owners":[Member]}} in order, also for a file that does not exist.
+ *
+ * <p>{@code /v1/file-chunks} returns the hashes of the current version as {@code {"chunks"}}, or 404. It starts at the index {@code
+ * from}, and a page with fewer than {@code limit} chunks is the last. The limit is at most 1000.
+ *
+ * <p>{@code /v1/file-copies} is paged in the same way, and returns {@code
+ * {"version","sizeBytes","owners","holders","chunks":[{"id","sizeBytes","copies":[{"node","state","verifiedAt"}]}]}}. The holders
+ * are the owners of the manifest that have this version. A state is {@code live}, {@code trash}, {@code quarantine}, {@code none},
+ * or {@code unknown} for an unreachable owner.
+ *
+ * <p>{@code /v1/chunks} says why each replica is kept, or when it will be deleted: {@code
+ * {"id","epoch","settled","copies":[{"node","owner","state","why","references":[{"upload","bucket","key","state","since"}]}]}}.
+ */
 public final class Routes {
     private final GatewayContext gateway;
     private final List<Endpoint> endpoints;

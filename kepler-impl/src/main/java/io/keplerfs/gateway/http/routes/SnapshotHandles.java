@@ -23,6 +23,18 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Lets a remote client read a version after its file was replaced or deleted. The client keeps a handle, which is the sealed manifest. So
  * the node keeps nothing, and any node can serve the next read. Thread-safe.
+ *
+ * <p>A get with {@code ?show=snapshot} returns {@code {"file":FileInfo,"headers","encrypted","content","handle"}}. A file within its
+ * manifest has its bytes in {@code content}, in Base64, and any other file has a {@code handle}. If the node cannot read those
+ * bytes, both are absent. A download of more than 64 KiB returns the handle in {@code X-Kepler-Handle} if the request has that
+ * header with the value {@code wanted}. The value is {@code omitted} if the handle exceeds 1 KiB, or if the headers would exceed 3
+ * KiB. A signed link gets no handle.
+ *
+ * <p>{@code POST /v1/snapshots/{bucket}/{key}?show&verify} with {@code {"handle","range":"bytes=0-99"}} responds as a get does,
+ * without the metadata headers. Without {@code range}, a {@code Range} header counts, but a proxy may drop that from a POST.
+ *
+ * <p>A handle survives restarts, and needs the right to read. The response is 404 for another file or access key, and once the
+ * cluster secret that sealed it is removed. A handle keeps no chunks, so the response is 503 after they are collected.
  */
 record SnapshotHandles(GatewayContext gateway) {
     /** This is enough for a file of 16 chunks. */
