@@ -19,10 +19,10 @@ value() {
   sed -n "s,.*<$1>\(.*\)</$1>.*,\1,p" pom.xml | sed -n 1p
 }
 
-# Prints the full commit of a release. The argument is a name in .ci/releases or a commit. Without one, it is the last release.
+# Prints the full commit of a release. The argument is a name in .ci/releases, a commit, or "last".
 commit_of_release() {
   local commit
-  commit=$(awk -v name="${1:-}" '/^[0-9]/ && (name == "" || name == $1) { print $2; exit }' .ci/releases)
+  commit=$(awk -v name="$1" '/^[0-9]/ && (name == "last" || name == $1) { print $2; exit }' .ci/releases)
   commit=${commit:-$1}
   git rev-parse --verify --quiet "$commit^{commit}" 2> /dev/null || echo "$commit"
 }
