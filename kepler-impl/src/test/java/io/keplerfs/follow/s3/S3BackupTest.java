@@ -243,7 +243,9 @@ class S3BackupTest {
         "c786ab62, true, 0",
         "c786ab62-encrypted, true, 109",
         "161394af, true, 0",
-        "161394af-encrypted, true, 0"
+        "161394af-encrypted, true, 0",
+        "8795f032, true, 0",
+        "8795f032-encrypted, true, 0"
     })
     @Tag("promise")
     void theBackupOfEachReleaseRestores(String release, boolean hasIndex, int withoutMac) throws Exception {

@@ -123,7 +123,8 @@ class ReleasedClusterTest {
         COMMIT_C786AB62(FormatLevel.FOUR),
         LEVEL_5(FormatLevel.FIVE),
         COMMIT_161394AF(FormatLevel.FIVE),
-        LEVEL_6(FormatLevel.SIX);
+        LEVEL_6(FormatLevel.SIX),
+        COMMIT_8795F032(FormatLevel.SIX);
 
         final FormatLevel level;
 
