@@ -50,6 +50,7 @@ import io.keplerfs.cli.commands.WatchCommand;
 import io.keplerfs.cli.console.CommandEnvironment;
 import io.keplerfs.cli.console.ErrorReport;
 import io.keplerfs.cli.console.ExitCode;
+import io.keplerfs.cli.console.ReleaseNames;
 import io.keplerfs.cli.console.StandardOutput;
 import io.keplerfs.cli.daemon.NodeCommand;
 import io.keplerfs.cli.daemon.OutOfMemoryExit;
@@ -82,7 +83,6 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "kepler",
         description = "KeplerFS: a leaderless, replicated, content-addressed file store.",
-        versionProvider = Kepler.Version.class,
         exitCodeListHeading = "%nExit codes:%n",
         footer = {
             "",
@@ -267,6 +267,7 @@ public final class Kepler implements Runnable, Subcommand.Parent {
         CommandLine kepler = new CommandLine(new Kepler(environment));
         subcommands.forEach(kepler::addSubcommand);
         kepler.getCommandSpec().preprocessor(new ArgumentOrder());
+        kepler.getCommandSpec().versionProvider(new Version(environment.terminal()));
         addStandardHelp(kepler);
         // It has its own option --help.
         kepler.addSubcommand(new HelpCommand());
@@ -371,11 +372,12 @@ public final class Kepler implements Runnable, Subcommand.Parent {
         }
     }
 
-    /** Prints the version and the commit. */
-    static final class Version implements IVersionProvider {
+    /** Prints the version and the commit. Scripts parse that line, so only a terminal also gets the name of the release. */
+    private record Version(boolean isTerminal) implements IVersionProvider {
         @Override
         public String[] getVersion() {
-            return new String[] {"kepler " + ReleaseName.read()};
+            String build = ReleaseName.read();
+            return new String[] {"kepler " + (isTerminal ? ReleaseNames.describe(build) : build)};
         }
     }
 }

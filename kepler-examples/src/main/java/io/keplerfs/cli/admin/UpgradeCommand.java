@@ -8,6 +8,7 @@ import io.keplerfs.admin.UpgradeStatus;
 import io.keplerfs.admin.ViewStatus;
 import io.keplerfs.cli.commands.ClusterCommand;
 import io.keplerfs.cli.console.JsonShapes;
+import io.keplerfs.cli.console.ReleaseNames;
 import io.keplerfs.cli.console.Table;
 import java.io.IOException;
 import java.time.Duration;
@@ -82,14 +83,14 @@ public final class UpgradeCommand extends ClusterCommand {
         output().result(() -> text(status), () -> JsonShapes.upgrade(status));
     }
 
-    private static String text(UpgradeStatus status) {
+    private String text(UpgradeStatus status) {
         if (status.level() == 0) {
             return "the answering node has not joined a cluster, so it knows no format level";
         }
         Table table = new Table("NODE", "RELEASE", "LEVELS", "ANSWERS");
         status.members()
-                .forEach(member ->
-                        table.row(member.label(), release(member), levels(member), member.answers() ? "yes" : "no"));
+                .forEach(member -> table.row(
+                        member.label(), namedRelease(member), levels(member), member.answers() ? "yes" : "no"));
         return level(status) + "\n" + table;
     }
 
@@ -108,6 +109,11 @@ public final class UpgradeCommand extends ClusterCommand {
 
     private static String time(Duration left) {
         return (left.toHours() > 0 ? left.toHours() + " h " : "") + left.toMinutesPart() + " min";
+    }
+
+    /** Scripts count the words of a row, so only a terminal gets the name. */
+    private String namedRelease(UpgradeStatus.Member member) {
+        return environment().terminal() ? ReleaseNames.describe(release(member)) : release(member);
     }
 
     static String release(UpgradeStatus.Member member) {

@@ -259,6 +259,9 @@ public final class JsonShapes {
         object.addProperty("id", member.id().toString());
         object.addProperty("label", member.label());
         object.addProperty("release", member.release());
+        ReleaseNames.of(member.release())
+                .filter(name -> !name.equals(member.release()))
+                .ifPresent(name -> object.addProperty("releaseName", name));
         object.addProperty("oldestLevel", member.oldestLevel());
         object.addProperty("newestLevel", member.newestLevel());
         object.addProperty("answers", member.answers());
