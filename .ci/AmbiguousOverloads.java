@@ -51,7 +51,8 @@ public final class AmbiguousOverloads {
             int fixed = parameters.size() - 1;
             if (isVarargs && count >= fixed) {
                 List<TypeMirror> spread = new ArrayList<>(parameters.subList(0, fixed));
-                spread.addAll(Collections.nCopies(count - fixed, ((ArrayType) parameters.get(fixed)).getComponentType()));
+                spread.addAll(
+                        Collections.nCopies(count - fixed, ((ArrayType) parameters.get(fixed)).getComponentType()));
                 forms.add(spread);
             }
             return forms;
@@ -136,7 +137,8 @@ public final class AmbiguousOverloads {
         String outside;
         String inside;
         if (callee.name().equals(CONSTRUCTOR)) {
-            boolean isInner = type.getNestingKind().isNested() && !type.getModifiers().contains(Modifier.STATIC);
+            boolean isInner =
+                    type.getNestingKind().isNested() && !type.getModifiers().contains(Modifier.STATIC);
             String outer = isInner ? "((" + type.getEnclosingElement() + ") x)." : "";
             outside = outer + "new " + (isInner ? type.getSimpleName() : type) + list;
             inside = "Sub() { " + outer + "super" + list + "; }";
@@ -177,7 +179,9 @@ public final class AmbiguousOverloads {
                     ExecutableType seen = (ExecutableType) types.asMemberOf((DeclaredType) type.asType(), member);
                     return new Overload(
                             member.getSimpleName().toString(),
-                            seen.getParameterTypes().stream().map(types::erasure).toList(),
+                            seen.getParameterTypes().stream()
+                                    .map(types::erasure)
+                                    .toList(),
                             member.isVarArgs(),
                             member.getModifiers());
                 })
@@ -202,6 +206,7 @@ public final class AmbiguousOverloads {
             }
         };
         List<String> options = List.of("-proc:none", "-Xmaxerrs", "" + Integer.MAX_VALUE, "-cp", classPath);
-        return (JavacTask) ToolProvider.getSystemJavaCompiler().getTask(null, null, errors, options, null, List.of(file));
+        return (JavacTask)
+                ToolProvider.getSystemJavaCompiler().getTask(null, null, errors, options, null, List.of(file));
     }
 }

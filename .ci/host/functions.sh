@@ -27,6 +27,11 @@ commit_of_release() {
   git rev-parse --verify --quiet "$commit^{commit}" 2> /dev/null || echo "$commit"
 }
 
+require_fixed_version() {
+  [[ $1 =~ ^[0-9][0-9A-Za-z._-]*$ && $1 != *SNAPSHOT ]] \
+    || fail "'$1' is no fixed version. Begin with a digit, use only letters, digits, '.', '_' and '-', and do not end with SNAPSHOT"
+}
+
 # Runs Maven, and shows its output only if it fails. Most runs are short, so they start faster without the optimising compiler.
 maven() {
   local log=$work/maven-$BASHPID.log

@@ -24,11 +24,10 @@ jobs:
         with: { persist-credentials: false }
       - uses: actions/setup-java@v4
         with: { distribution: temurin, java-version: 17 }
-      - name: The pom has the version of the tag and the address of this repository
+      - run: .ci/set-version "$GITHUB_REF_NAME"
+      - name: The pom has the address of this repository
         run: |
           source .ci/host/functions.sh
-          [ "v$(value version)" = "$GITHUB_REF_NAME" ] || fail "pom.xml has version $(value version), but the tag is $GITHUB_REF_NAME"
-          [[ "$GITHUB_REF_NAME" != *-SNAPSHOT ]] || fail "a snapshot is no release"
           [ "$(value url)" = "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" ] || fail "pom.xml names $(value url), which is not this repository"
       - uses: azure/setup-helm@v4
         with: { version: v4.2.0 }
@@ -50,6 +49,7 @@ jobs:
           server-username: CENTRAL_USERNAME
           server-password: CENTRAL_PASSWORD
           gpg-private-key: ${{ secrets.GPG_PRIVATE_KEY }}
+      - run: .ci/set-version "$GITHUB_REF_NAME"
       - run: mvn -B -Prelease -DskipTests -pl '!kepler-examples' deploy
         env:
           CENTRAL_USERNAME: ${{ secrets.CENTRAL_USERNAME }}
@@ -65,6 +65,7 @@ jobs:
         with: { persist-credentials: false }
       - uses: actions/setup-java@v4
         with: { distribution: temurin, java-version: 17 }
+      - run: .ci/set-version "$GITHUB_REF_NAME"
       - run: |
           mvn -B -q -DskipTests package
           mkdir release
@@ -90,6 +91,7 @@ jobs:
         with: { distribution: temurin, java-version: 17 }
       - uses: azure/setup-helm@v4
         with: { version: v4.2.0 }
+      - run: .ci/set-version "$GITHUB_REF_NAME"
       - name: Build the image and the chart, and start the image once
         run: |
           version=${GITHUB_REF_NAME#v}
