@@ -31,6 +31,7 @@ public final class StoreMeter {
     private final AtomicLong liveRegistersRead = new AtomicLong();
     private final AtomicLong bytesRead = new AtomicLong();
     private final AtomicLong bytesWritten = new AtomicLong();
+    private final AtomicLong syncedWrites = new AtomicLong();
 
     /** @param rowsRead a chunk, and a query that finds nothing, count as one */
     public record Cost(long rowsRead, long bytesRead, long bytesWritten) {
@@ -59,6 +60,11 @@ public final class StoreMeter {
         return new Cost(rowsRead.get(), bytesRead.get(), bytesWritten.get());
     }
 
+    /** The transactions and chunks that were written. A busy store lets several transactions share one sync. */
+    long syncedWrites() {
+        return syncedWrites.get();
+    }
+
     /** The files, buckets and access keys that scans have read. Uploads in parts do not count. */
     long liveRegistersRead() {
         return liveRegistersRead.get();
@@ -73,10 +79,14 @@ public final class StoreMeter {
                     return store.read(tables -> query.apply(counted(Store.Snapshot.class, tables)));
                 }
                 case "write" -> {
+                    syncedWrites.incrementAndGet();
                     var change = (Function<Store.Transaction, Object>) given[0];
                     return store.write(tables -> change.apply(counted(Store.Transaction.class, tables)));
                 }
-                case "writeChunk", "writeHashedChunk" -> bytesWritten.addAndGet(bytesOf(given[1]));
+                case "writeChunk", "writeHashedChunk" -> {
+                    syncedWrites.incrementAndGet();
+                    bytesWritten.addAndGet(bytesOf(given[1]));
+                }
                 case "readChunk" -> countRead(given[2]);
                 default -> {}
             }

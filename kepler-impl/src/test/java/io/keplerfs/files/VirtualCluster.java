@@ -232,6 +232,21 @@ public final class VirtualCluster {
         await(node(1).cluster.createBucketAsync(BUCKET));
     }
 
+    /** Without periodic jobs. Small files lie within their manifests up to the sizes of a real node. */
+    public static VirtualCluster withUsualSizes(int size, UnaryOperator<Store> disk) {
+        VirtualCluster cluster = new VirtualCluster(size, NO_PERIODIC_JOBS, disk);
+        for (Node node : cluster.nodes) {
+            node.smallBytes = 16 << 10;
+            node.inlineBytes = 64 << 10;
+            node.chunkBytes = 256 << 10;
+            node.restart();
+            cluster.pass(Duration.ofSeconds(5));
+        }
+        cluster.nodes.forEach(node -> node.rpc.compareRuns());
+        cluster.pass(Duration.ofMinutes(1));
+        return cluster;
+    }
+
     /** Starts all nodes with the same view on their disks, because a thousand joins would take long. */
     private void startSettled(int size, FormatLevel level) {
         List<ViewMember> members = IntStream.range(0, size)

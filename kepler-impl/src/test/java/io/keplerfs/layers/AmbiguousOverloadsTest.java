@@ -35,7 +35,9 @@ class AmbiguousOverloadsTest {
                 public interface Third { void m(String a, String b); void m(Long a, Long b); «void m(String a, byte[] b);» }
                 """;
 
-        assertThat(check(members, "api", 1).replaceAll("api.Api.|java.lang.| has become ambiguous", "").lines())
+        assertThat(check(members, "api", 1)
+                        .replaceAll("api.Api.|java.lang.| has become ambiguous", "")
+                        .lines())
                 .contains(
                         "Plain.m((int) x, null)",
                         "Plain.m((int) x, any())",

@@ -1,5 +1,6 @@
 package io.keplerfs.gateway.http;
 
+import com.google.common.reflect.Reflection;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.keplerfs.Credentials;
@@ -16,6 +17,7 @@ import io.keplerfs.gateway.http.call.GatewayOptions;
 import io.keplerfs.gateway.http.call.HealthCheck;
 import io.keplerfs.gateway.web.WebOptions;
 import io.keplerfs.gateway.web.WebServer;
+import io.keplerfs.gateway.web.WebService;
 import io.keplerfs.gateway.web.message.GatewayLimits;
 import io.keplerfs.gateway.web.message.TrustedProxies;
 import io.keplerfs.sim.SimLoop;
@@ -35,7 +37,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import okhttp3.MediaType;
 import okhttp3.OkHttpClient;
@@ -61,6 +65,8 @@ public final class GatewayFixture implements AutoCloseable {
     /** The time by which keys and links end. */
     volatile InstantSource wallClock = InstantSource.system();
 
+    public volatile LongSupplier clusterMillis = System::currentTimeMillis;
+
     volatile NodeHealth health = new NodeHealth(true, true, 1, true, "");
 
     public GatewayFixture() throws IOException {
@@ -80,7 +86,7 @@ public final class GatewayFixture implements AutoCloseable {
     }
 
     /** Serves this cluster in place of the fake one. */
-    GatewayFixture(KeplerCluster other) throws IOException {
+    public GatewayFixture(KeplerCluster other) throws IOException {
         this(GatewayLimits.defaults(), Optional.of(other));
     }
 
@@ -97,9 +103,24 @@ public final class GatewayFixture implements AutoCloseable {
     }
 
     int listen(WebServer server, int wantedPort, HealthCheck check) throws IOException {
+        return newGateway(server, check).listen(wantedPort);
+    }
+
+    /** Opens a further port, which counts each request as it arrives. */
+    public int listenAndCount(AtomicInteger requests) throws IOException {
+        HttpGateway counted = newGateway(gateway, asked -> CompletableFuture.completedFuture(health));
+        return gateway.listen("HTTP", 0, "no setting", Reflection.newProxy(WebService.class, (self, method, given) -> {
+            if (method.getName().equals("open")) {
+                requests.incrementAndGet();
+            }
+            return method.invoke(counted, given);
+        }));
+    }
+
+    private HttpGateway newGateway(WebServer server, HealthCheck check) {
         GatewayOptions options = new GatewayOptions(
-                "1.2.3", System::currentTimeMillis, () -> true, Optional.of(keys), backups, access());
-        return new HttpGateway(server, options, served, check, monitor, () -> measures).listen(wantedPort);
+                "1.2.3", () -> clusterMillis.getAsLong(), () -> true, Optional.of(keys), backups, access());
+        return new HttpGateway(server, options, served, check, monitor, () -> measures);
     }
 
     private WebServer newServer(GatewayLimits limits) {
