@@ -39,7 +39,7 @@
       </dependencies>
     </profile>
     <profile>
-      <!-- The advice of docs/reference/java.md. -->
+      <!-- The advice of docs/java/embedding.md. -->
       <id>netty-bom</id>
       <dependencyManagement>
         <dependencies>

@@ -24,6 +24,14 @@ import java.util.function.LongConsumer;
  *
  * <p>Several nodes can run in one process. A node installs no shutdown hook, and ends its threads with
  * {@link #close()}. They are daemons named {@code kepler-<label>-<role>}.
+ *
+ * <p>The threads of a node, a client, an outbox or a change feed inherit no thread locals, logging context, thread group or
+ * priority. They get the context class loader of the thread that started, connected or subscribed. Only the workers of a folder call
+ * inherit from their caller, because they serve that call alone.
+ *
+ * <p>Callbacks, streams and progress functions share pooled threads. After your code, KeplerFS clears SLF4J's MDC, and restores the
+ * thread's class loader, name and priority. Java cannot clear other thread locals, so remove those that you set. The threads of your
+ * own callback executor are not reset.
  */
 public interface KeplerNode extends AutoCloseable {
     /**

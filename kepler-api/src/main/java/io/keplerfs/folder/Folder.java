@@ -34,6 +34,21 @@ import java.util.stream.Stream;
  *       java.nio.file.NoSuchFileException}.
  *   <li>To cancel a call, interrupt its thread. No work goes on after a call has returned or thrown, and every call can be repeated.
  * </ul>
+ *
+ * <p><b>Comparing.</b> A sync compares the SHA-256 of a local file with the note {@code folder-sha256}, which an upload stores.
+ * Without that note, it uses the MD5 of an S3 upload, or else reads the stored content. From a directory, it leaves alone the type,
+ * metadata and notes that the options do not set. Between buckets, it removes an S3 grant that the source has lost, but may not add
+ * a new one to an existing copy.
+ *
+ * <p><b>Names.</b> Local names are in the encoding of the locale, or in UTF-8 under {@code LC_ALL=C}, and one that cannot be decoded
+ * fails. A download fails for {@code ../a}, {@code /a}, {@code a//b}, {@code ./a}, NUL and names that are too long, and on Windows
+ * for {@code a\b}, {@code C:a}, {@code CON}, {@code a.} and {@code a?}. An empty file {@code a/} becomes a directory and counts as
+ * skipped, and one with content fails. The names {@code a} and {@code a/b} collide, as do letter cases and Unicode forms on some
+ * disks. The name that exists locally then wins, or else the first in the listing, and the other file fails.
+ *
+ * <p><b>Local files.</b> A replaced file keeps its mode and group, and under root its owner. A link or special file in the target
+ * stays, and keys at or below it fail. A download stays inside its directory unless another program replaces a directory there with
+ * a link meanwhile.
  */
 public final class Folder {
     private final Bucket bucket;

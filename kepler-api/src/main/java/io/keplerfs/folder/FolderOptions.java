@@ -58,6 +58,9 @@ public final class FolderOptions {
      * Lets a sync delete the files of its target that the source lacks. It never deletes an excluded file. In a bucket it deletes last,
      * and only if no file has failed. In a directory it deletes first, which makes way for the new files. A {@linkplain
      * PastFolder#restore restore} deletes the files that are newer than its time.
+     *
+     * <p>A sync keeps local links, the stored file of a link that it has skipped, and stored files whose keys cannot be local names. It
+     * removes the local directories that its deletes leave empty.
      */
     public FolderOptions withDelete() {
         return with(changed -> changed.deletes = true);

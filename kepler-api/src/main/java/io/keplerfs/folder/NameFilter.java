@@ -26,6 +26,8 @@ import java.util.stream.Stream;
  *
  * <p>Beyond git, {@code *.{jpg,png}} lists alternatives, a leading {@code #} is no comment, and the Unicode forms NFC and NFD match
  * each other. See docs/java/folders.md.
+ *
+ * <p>Unlike in git, {@code ?} matches a character instead of a byte.
  */
 public final class NameFilter implements Predicate<String> {
     /** Lets every name pass. */

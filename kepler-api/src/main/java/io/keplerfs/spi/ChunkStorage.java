@@ -22,6 +22,13 @@ import java.util.Set;
  * must see the puts and deletes that returned before it.
  *
  * <p>The application closes whatever the storage uses, after it has closed the node.
+ *
+ * <p>The storage gets uncompressed chunks, from up to eight threads. If it throws {@link DiskFullException} or its free bytes run
+ * low, the node behaves as with a full disk.
+ *
+ * <p><b>Outages.</b> While the storage throws, the node warns once a minute, and it catches up afterwards. If the outage lasts or
+ * calls hang for 30 s, the node stays ready, but its health says so and no member is redundant, so rolling updates wait. A node does
+ * not start during an outage, or if the storage has lost all its chunks.
  */
 public interface ChunkStorage {
     /**

@@ -15,6 +15,12 @@ import java.util.function.Function;
  *
  * <p>Default methods are passed on too, also those that later releases add. So an override of {@link #writeChunk} does not see
  * {@link #writeHashedChunk}, and one of {@link #read} sees neither {@link #readRegister} nor {@link #readSummary}.
+ *
+ * <p>Chunks are read by {@code readChunk}, and metadata and small files change in {@code write}. Do not change the bytes of a chunk,
+ * which the store checks against their hash. Compress or encrypt them in a {@link ChunkStorage}.
+ *
+ * <p>The node wraps its store at each start, and closes the wrapper when it stops. It warns of a wrapper that does not forward every
+ * default method, because some of those repair damaged rows or record the format level.
  */
 public abstract class ForwardingStore implements Store {
     private final Store delegate;

@@ -22,6 +22,10 @@ import java.util.random.RandomGenerator;
  * <p><b>Clusters.</b> Nodes exchange gossip only while their {@link Host#card cards} name the same cluster. A node without a
  * cluster greets its seeds once a second, and each greeting carries both cards to both hosts. The host decides whether to join
  * the other's cluster.
+ *
+ * <p><b>Encoding.</b> You choose how to serialize {@code MemberInfo} and {@code ClusterCard}. Transmit every component unchanged,
+ * even a weight of 0, which marks a member without data. Name the fields and ignore unknown ones, so that two versions of your
+ * plug-in can run together.
  */
 public interface Membership extends AutoCloseable {
     /**

@@ -37,6 +37,10 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Failure.</b> If a commit or a chunk write fails (disk full, I/O error), its future fails. The effect is then not
  * visible, now or after a restart. If that is in doubt, the store turns {@link #failed() failed} and fails every later call. A
  * full disk ({@link DiskFullException}) never makes it failed. It works again when there is room.
+ *
+ * <p><b>Your own store</b> must accept direct buffers. To have damaged metadata repaired, implement {@code damagedRegisters}, {@code
+ * restoreDamaged}, {@code replaceDamaged} and {@code awaitsRepair}. To keep older releases out, implement {@code markFormatLevel}.
+ * To have chunks compressed, implement {@code compression}, {@code chunksToCompress} and {@code compress}.
  */
 public interface Store extends AutoCloseable {
     /** Number of parts for {@link #reconcile}, by the first byte of a chunk's hash. */

@@ -23,6 +23,14 @@ import java.util.concurrent.ThreadFactory;
  * <p><b>Buffers.</b> The caller must not change a request's buffers until its future is done. After that the transport never
  * reads them again, even if the call timed out. A request body belongs to the handler until it answers, and is then reused. A
  * response belongs to the caller, who should {@linkplain Message#release release} it if it has a large body.
+ *
+ * <p>A transport must accept direct buffers. Encryption is optional, and the contract suite checks it on the wire if {@link
+ * #encrypts} is true. The option {@code nodeTls} applies only to the built-in transport.
+ *
+ * <p><b>A shared port.</b> {@link #start} registers the endpoint and returns the port of the web server, even if that does not
+ * listen yet. Peers keep trying, so start the server before you wait for the node. Stop the node first, because peers must reach it
+ * while it drains. Spring stops them in the opposite order, so drain in a listener for the closing context instead of setting {@code
+ * on-shutdown: drain}.
  */
 public interface Transport extends AutoCloseable {
     /** Largest head: one page of a listing or of a transfer of manifests. */

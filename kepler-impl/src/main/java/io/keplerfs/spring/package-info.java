@@ -17,6 +17,30 @@
  * <p>Under Spring, a node that drains at shutdown does so when beans are destroyed, because Spring also stops contexts
  * that it will start again. {@code KeplerProperties} explains why there is no {@code @ConfigurationProperties} class.
  * The price is that {@code /actuator/configprops} lists nothing.
+ *
+ * <p><b>Names in paths.</b> Spring cuts a path variable off at a semicolon, unless the caller sends {@code %3B}.
+ *
+ * <p><b>{@code respond}.</b> WebFlux always applies the {@code Range} header. So in WebFlux, a range request fails if it should get
+ * the whole file, for example because its {@code If-Range} is outdated.
+ *
+ * <p><b>Resources.</b> A {@code KeplerResource} caches the version of its file for 10 s. With Spring's resource cache, a change can
+ * therefore show 10 s late, and a response at that moment can mix two versions. Patterns such as {@code *.xml} match nothing. Static
+ * resources get no {@code ETag}, and accept up to 100 ranges, each of which can cost the read of a chunk.
+ *
+ * <p><b>Health.</b> KeplerFS adds its indicators to the readiness and liveness groups if probes are enabled, or if you have
+ * configured these groups. {@code management.health.kepler.enabled: false} removes both indicators, {@code kepler} and {@code
+ * keplerLiveness}. In client mode, the indicator {@code kepler} reports whether a gateway responds. KeplerFS then adds it to no
+ * group, because an outage of the cluster would take all instances out of service together.
+ *
+ * <p><b>Drain on shutdown.</b> If all instances stop together, each waits for the whole drain timeout. If a node restarts with its
+ * disk while its drain is unfinished, it finishes the drain and leaves the cluster. Restart it once more to make it rejoin.
+ *
+ * <p><b>Plug-in beans</b> apply only where properties and customizers have set nothing. So if you configure seeds or another
+ * membership, the node ignores a {@code SeedProvider} bean, and logs a warning. If you have several beans of one type, mark one as
+ * primary. If you define your own {@code KeplerOptions} bean, no plug-in bean is added to it.
+ *
+ * <p><b>Gson.</b> KeplerFS puts Gson on your class path. For JSON, Spring chooses Jackson first, then Gson, and then JSON-B. So if
+ * you use only JSON-B, set {@code spring.http.converters.preferred-json-mapper: jsonb}.
  */
 @NullMarked
 package io.keplerfs.spring;

@@ -114,7 +114,6 @@ class GuideSamplesTest {
 
     private static boolean isGuide(Path file) {
         return file.toString().endsWith(".md")
-                && !file.endsWith("quarkus.md") // Quarkus is no dependency of this build
                 && (!file.startsWith(DOCS.resolve("reference")) || file.endsWith("s3.md"))
                 && !file.startsWith(DOCS.resolve("internals"));
     }
@@ -128,6 +127,9 @@ class GuideSamplesTest {
             }
             if (block.group(1).contains("MinioClient.builder()")) {
                 continue; // this module has no S3 client
+            }
+            if (block.group(1).contains("import jakarta.") && page.endsWith("embedding.md")) {
+                continue; // Quarkus is no dependency of this build
             }
             String code =
                     "\n".repeat((int) text.substring(0, block.start(1)).lines().count())
