@@ -76,9 +76,7 @@ final class Handles {
 
     private Bucket bucket(Supplier<KeplerCluster> cluster, String name) {
         Handler handler = (method, arguments) -> {
-            boolean mayLose = losesNextAnswer.get()
-                    && method.getName()
-                            .matches(hitsAnyWrite ? "(put|append|write|copy|join)(Async)?" : "(put|append)(Async)?");
+            boolean mayLose = losesNextAnswer.get() && isHit(method.getName());
             Object result = forward(cluster.get().bucket(name), method, arguments);
             if (mayLose && result instanceof CompletableFuture<?> put) {
                 return then(put, this::loseOrDeliver);
@@ -94,6 +92,19 @@ final class Handles {
             return result;
         };
         return (Bucket) proxy("bucket " + name, handler, Bucket.class, InnerBucket.class);
+    }
+
+    private boolean isHit(String method) {
+        if (hitsAnyWrite) {
+            return method.matches("(put|append|write|copy|join)(Async)?");
+        }
+        return method.matches("put(Async)?") || (method.matches("append(Async)?") && !isCalledByFileSystem());
+    }
+
+    /** A file system repeats its append by itself. A line of a log would thus use up the loss, and the test would see nothing of it. */
+    private static boolean isCalledByFileSystem() {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.anyMatch(frame -> frame.getClassName().startsWith("io.keplerfs.nio.")));
     }
 
     private void loseOrDeliver(Object written, CompletableFuture<Object> answer) {

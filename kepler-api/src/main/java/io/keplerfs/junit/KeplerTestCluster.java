@@ -218,7 +218,8 @@ public final class KeplerTestCluster implements AutoCloseable {
     /**
      * Lets the next successful put or append of a {@link Bucket} end with an {@link io.keplerfs.IndeterminateException}. The
      * file is written all the same. So a repetition with {@link io.keplerfs.PutOptions#retryOf} returns that version, and one without it
-     * writes a second time. This holds for the buckets of {@link #cluster()} and of every {@link #node}.
+     * writes a second time. This holds for the buckets of {@link #cluster()} and of every {@link #node}. The appends of a file system
+     * keep their answers.
      *
      * <p>If a PutObject, CopyObject or CompleteMultipartUpload of {@linkplain #s3() S3} succeeds first, its connection ends without the
      * answer. Most S3 clients then repeat the request by themselves.

@@ -21,6 +21,7 @@ import io.keplerfs.nio.KeplerFileSystems;
 import io.keplerfs.values.NodeId;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -205,6 +206,7 @@ class KeplerTestClusterTest {
 
         bucket.copy("draft", "backup", PutOptions.defaults());
         bucket.write("index", out -> out.write(SMALL));
+        Files.write(source, SMALL, StandardOpenOption.APPEND);
         Files.move(source, source.resolveSibling("final"));
 
         assertThatThrownBy(() -> bucket.put("draft", SMALL)).isInstanceOf(IndeterminateException.class);
