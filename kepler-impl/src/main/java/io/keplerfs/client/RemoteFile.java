@@ -132,7 +132,7 @@ record RemoteFile(
                 found.headers(),
                 found.encrypted(),
                 source,
-                found.content().flatMap(KeptBytes::of));
+                found.content().map(KeptBytes::of));
     }
 
     private RemoteFile ordinary() {

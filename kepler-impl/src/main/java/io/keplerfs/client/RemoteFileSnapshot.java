@@ -23,7 +23,7 @@ record RemoteFileSnapshot(
         Map<String, String> contentHeaders,
         boolean isEncrypted,
         RemoteFile source,
-        Optional<KeptBytes> content)
+        Optional<KeptBytes.Content> content)
         implements FileSnapshot, FleetingSnapshot, ContentHeaders.Holder {
     @Override
     public InputStream stream(long offset, long length) {

@@ -23,6 +23,15 @@ import org.junit.jupiter.api.io.TempDir;
 class SnapshotMemoryTest {
     @Test
     void snapshotsThatExceedTheHeapOutliveTheirFile(@TempDir Path directory) throws Exception {
+        hold(900, directory, directory);
+    }
+
+    @Test
+    void withoutATemporaryDirectoryAllThatFitIntoTheHeapOutliveTheirFile(@TempDir Path directory) throws Exception {
+        hold(300, directory, directory.resolve("missing"));
+    }
+
+    private static void hold(int count, Path directory, Path temporary) throws Exception {
         Path output = directory.resolve("output");
         try (RealGateways cluster = new RealGateways(1, options -> options)) {
             Process child = new ProcessBuilder(
@@ -31,11 +40,12 @@ class SnapshotMemoryTest {
                             "-Xmx48m",
                             "-XX:+ExitOnOutOfMemoryError",
                             "-XX:TieredStopAtLevel=1",
-                            "-Djava.io.tmpdir=" + directory,
+                            "-Djava.io.tmpdir=" + temporary,
                             "-cp",
                             System.getProperty("java.class.path"),
                             Program.class.getName(),
-                            cluster.url(0))
+                            cluster.url(0),
+                            Integer.toString(count))
                     .redirectErrorStream(true)
                     .redirectOutput(output.toFile())
                     .start();
@@ -57,7 +67,7 @@ class SnapshotMemoryTest {
                 Bucket bucket = remote.bucket("box");
                 bucket.put("small", content);
                 List<FileSnapshot> held = new ArrayList<>();
-                while (held.size() < 900) {
+                while (held.size() < Integer.parseInt(arguments[1])) {
                     held.add(bucket.snapshot("small", GetOptions.defaults()));
                 }
                 bucket.delete("small");

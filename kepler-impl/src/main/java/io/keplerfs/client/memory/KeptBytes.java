@@ -3,10 +3,10 @@ package io.keplerfs.client.memory;
 import io.keplerfs.nio.memory.ChannelMemory;
 import io.keplerfs.nio.memory.LocalBlocks;
 import io.keplerfs.work.PartBuffer;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.util.Optional;
 
 /**
  * Holds bytes that a remote client may need again. All of them share one budget, beyond which they go to an encrypted temporary file.
@@ -29,10 +29,17 @@ public final class KeptBytes implements AutoCloseable {
         return MEMORY.usedBytes();
     }
 
-    /** Empty if there is no room. */
-    public static Optional<KeptBytes> of(byte[] content) {
+    /** Reads ranges of bytes that were kept. */
+    public interface Content {
+        InputStream stream(long offset, long length);
+    }
+
+    /** Keeps bytes that cannot be fetched again. If neither the budget nor a temporary file has room, they stay in their array. */
+    public static Content of(byte[] content) {
         KeptBytes kept = new KeptBytes(PartBuffer.MEMORY_BYTES);
-        return kept.tryAdd(ByteBuffer.wrap(content)) ? Optional.of(kept) : Optional.empty();
+        return kept.tryAdd(ByteBuffer.wrap(content))
+                ? kept::stream
+                : (offset, length) -> new ByteArrayInputStream(content, (int) offset, (int) length);
     }
 
     /** Returns false, and frees all bytes, if neither the memory nor a temporary file has room. */
