@@ -2,7 +2,6 @@ package io.keplerfs.nio;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerException;
-import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.nio.content.Draft;
 import io.keplerfs.work.Interrupts;
@@ -37,7 +36,15 @@ final class AppendingFile extends OpenFile {
     @Override
     synchronized long size() throws IOException {
         requireOpen();
-        return storedBytes(state().isLinked() ? tryFindCurrent() : Optional.empty()) + draft().sizeBytes();
+        return sizeWith(
+                state().isLinked()
+                        ? storedSize().answer(draft().sizeBytes(), () -> storedBytes(tryFindCurrent()))
+                        : storedBytes(Optional.empty()));
+    }
+
+    @Override
+    long sizeWith(long storedBytes) {
+        return storedBytes + draft().sizeBytes();
     }
 
     /** The number of bytes that precede the draft. */
@@ -76,17 +83,21 @@ final class AppendingFile extends OpenFile {
         return write(sources);
     }
 
-    /** The draft cannot express a shorter file, so that is stored at once. */
+    /** The draft cannot express a shorter file, so that is stored at once. A refusal loses no appended byte, so the channel stays open. */
     @Override
     void cut(long newSize) throws IOException {
         requireOpen();
-        discardOnFailure(() -> {
-            long keptOfDraft = newSize - storedBytes(findCurrent());
+        translated(state(), () -> {
+            long storedBytes = storedBytes(findCurrent());
+            if (state().isLinked() && !mayCut(newSize, storedBytes)) {
+                return;
+            }
+            long keptOfDraft = newSize - storedBytes;
             if (keptOfDraft < 0) {
                 cutStored(newSize);
             } else if (keptOfDraft < draft().sizeBytes()) {
                 change(keptOfDraft, () -> draft().truncate(keptOfDraft));
-                store();
+                force();
             }
         });
     }
@@ -103,10 +114,10 @@ final class AppendingFile extends OpenFile {
         // A store adopts whichever file has the name, because nothing tells a log that has grown from the next one.
         boolean stores = state().hasChanges();
         if (isReplaced() || (!stores && newSize >= storedBytes(seen()))) {
-            throw nextVersion(state()).conflict(new PreconditionFailedException(path() + " has another version"));
+            throw refusedTruncation();
         }
         if (stores) {
-            store();
+            force();
         }
         if (newSize < storedBytes(seen())) {
             try (Draft shorter = Draft.of(bucket(), repeats(), seen().orElseThrow())) {
@@ -118,7 +129,9 @@ final class AppendingFile extends OpenFile {
 
     @Override
     FileInfo storeDraft(OpenFileState changes) throws IOException {
-        return nextVersion(changes).append(draft());
+        FileInfo longer = nextVersion(changes).append(draft());
+        storedSize().found(longer.sizeBytes() - draft().sizeBytes());
+        return longer;
     }
 
     /** A log is often flushed and then dropped. Its file system keeps it until its bytes are stored. */

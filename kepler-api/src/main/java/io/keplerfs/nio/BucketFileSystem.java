@@ -108,9 +108,25 @@ final class BucketFileSystem extends FileSystem {
 
     /** See {@link NodeCalls#offer}. A node changes no directory, so it is not asked about a path that was one. */
     Optional<VersionId> offerToNode(BucketPath path, PathChange wanted) throws IOException {
-        return !open || path.isRoot() || hints.hadMarker(path)
+        return !open || path.isRoot() || hints.hadMarker(path) || (seemsToNeedMarker(path, wanted) && declinesSlowly())
                 ? Optional.empty()
                 : change(() -> node.offer(path.key(), wanted));
+    }
+
+    /** See {@link NodeCalls#declinesSlowly}. */
+    boolean declinesSlowly() {
+        return node.declinesSlowly();
+    }
+
+    /** Whether the change takes a file out of a directory that had no marker, which a node declines. */
+    private boolean seemsToNeedMarker(BucketPath path, PathChange wanted) {
+        BucketPath directory = path.directory();
+        boolean leaves = wanted instanceof PathChange.Move move
+                ? !move.targetKey()
+                        .substring(0, move.targetKey().lastIndexOf('/') + 1)
+                        .equals(directory.prefix())
+                : wanted instanceof PathChange.Delete;
+        return leaves && !directory.isRoot() && hints.wasDirectory(directory) && !hints.hadMarker(directory);
     }
 
     ListedDirectories listed() {

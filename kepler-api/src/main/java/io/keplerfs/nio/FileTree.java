@@ -236,9 +236,9 @@ final class FileTree {
     }
 
     /** Deletes what a path names. The writers that this file system has open for it store nothing any more. */
-    static void delete(BucketPath path) throws IOException {
+    static void delete(BucketPath path, boolean mayBeMissing) throws IOException {
         List<OpenFile> writers = path.getFileSystem().writersOf(path);
-        // A copy that replaces spares others of its kind, which would otherwise succeed and leave no file.
+        // A copy that replaces takes only the reservation from others of its kind, or they would leave no file.
         boolean sparesCopies = !writers.isEmpty() && NewFile.isCalledByCopy();
         List<OpenFile> ended = writers.stream()
                 .filter(writer -> !sparesCopies || writer.request().kind() != OpenRequest.Kind.REPLACING_COPY)
@@ -246,17 +246,30 @@ final class FileTree {
         OpenFile.whilePaused(
                 ended,
                 () -> deleteWith(
-                        ended.stream().filter(writer -> writer.isWriterOf(path)).toList(), path));
+                        ended.stream().filter(writer -> writer.isWriterOf(path)).toList(), path, mayBeMissing));
     }
 
-    private static void deleteWith(List<OpenFile> writers, BucketPath path) throws IOException {
-        boolean existed =
-                path.getFileSystem().offerToNode(path, new PathChange.Delete()).isPresent()
-                        || deleteIf(path, any -> true);
+    private static void deleteWith(List<OpenFile> writers, BucketPath path, boolean mayBeMissing) throws IOException {
+        boolean existed = deleteEntry(path, mayBeMissing);
+        if (!mayBeMissing) {
+            path.getFileSystem().hints().sawDelete(existed);
+        }
         if (!existed && !path.getFileSystem().reservations().cancel(path.key()) && writers.isEmpty()) {
             throw new NoSuchFileException(path.toString());
         }
         writers.forEach(OpenFile::unlink);
+    }
+
+    /** Returns false if the path names nothing. */
+    private static boolean deleteEntry(BucketPath path, boolean mayBeMissing) throws IOException {
+        BucketFileSystem files = path.getFileSystem();
+        if ((mayBeMissing || files.hints().expectsMissingFile())
+                && files.declinesSlowly()
+                && findFile(path).isEmpty()) {
+            Optional<Entry> directory = findDirectory(path);
+            return directory.isPresent() && (tryDelete(directory.get()) || deleteIf(path, any -> true));
+        }
+        return files.offerToNode(path, new PathChange.Delete()).isPresent() || deleteIf(path, any -> true);
     }
 
     /** Deletes one version of a file or of a marker, beginning with what a lookup has found. Returns false if it is no longer there. */

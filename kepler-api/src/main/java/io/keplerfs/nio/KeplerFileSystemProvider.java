@@ -22,6 +22,7 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.FileStore;
 import java.nio.file.FileSystem;
 import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -158,16 +159,25 @@ public final class KeplerFileSystemProvider extends FileSystemProvider {
 
     @Override
     public void delete(Path path) throws IOException {
+        delete(path, false);
+    }
+
+    private static void delete(Path path, boolean mayBeMissing) throws IOException {
         if (Interrupts.mustStop() && NewFile.isCalledByCopy() && entry(path).size() > 0) {
             // The source of a cancelled copy may fail, and the old content would then be gone.
             throw new ClosedByInterruptException();
         }
-        Interrupts.runDeferred(() -> FileTree.delete(AsyncWriters.stored(path)));
+        Interrupts.runDeferred(() -> FileTree.delete(AsyncWriters.stored(path), mayBeMissing));
     }
 
     @Override
     public boolean deleteIfExists(Path path) throws IOException {
-        boolean existed = super.deleteIfExists(path);
+        boolean existed = true;
+        try {
+            delete(path, true);
+        } catch (NoSuchFileException missing) {
+            existed = false;
+        }
         NewFile.noteDelete(path);
         return existed;
     }

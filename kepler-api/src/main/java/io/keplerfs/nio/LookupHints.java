@@ -27,6 +27,8 @@ final class LookupHints {
     /** The calls that have found a file the last time. */
     private final Set<Write> replacing = EnumSet.noneOf(Write.class);
 
+    private boolean hasDeleteMissed;
+
     /** The key that is most likely to prove that a directory exists. */
     synchronized String witnessOf(BucketPath directory) {
         return witnesses.getOrDefault(directory.prefix(), directory.prefix());
@@ -55,6 +57,15 @@ final class LookupHints {
         if (witnesses.size() > MOST_DIRECTORIES) {
             witnesses.remove(witnesses.keySet().iterator().next());
         }
+    }
+
+    /** Whether the last {@code Files.delete} has found nothing. Some programs catch its exception instead of asking first. */
+    synchronized boolean expectsMissingFile() {
+        return hasDeleteMissed;
+    }
+
+    synchronized void sawDelete(boolean existed) {
+        hasDeleteMissed = !existed;
     }
 
     /** A program tends to write either new names or existing ones. Only a new name needs a listing. */

@@ -3,6 +3,8 @@ package io.keplerfs.nio;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 
 import io.keplerfs.FileInfo;
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.nio.content.Draft;
@@ -44,7 +46,7 @@ final class NewFile {
         callingCopy(path).ifPresent(REPLACED::set);
     }
 
-    /** Whether this open belongs to a copy that replaces. It must not be exclusive, or one of two such copies would fail. */
+    /** Whether this open belongs to a copy that replaces. It must take the name from others, or one of two such copies would fail. */
     static boolean isReplacedByCopy(Path path) {
         String deleted = REPLACED.get();
         REPLACED.remove();
@@ -111,6 +113,24 @@ final class NewFile {
         try (reservation) {
             return tryCreate(request, description);
         }
+    }
+
+    /** Opens the target of a copy that replaces. Empty if somebody else had reserved the name. */
+    static Optional<OpenFile> tryOpenForCopy(OpenRequest request, PutOptions description) throws IOException {
+        BucketPath path = request.path();
+        Optional<Reservation> reserved;
+        try {
+            reserved = path.getFileSystem().reservations().tryReserveForCopy(path.key());
+        } catch (ForbiddenException onlyTheFile) {
+            // A wrapper, or the quota at an older node, may allow the file and refuse its reservation.
+            return Optional.of(OpenFile.toWrite(request, Optional.empty(), false, description));
+        }
+        if (reserved.isEmpty()) {
+            return Optional.empty();
+        }
+        OpenFile file = OpenFile.toWrite(request, Optional.empty(), false, description);
+        file.keep(reserved.get());
+        return Optional.of(file);
     }
 
     static boolean isCalledByCopy() {
@@ -181,6 +201,46 @@ final class NewFile {
         try (reservation) {
             return store.run();
         }
+    }
+
+    /**
+     * Runs the first store of a copy that replaces. The JDK also closes a copy whose source has failed, so the draft may be a fragment,
+     * and the file may be its complete retry.
+     *
+     * @param after the store that follows a version
+     * @return empty if the copy has given way, as one on a disk does whose file was deleted or overwritten
+     */
+    static Optional<FileInfo> storeCopy(
+            BucketPath path, Reservation reservation, Draft draft, Function<Optional<FileInfo>, NextVersion> after)
+            throws IOException {
+        BucketFileSystem files = path.getFileSystem();
+        return files.repeats().untilWon(path, () -> {
+            // The lookup comes first. If the reservation outlasts it, the file is not that of a later copy.
+            Optional<FileInfo> current = FileTree.findFileToChange(path);
+            boolean isLatest = reservation.isStillHeld();
+            boolean isRepeatable = draft.sizeBytes() <= MOST_REPEATED_BYTES;
+            try {
+                // The caller of an earlier copy expects a file, so that copy fills the name until the later one ends.
+                boolean stores = isLatest
+                        ? current.isEmpty() || !draft.seemsToBegin(current.get())
+                        : current.isEmpty() && files.reservations().isHeldByCopy(path.key());
+                if (!stores) {
+                    return Optional.of(Optional.empty());
+                }
+            } catch (NotFoundException replacedMeanwhile) {
+                return Optional.empty();
+            }
+            try {
+                NextVersion next = after.apply(current);
+                return Optional.of(Optional.of(
+                        isLatest && !isRepeatable ? next.replace(current, draft) : next.storeIfSeen(current, draft)));
+            } catch (FileSystemException failure) {
+                if (!(failure.getCause() instanceof PreconditionFailedException) || (isLatest && !isRepeatable)) {
+                    throw failure;
+                }
+                return isLatest ? Optional.empty() : Optional.of(Optional.empty());
+            }
+        });
     }
 
     /**

@@ -4,9 +4,11 @@ import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.nio.OpenFileState.Event;
 import io.keplerfs.nio.content.Draft;
+import io.keplerfs.nio.content.StoredSize;
 import io.keplerfs.nio.content.VersionReader;
 import io.keplerfs.nio.memory.ChannelMemory;
 import io.keplerfs.nio.protocol.AtomicMoves;
@@ -54,6 +56,7 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     private final PutOptions description;
     private final Bucket bucket;
     private final ChannelMemory.Share counted;
+    private final StoredSize storedSize;
     private final List<FileLocks.Region> locks = new ArrayList<>();
 
     /** The attributes that were set through this file system since the last store. */
@@ -87,6 +90,8 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         this.seen = found;
         this.state = state;
         this.draft = draft;
+        this.storedSize =
+                new StoredSize(sizeOf(found), path.getFileSystem().repeats().environment()::nanoTime);
         this.counted = request.memory().count(this);
         if (found.isEmpty()) {
             newAttributes.putAll(description.notes().pairs());
@@ -136,6 +141,9 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     }
 
     abstract long size() throws IOException;
+
+    /** The size of the channel if the stored file has so many bytes. The caller holds the monitor. */
+    abstract long sizeWith(long storedBytes);
 
     abstract long position() throws IOException;
 
@@ -197,6 +205,15 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
 
     final synchronized Draft draft() {
         return draft;
+    }
+
+    /** The caller holds the monitor while it uses the result. */
+    final StoredSize storedSize() {
+        return storedSize;
+    }
+
+    static long sizeOf(Optional<FileInfo> file) {
+        return file.map(FileInfo::sizeBytes).orElse(0L);
     }
 
     final synchronized boolean isReplaced() {
@@ -321,6 +338,33 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         }
     }
 
+    /**
+     * Whether a truncation may remove bytes, given the size that a lookup has just found. A length that the caller has computed from an
+     * outdated size must not cut the bytes of others. So {@code truncate(size())} then does nothing, and a rollback is refused.
+     */
+    final synchronized boolean mayCut(long newSize, long storedBytes) throws IOException {
+        long knownSize = sizeWith(storedSize.bytes());
+        storedSize.found(storedBytes);
+        if (newSize >= sizeWith(storedBytes)) {
+            return false;
+        } else if (!storedSize.wasOutdated() || newSize == 0) {
+            return true;
+        } else if (newSize == knownSize) {
+            return false;
+        }
+        throw refusedTruncation();
+    }
+
+    final IOException refusedTruncation() {
+        IOException refused = new FileSystemException(
+                path.toString(),
+                null,
+                "somebody else has written, moved or deleted it, so it was not truncated. The channel stays open."
+                        + " Open the file again or lock it, and repeat the truncation");
+        refused.initCause(new PreconditionFailedException(path + " has another version"));
+        return refused;
+    }
+
     /** The current version, which another writer may have stored. Empty if the channel has no stored file. */
     final Optional<FileInfo> findCurrent() throws IOException {
         return state.isLinked() ? Interrupts.deferred(() -> FileTree.findFileToChange(path)) : Optional.empty();
@@ -355,14 +399,19 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
 
     final synchronized void store() throws IOException {
         if (state.hasChanges()) {
-            FileInfo stored = storeChanges(state);
+            Optional<FileInfo> stored = storeChanges(state);
             newAttributes.clear();
             storedAttributes.clear();
-            goOnFrom(stored);
+            if (stored.isPresent()) {
+                goOnFrom(stored.get());
+            } else {
+                unlink();
+            }
         }
     }
 
-    private FileInfo storeChanges(OpenFileState changes) throws IOException {
+    /** Empty if the channel belongs to a copy that has given way to a later writer. */
+    private Optional<FileInfo> storeChanges(OpenFileState changes) throws IOException {
         if (!storedAttributes.isEmpty()) {
             // Somebody may have moved, deleted or replaced the file that has taken them.
             Map<String, String> missing = new HashMap<>(storedAttributes);
@@ -372,11 +421,15 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
             missing.forEach(newAttributes::putIfAbsent);
         }
         if (reservation == null) {
-            return storeDraft(changes);
+            return Optional.of(storeDraft(changes));
+        } else if (request.kind() == OpenRequest.Kind.REPLACING_COPY) {
+            Optional<FileInfo> copy = NewFile.storeCopy(path, reservation, draft, last -> nextVersion(changes, last));
+            endReservation();
+            return copy;
         }
         FileInfo stored = NewFile.storeReserved(path, reservation, () -> storeDraft(changes));
         reservation = null;
-        return stored;
+        return Optional.of(stored);
     }
 
     final synchronized void keep(Reservation ofName) {
@@ -394,6 +447,7 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     final synchronized void goOnFrom(FileInfo version) throws IOException {
         become(Event.SYNC);
         seen = Optional.of(version);
+        storedSize.stored(version.sizeBytes());
         replaceDraft(version);
     }
 
@@ -451,6 +505,7 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
 
     private void loadCurrent() throws IOException {
         Optional<FileInfo> current = FileTree.findFileToChange(path);
+        storedSize.found(sizeOf(current.or(this::seen)));
         if (state == OpenFileState.REPLACING) {
             seen = current;
         } else if (!state.hasChanges()

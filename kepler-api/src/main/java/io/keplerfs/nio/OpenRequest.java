@@ -193,7 +193,9 @@ record OpenRequest(BucketPath path, Set<? extends OpenOption> options, Kind kind
         long beganNanos = path.getFileSystem().repeats().environment().nanoTime();
         return path.getFileSystem().repeats().untilWon(path, () -> {
             Optional<Entry> old = creates() ? NewFile.findInDirectory(this) : FileTree.findToChange(path);
-            if (old.isEmpty()) {
+            if (kind == Kind.REPLACING_COPY && old.filter(Entry::isDirectory).isEmpty()) {
+                return NewFile.tryOpenForCopy(this, description);
+            } else if (old.isEmpty()) {
                 return tryCreate(description, beganNanos);
             } else if (options.contains(CREATE_NEW)) {
                 throw new FileAlreadyExistsException(path.toString());

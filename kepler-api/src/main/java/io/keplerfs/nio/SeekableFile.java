@@ -122,11 +122,18 @@ final class SeekableFile extends OpenFile {
         requireOpen();
         // A truncation counts the bytes that others have added, so truncate(size()) must count them too.
         boolean looksUp = !request().reads() && state().isLinked() && (!state().hasChanges() || sharesNewFile());
-        return Math.max(draft().sizeBytes(), looksUp ? sizeOf(tryFindCurrent()) : 0);
+        return sizeWith(looksUp ? storedSize().answer(draft().sizeBytes(), () -> sizeOf(tryFindCurrent())) : 0);
     }
 
-    private static long sizeOf(Optional<FileInfo> file) {
-        return file.map(FileInfo::sizeBytes).orElse(0L);
+    @Override
+    long sizeWith(long storedBytes) {
+        return Math.max(draft().sizeBytes(), storedBytes);
+    }
+
+    /** Whether a truncation removes bytes of the current version. */
+    private boolean cutsCurrent(long newSize) throws IOException {
+        long storedBytes = sizeOf(findCurrent());
+        return newSize < storedBytes && mayCut(newSize, storedBytes);
     }
 
     /** Whether the next store writes into a file that somebody else may have created since the open. */
@@ -179,11 +186,13 @@ final class SeekableFile extends OpenFile {
     @Override
     void cut(long newSize) throws IOException {
         requireOpen();
-        if (sharesNewFile() && newSize < sizeOf(findCurrent())) {
+        if (sharesNewFile() && cutsCurrent(newSize)) {
             // A later store could not tell these bytes from those that are written after this call.
             discardOnFailure(() -> {
                 try (Draft nothing = emptyDraft(path(), Draft.Parts.HELD, PutOptions.defaults())) {
-                    NewFile.storeShared(path(), nothing, newSize, last -> nextVersion(state(), last));
+                    FileInfo shorter =
+                            NewFile.storeShared(path(), nothing, newSize, last -> nextVersion(state(), last));
+                    storedSize().stored(shorter.sizeBytes());
                 }
             });
         }
@@ -191,7 +200,7 @@ final class SeekableFile extends OpenFile {
         if (newSize < draft().sizeBytes()) {
             change(newSize, () -> draft().truncate(newSize));
             holes.remove(newSize, Long.MAX_VALUE);
-        } else if (!state().hasChanges() && !keepsWhatItReads && newSize < sizeOf(findCurrent())) {
+        } else if (!state().hasChanges() && !keepsWhatItReads && cutsCurrent(newSize)) {
             // Another writer has made the file longer. The next store treats that like any other race.
             editIfCreated();
             change(newSize, () -> {});

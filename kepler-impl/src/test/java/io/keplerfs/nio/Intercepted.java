@@ -48,7 +48,8 @@ public interface Intercepted {
                             throw failure.getCause();
                         }
                     };
-                    boolean isLocal = List.of("name", "versions", "toString").contains(method.getName());
+                    boolean isLocal = List.of("name", "versions", "toString", "isEmbedded")
+                            .contains(method.getName());
                     Object result;
                     try {
                         result = isLocal ? call.run() : around(prefix + method.getName(), arguments, call);

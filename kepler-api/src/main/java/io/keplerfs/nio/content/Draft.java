@@ -144,6 +144,24 @@ public final class Draft implements Closeable {
         return offset < sentBytes && parts != Parts.HIDDEN;
     }
 
+    /** Whether a version is longer, and begins with this content. Parts that were already sent are not compared. */
+    public boolean seemsToBegin(FileInfo version) throws IOException {
+        if (version.sizeBytes() <= sizeBytes) {
+            return false;
+        }
+        ByteBuffer own = ByteBuffer.allocate(BLOCK_BYTES);
+        ByteBuffer stored = ByteBuffer.allocate(BLOCK_BYTES);
+        try (Draft other = of(bucket, repeats, version)) {
+            for (long at = sentBytes; at < sizeBytes; at += BLOCK_BYTES) {
+                other.read(stored.clear().limit(read(own.clear(), at)), at);
+                if (!own.flip().equals(stored.flip())) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
     /** Fills the target unless the file ends. Returns -1 at its end. */
     public int read(ByteBuffer target, long position) throws IOException {
         if (position >= sizeBytes) {

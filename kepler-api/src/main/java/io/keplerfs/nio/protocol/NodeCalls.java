@@ -26,6 +26,11 @@ public final class NodeCalls {
         this.asksFromNanos = repeats.environment().nanoTime();
     }
 
+    /** Whether a declined offer waits for the slowest node. All nodes must learn of a remote one, because a proxy may repeat it. */
+    public boolean declinesSlowly() {
+        return node.isPresent() && !node.get().isEmbedded();
+    }
+
     /** Returns the id of the change. Empty if nothing was changed, and the caller must take the single steps, which tell why. */
     public Optional<VersionId> offer(String key, PathChange change) throws IOException {
         if (node.isEmpty() || repeats.environment().nanoTime() - asksFromNanos < 0) {

@@ -34,6 +34,9 @@ public final class Reservations {
     /** The holder name of a caller that creates its file when it has written it. */
     private static final String UNTIL_CLOSE = "writer";
 
+    /** The holder name of a copy that replaces. Released nodes recognize a lease only by the two names above, or by that of a process. */
+    private static final String COPY = "process 0";
+
     /** Forgetting one only makes a takeover later. */
     private static final int MOST_REMEMBERED = 4096;
 
@@ -72,7 +75,7 @@ public final class Reservations {
     public Optional<Reservation> tryReserve(String key, String path, boolean isBrief, long beganNanos)
             throws IOException {
         LockFile file = fileOf(key);
-        Optional<Reservation> taken = tryTake(file, Optional.empty(), isBrief);
+        Optional<Reservation> taken = tryTake(file, Optional.empty(), isBrief ? BRIEF : UNTIL_CLOSE);
         Optional<FileInfo> found = taken.isPresent() ? Optional.empty() : file.find();
         if (found.isEmpty()) {
             return taken;
@@ -80,13 +83,31 @@ public final class Reservations {
         Optional<LeaseRecord> held = otherHolderIn(found.get());
         Takeover watch = watchOf(key);
         if (held.isEmpty() || file.isAbandoned(found.get(), watch)) {
-            return tryTake(file, found, isBrief);
+            return tryTake(file, found, isBrief ? BRIEF : UNTIL_CLOSE);
         } else if (held.get().holderName().equals(BRIEF)
                 || file.seemsAbandoned(found.get(), watch)
                 || endsSoon(file, held.get(), beganNanos)) {
             return Optional.empty();
         }
         throw taken(path);
+    }
+
+    /** Makes one attempt to reserve a name for a copy that replaces. If somebody has the name, it cancels that reservation and is empty. */
+    public Optional<Reservation> tryReserveForCopy(String key) throws IOException {
+        Optional<Reservation> taken = tryTake(fileOf(key), Optional.empty(), COPY);
+        if (taken.isEmpty()) {
+            cancel(key);
+        }
+        return taken;
+    }
+
+    /** Whether a copy that replaces has reserved the name. */
+    public boolean isHeldByCopy(String key) throws IOException {
+        return fileOf(key)
+                .find()
+                .flatMap(this::otherHolderIn)
+                .filter(held -> held.holderName().equals(COPY))
+                .isPresent();
     }
 
     /** Waits for the rest of the caller's patience, with one read for each look. */
@@ -106,10 +127,11 @@ public final class Reservations {
         return false;
     }
 
-    private Optional<Reservation> tryTake(LockFile file, Optional<FileInfo> found, boolean isBrief) throws IOException {
+    private Optional<Reservation> tryTake(LockFile file, Optional<FileInfo> found, String holderName)
+            throws IOException {
         String holder = LockFile.newHolder(repeats.environment());
         try {
-            HeldLease lease = file.take(found, 0, isBrief ? BRIEF : UNTIL_CLOSE, holder);
+            HeldLease lease = file.take(found, 0, holderName, holder);
             Reservation reservation = new Reservation(lease, holder);
             // A writer that nobody closes must not keep its name for ever.
             WeakReference<Reservation> wanted = new WeakReference<>(reservation);
