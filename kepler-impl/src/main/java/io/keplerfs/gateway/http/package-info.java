@@ -5,7 +5,7 @@
  * request:   HttpGateway → Exchange → Dispatcher → RequestTarget, Admission (BrowserGuard, key or link, Permission)
  * operation: Routes (the table of all routes) → FileUpload, FileDownload, VersionRoutes, RepairRoutes, ... → KeplerCluster
  * notes:     NoteRights says who sees and writes them. NotesAfterContent takes them from the body of a put
- * page:      Routes → PageRoutes → PageAssets (the resources in kepler-page, see docs/operating/page.md)
+ * page:      Routes → PageRoutes → PageAssets (the resources in kepler-page, see docs/operating/operations.md#web-console)
  * events:    EventFeed → ClusterMonitor → ClusterEvents (what has changed, as MonitorJson) → EventStream of each listener
  * end:       Exchange.ended → AuditLog
  * error:     Exchange.fail → ExceptionMapper → Problem → Reply
