@@ -2,6 +2,8 @@ package io.keplerfs;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Set;
+import java.util.UUID;
 
 /**
  * Finds the other nodes where no list and no DNS name does, for example in a service registry.
@@ -55,4 +57,47 @@ public interface SeedProvider {
      * @throws IOException if the registry does not answer. The node logs that
      */
     default void nodeCloses() throws IOException {}
+
+    /**
+     * Returns what else the last call of {@link #seeds} has read, without asking the registry again. The node calls it after each such
+     * call, also after one that has failed, if the provider {@linkplain #registersNodes registers nodes}. Default {@link History#NONE}.
+     */
+    default History history() {
+        return History.NONE;
+    }
+
+    /**
+     * Records that this cluster has files, in an entry that never expires. A member calls it whenever {@link #history} lacks its
+     * cluster, and before {@link #nodeCloses}. Several nodes and threads may call it at once. By default nothing is recorded.
+     *
+     * @throws IOException if the registry does not answer. The node tries again
+     */
+    default void rememberCluster(UUID cluster) throws IOException {}
+
+    /**
+     * Deletes the entry of a cluster that has merged into another one.
+     *
+     * @throws IOException if the registry does not answer. The node tries again
+     */
+    default void forgetCluster(UUID cluster) throws IOException {}
+
+    /**
+     * What a registry knows besides the current seeds. It keeps empty nodes from founding a second cluster.
+     *
+     * @param otherAddresses {@code host:port} of further entries, such as outdated ones. Their nodes may still run, and only have lost
+     *     the registry. A node without a cluster calls them, but does not wait for them
+     * @param clusters the {@linkplain SeedProvider#rememberCluster remembered} clusters. While there is one, a node with autopilot
+     *     founds no other. A member of another cluster logs an error, and names them in its health
+     * @param remedy tells an operator how to do without these clusters. It ends the sentence "If those files are not needed, ..."
+     */
+    record History(List<String> otherAddresses, Set<UUID> clusters, String remedy) {
+        /** The history of a registry that keeps none. */
+        public static final History NONE = new History(List.of(), Set.of(), "");
+
+        /** Copies the collections. */
+        public History {
+            otherAddresses = List.copyOf(otherAddresses);
+            clusters = Set.copyOf(clusters);
+        }
+    }
 }

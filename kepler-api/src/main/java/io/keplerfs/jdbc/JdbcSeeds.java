@@ -4,11 +4,14 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.SeedProvider;
 import io.keplerfs.text.HostText;
 import java.io.IOException;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -16,12 +19,13 @@ import org.jspecify.annotations.Nullable;
  * Lets the instances of an application find each other through their database. Pass it to {@link KeplerOptions.Builder#seedProvider},
  * and set {@link KeplerOptions.Builder#expectedNodes}. Thread-safe. One object serves one node at a time.
  *
- * <p>Each node that owns data writes its gossip address into the table {@code kepler_seeds}, and each node reads the rows of the last two
- * minutes. The table is only a list of seeds. The cluster secret decides who may join, and a running cluster does not need the
+ * <p>Each node that owns data writes its gossip address into the table {@code kepler_seeds}, and each node reads the rows of the
+ * others. One more row remembers that the cluster has files. The cluster secret decides who may join, and a running cluster does not need the
  * database. See docs/java/discovery.md.
  */
 public final class JdbcSeeds implements SeedProvider {
-    private final DataSource database;
+    private final Supplier<SeedRows.Source> database;
+    private final LongSupplier nanoClock;
     private final String clusterName;
     private final boolean createsTable;
     private final boolean allowsLoopback;
@@ -34,8 +38,15 @@ public final class JdbcSeeds implements SeedProvider {
     private record Run(
             KeplerOptions node, String address, @Nullable SeedRegistration registration) {}
 
-    private JdbcSeeds(DataSource database, String clusterName, boolean createsTable, boolean allowsLoopback) {
+    /** @param database is asked at each start of a node */
+    JdbcSeeds(
+            Supplier<SeedRows.Source> database,
+            LongSupplier nanoClock,
+            String clusterName,
+            boolean createsTable,
+            boolean allowsLoopback) {
         this.database = database;
+        this.nanoClock = nanoClock;
         this.clusterName = clusterName;
         this.createsTable = createsTable;
         this.allowsLoopback = allowsLoopback;
@@ -51,8 +62,11 @@ public final class JdbcSeeds implements SeedProvider {
         if (clusterName.isBlank() || clusterName.length() > SeedTable.LONGEST_NAME) {
             throw new IllegalArgumentException("the name of the cluster is '" + clusterName + "', it must have 1 to "
                     + SeedTable.LONGEST_NAME + " characters");
+        } else if (clusterName.strip().equalsIgnoreCase(SeedRows.CLUSTERS)) {
+            throw new IllegalArgumentException("the name '" + clusterName + "' is reserved");
         }
-        return new JdbcSeeds(Objects.requireNonNull(database, "database"), clusterName, false, false);
+        Objects.requireNonNull(database, "database");
+        return new JdbcSeeds(() -> SeedTable.in(database), System::nanoTime, clusterName, false, false);
     }
 
     /**
@@ -61,8 +75,7 @@ public final class JdbcSeeds implements SeedProvider {
      */
     public static void createTable(DataSource database) throws SQLException {
         Transactions.outside("kepler-seeds-query", () -> {
-            try (Connection connection = database.getConnection();
-                    SeedTable table = SeedTable.on(connection)) {
+            try (SeedRows table = SeedTable.in(database).connect()) {
                 table.create();
                 return true;
             }
@@ -71,7 +84,7 @@ public final class JdbcSeeds implements SeedProvider {
 
     /** Returns a provider that creates a missing table in the background. Unlike {@link #createTable}, it needs no database at the start. */
     public JdbcSeeds withTableCreation() {
-        return new JdbcSeeds(database, clusterName, true, allowsLoopback);
+        return new JdbcSeeds(database, nanoClock, clusterName, true, allowsLoopback);
     }
 
     /**
@@ -79,7 +92,7 @@ public final class JdbcSeeds implements SeedProvider {
      * reads the table, so that a test or a developer's machine never joins the cluster of a shared database.
      */
     public JdbcSeeds withLoopback() {
-        return new JdbcSeeds(database, clusterName, createsTable, true);
+        return new JdbcSeeds(database, nanoClock, clusterName, createsTable, true);
     }
 
     @Override
@@ -107,7 +120,7 @@ public final class JdbcSeeds implements SeedProvider {
                 gossipAddress,
                 isLocal && !allowsLoopback
                         ? null
-                        : new SeedRegistration(database, clusterName, createsTable, options, gossipAddress));
+                        : new SeedRegistration(database.get(), clusterName, createsTable, options, gossipAddress));
     }
 
     /** Only the node may call this method, because it ends the transaction of the connection that its thread gets. */
@@ -117,13 +130,41 @@ public final class JdbcSeeds implements SeedProvider {
         if (current == null) {
             throw new IOException(this + " knows no node. A wrapper must pass on all methods of SeedProvider");
         } else if (current.registration() != null) {
-            return current.registration().refresh(System.nanoTime());
+            return current.registration().refresh(nanoClock.getAsLong());
         } else if (current.node().ownsData() && current.node().expectedNodes() == 1) {
             return List.of(current.address());
         }
         throw new IOException("this node is on loopback, so it does not use the table kepler_seeds. Set its bind host,"
                 + " or expect 1 node. For a cluster on one machine, use JdbcSeeds.withLoopback, or in Spring"
                 + " kepler.discovery-loopback=true");
+    }
+
+    @Override
+    public History history() {
+        return registration().map(SeedRegistration::history).orElse(History.NONE);
+    }
+
+    /** Only the node may call this method, as with {@link #seeds}. */
+    @Override
+    public void rememberCluster(UUID cluster) throws IOException {
+        setRemembered(cluster, true);
+    }
+
+    /** Only the node may call this method, as with {@link #seeds}. */
+    @Override
+    public void forgetCluster(UUID cluster) throws IOException {
+        setRemembered(cluster, false);
+    }
+
+    private void setRemembered(UUID cluster, boolean isRemembered) throws IOException {
+        Optional<SeedRegistration> registration = registration();
+        if (registration.isPresent()) {
+            registration.get().setRemembered(cluster, isRemembered);
+        }
+    }
+
+    private Optional<SeedRegistration> registration() {
+        return Optional.ofNullable(run).map(Run::registration);
     }
 
     @Override

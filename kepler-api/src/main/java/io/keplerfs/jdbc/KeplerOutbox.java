@@ -113,7 +113,7 @@ public final class KeplerOutbox implements AutoCloseable {
             abort(upload, failure);
             throw failure;
         }
-        OutboxTable.insert(transaction, bucket.name(), key, upload.id(), writer);
+        table.insert(transaction, bucket.name(), key, upload.id(), writer);
         relay.expectCommit();
     }
 

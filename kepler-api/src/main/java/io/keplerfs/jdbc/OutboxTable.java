@@ -2,6 +2,7 @@ package io.keplerfs.jdbc;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.keplerfs.jdbc.TableName.Call;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.sql.Connection;
@@ -15,15 +16,15 @@ import javax.sql.DataSource;
 /**
  * Runs the statements on the table {@code kepler_outbox}. Only its first column differs between databases. Thread-safe.
  *
- * <p>Only threads of the outbox may call the instance methods. They end transactions, and a data source may give a thread of the
+ * <p>Only threads of the outbox may call the methods other than {@link #insert}. They end transactions, and a data source may give a thread of the
  * application the connection of its open transaction.
  */
-record OutboxTable(DataSource database) {
+record OutboxTable(DataSource database, TableName name) {
     /** A key is stored URL-encoded, because some databases refuse or change some characters. 1024 bytes become up to 3072. */
     private static final String CREATE = "CREATE TABLE kepler_outbox (id %s, bucket VARCHAR(63) NOT NULL,"
             + " file_key VARCHAR(3072) NOT NULL, upload_id VARCHAR(32) NOT NULL, writer VARCHAR(36) NOT NULL)";
 
-    private static final String SELECT = "SELECT id, bucket, file_key, upload_id, writer FROM kepler_outbox";
+    private static final String SELECT = "SELECT id, bucket, file_key, upload_id, writer FROM ";
 
     private static final int PAGE = 500;
 
@@ -39,8 +40,8 @@ record OutboxTable(DataSource database) {
         }
     }
 
-    private interface Work<T> {
-        T run(PreparedStatement statement) throws SQLException;
+    OutboxTable(DataSource database) {
+        this(database, new TableName("kepler_outbox"));
     }
 
     void create() throws SQLException {
@@ -62,21 +63,25 @@ record OutboxTable(DataSource database) {
         };
     }
 
+    /** Finds the table. All later statements use it, whatever the current schema of their connection is. */
     void check() throws SQLException {
-        try {
-            run(SELECT + " WHERE 1 = 0", PreparedStatement::execute);
+        try (Connection connection = database.getConnection()) {
+            Session session = new Session(connection);
+            session.run(SELECT + name.find(connection, session) + " WHERE 1 = 0", PreparedStatement::execute);
         } catch (SQLException failed) {
+            String advice = SqlErrors.isDenied(failed)
+                    ? "Grant the database user SELECT, INSERT and DELETE on it"
+                    : "If it is missing, KeplerOutbox.createTable creates it";
             throw new SQLException(
-                    "cannot read the table kepler_outbox. If it is missing, KeplerOutbox.createTable creates it: "
-                            + failed.getMessage(),
+                    "cannot read the table kepler_outbox. " + advice + ": " + failed.getMessage(),
                     failed.getSQLState(),
+                    failed.getErrorCode(),
                     failed);
         }
     }
 
-    static void insert(Connection transaction, String bucket, String key, String uploadId, String writer)
-            throws SQLException {
-        String sql = "INSERT INTO kepler_outbox (bucket, file_key, upload_id, writer) VALUES (?, ?, ?, ?)";
+    void insert(Connection transaction, String bucket, String key, String uploadId, String writer) throws SQLException {
+        String sql = "INSERT INTO " + name.sql() + " (bucket, file_key, upload_id, writer) VALUES (?, ?, ?, ?)";
         try (PreparedStatement statement = transaction.prepareStatement(sql)) {
             statement.setString(1, bucket);
             statement.setString(2, URLEncoder.encode(key, UTF_8));
@@ -87,30 +92,37 @@ record OutboxTable(DataSource database) {
     }
 
     long count() throws SQLException {
-        return number("SELECT COUNT(*) FROM kepler_outbox");
+        return number("SELECT COUNT(*) FROM " + name.sql());
     }
 
     /** 0 if the table is empty. */
     long highestId() throws SQLException {
-        return number("SELECT MAX(id) FROM kepler_outbox");
+        return number("SELECT MAX(id) FROM " + name.sql());
     }
 
     /** The next rows above one id and up to another. */
     List<Row> between(long above, long upTo) throws SQLException {
-        return run(SELECT + " WHERE id > ? AND id <= ? ORDER BY id", statement -> {
-            statement.setLong(1, above);
-            statement.setLong(2, upTo);
-            statement.setMaxRows(PAGE);
-            List<Row> rows = new ArrayList<>();
-            try (ResultSet found = statement.executeQuery()) {
-                while (found.next()) {
-                    String key = decode(found.getString(3));
-                    rows.add(
-                            new Row(found.getLong(1), found.getString(2), key, found.getString(4), found.getString(5)));
-                }
+        try (Connection connection = database.getConnection()) {
+            RowLimit limit = RowLimit.of(PAGE, connection);
+            String select = SELECT + name.sql() + " WHERE id > ? AND id <= ? ORDER BY id" + limit.clause();
+            return new Session(connection).run(select, statement -> {
+                statement.setLong(1, above);
+                statement.setLong(2, upTo);
+                limit.applyTo(statement);
+                return rowsOf(statement);
+            });
+        }
+    }
+
+    private static List<Row> rowsOf(PreparedStatement query) throws SQLException {
+        List<Row> rows = new ArrayList<>();
+        try (ResultSet found = query.executeQuery()) {
+            while (found.next()) {
+                String key = decode(found.getString(3));
+                rows.add(new Row(found.getLong(1), found.getString(2), key, found.getString(4), found.getString(5)));
             }
-            return rows;
-        });
+        }
+        return rows;
     }
 
     /** A key that was damaged by hand names no upload. So its row is reported, and holds up no other. */
@@ -124,7 +136,7 @@ record OutboxTable(DataSource database) {
 
     void delete(Row row) throws SQLException {
         // Some databases use an id again after a restart.
-        run("DELETE FROM kepler_outbox WHERE id = ? AND upload_id = ?", statement -> {
+        run("DELETE FROM " + name.sql() + " WHERE id = ? AND upload_id = ?", statement -> {
             statement.setLong(1, row.id());
             statement.setString(2, row.uploadId());
             return statement.executeUpdate();
@@ -139,13 +151,20 @@ record OutboxTable(DataSource database) {
         });
     }
 
-    private <T> T run(String sql, Work<T> work) throws SQLException {
+    private <T> T run(String sql, Call<T> work) throws SQLException {
         try (Connection connection = database.getConnection()) {
+            return new Session(connection).run(sql, work);
+        }
+    }
+
+    private record Session(Connection connection) implements TableName.Statements {
+        @Override
+        public <T> T run(String sql, Call<T> work) throws SQLException {
             return Transactions.commit(connection, () -> execute(connection, sql, work));
         }
     }
 
-    private static <T> T execute(Connection connection, String sql, Work<T> work) throws SQLException {
+    private static <T> T execute(Connection connection, String sql, Call<T> work) throws SQLException {
         if (connection.getTransactionIsolation() == Connection.TRANSACTION_READ_UNCOMMITTED) {
             throw new SQLException("the outbox would write the files of open transactions, because its connections"
                     + " have the isolation READ_UNCOMMITTED. Give it a data source with another one");

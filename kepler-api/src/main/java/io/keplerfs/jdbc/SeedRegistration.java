@@ -1,11 +1,13 @@
 package io.keplerfs.jdbc;
 
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.SeedProvider.History;
+import io.keplerfs.jdbc.SeedRows.Kind;
+import io.keplerfs.jdbc.SeedRows.Row;
 import io.keplerfs.text.HostText;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.System.Logger.Level;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashSet;
@@ -14,14 +16,20 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
-import javax.sql.DataSource;
 
 /** Keeps the row of one running node fresh, and reads the rows of the others. Thread-safe. */
 final class SeedRegistration {
     /** One address that answers leads to all other nodes. */
     private static final int MOST_SEEDS = 64;
+
+    /** An empty node calls all of these addresses at once, and each silent one holds a thread. */
+    private static final int MOST_ROWS = 256;
+
+    /** An old row may belong to a member that has only lost the database. So new nodes get time to call it before it is deleted. */
+    private static final Duration FIRST_CLEAN_AFTER = Duration.ofMinutes(10);
 
     /** It is just below the 30 s between the calls of a node that has met other members. */
     private static final Duration REST_ALONE = Duration.ofSeconds(29);
@@ -32,11 +40,13 @@ final class SeedRegistration {
     private static final Duration CLEAN_EVERY = Duration.ofHours(1);
     private static final System.Logger log = System.getLogger(JdbcSeeds.class.getName());
 
-    private final DataSource database;
+    private final SeedRows.Source database;
     private final String cluster;
     private final boolean createsTable;
     private final KeplerOptions node;
     private final String address;
+
+    private volatile History history = History.NONE;
 
     /** Its holder may borrow a connection, and use the fields below. So no write follows the delete of the row. */
     private final Lock lock = new ReentrantLock();
@@ -49,9 +59,10 @@ final class SeedRegistration {
     private boolean isInOutage;
     private OptionalLong outageEndedNanos = OptionalLong.empty();
     private long askedNanos;
-    private long cleanedNanos;
+    private OptionalLong cleansAtNanos = OptionalLong.empty();
 
-    SeedRegistration(DataSource database, String cluster, boolean createsTable, KeplerOptions node, String address) {
+    SeedRegistration(
+            SeedRows.Source database, String cluster, boolean createsTable, KeplerOptions node, String address) {
         this.database = database;
         this.cluster = cluster;
         this.createsTable = createsTable;
@@ -94,16 +105,14 @@ final class SeedRegistration {
     private void ask(long nowNanos) throws IOException {
         boolean hasWorked = hasAnswered;
         hasAnswered = false;
-        try (Connection connection = connect();
-                SeedTable table = SeedTable.on(connection)) {
+        try (SeedRows table = connect()) {
             if (createsTable && !hasWorked) {
                 table.create();
             }
             if (node.ownsData()) {
-                mayHaveRow = true;
-                table.write(cluster, address, node.label());
+                register(table);
             }
-            answer = seedsAmong(table.fresh(cluster, MOST_SEEDS));
+            answer = read(table, MOST_SEEDS);
             hasAnswered = true;
             askedNanos = nowNanos;
             if (isInOutage) {
@@ -112,30 +121,70 @@ final class SeedRegistration {
             // The node interrupts a call that hangs. If the driver ignores that, a whole outage can pass without an
             // error.
             isInOutage = Thread.currentThread().isInterrupted();
-            if (node.ownsData() && (!hasWorked || nowNanos - cleanedNanos >= CLEAN_EVERY.toNanos())) {
-                cleanedNanos = nowNanos;
-                clean(table);
+            if (node.ownsData()) {
+                cleanIfDue(table, nowNanos);
             }
         } catch (SQLException | RuntimeException failed) {
             // A first start often comes before the migration, and should not wait longer than that.
-            isInOutage |= !(failed instanceof SQLException refused && SeedTable.isMissing(refused));
-            String advice = createsTable
-                    ? ""
-                    : ". If it is missing, create it with a migration, with JdbcSeeds.createTable,"
-                            + " or in Spring with kepler.discovery-create-table=true";
-            throw new IOException("cannot use the table kepler_seeds: " + describe(failed) + advice, failed);
+            isInOutage |= !(failed instanceof SQLException refused && SqlErrors.isMissingTable(refused));
+            throw unusable(failed);
         }
     }
 
-    /** The result is sorted, so that it changes only when a node comes or goes. */
-    private List<String> seedsAmong(List<String> rows) {
+    /** A node that cannot write its row founds no cluster. But it can join one, for example while the database is read-only. */
+    private void register(SeedRows table) throws SQLException {
+        mayHaveRow = true;
+        try {
+            table.write(cluster, address, node.label());
+        } catch (SQLException refused) {
+            if (answer.isEmpty() && !SqlErrors.isMissingTable(refused)) {
+                try {
+                    read(table, 0);
+                } catch (SQLException unreadable) {
+                    refused.addSuppressed(unreadable);
+                }
+            }
+            throw refused;
+        }
+    }
+
+    private IOException unusable(Exception failure) {
+        String advice = failure instanceof SQLException refused ? advice(refused) : "";
+        return new IOException("cannot use the table kepler_seeds: " + describe(failure) + advice, failure);
+    }
+
+    private String advice(SQLException failure) {
+        if (SqlErrors.isDenied(failure)) {
+            return ". Grant the database user SELECT, INSERT, UPDATE and DELETE on the table"
+                    + (createsTable ? ". If it is missing, create it with a migration" : "");
+        } else if (SqlErrors.isMissingTable(failure)) {
+            return createsTable
+                    ? ""
+                    : ". If it is missing, create it with a migration, with JdbcSeeds.createTable,"
+                            + " or in Spring with kepler.discovery-create-table=true";
+        }
+        return SqlErrors.isBadStatement(failure)
+                ? ". docs/java/discovery.md has the columns of the table, and the databases that discovery supports"
+                : "";
+    }
+
+    /** Returns the seeds, and puts all other rows into the history. Both are sorted, so that they change only when a node comes or goes. */
+    private List<String> read(SeedRows table, int mostSeeds) throws SQLException {
         Set<String> seeds = new TreeSet<>(node.ownsData() ? Set.of(address) : Set.of());
+        Set<String> others = new TreeSet<>();
+        Set<UUID> clusters = new HashSet<>();
         Set<String> skipped = new HashSet<>();
-        for (String row : rows) {
-            if (seeds.size() < MOST_SEEDS) {
-                parse(row).ifPresentOrElse(seeds::add, () -> skipped.add(row));
+        for (Row row : table.read(cluster, MOST_ROWS)) {
+            Runnable skip = () -> skipped.add(row.address());
+            if (row.kind() == Kind.CLUSTER) {
+                parseCluster(row.address()).ifPresentOrElse(clusters::add, skip);
+            } else {
+                Set<String> addresses = row.kind() == Kind.FRESH_NODE && seeds.size() < mostSeeds ? seeds : others;
+                parse(row.address()).ifPresentOrElse(addresses::add, skip);
             }
         }
+        others.removeAll(seeds);
+        history = new History(List.copyOf(others), clusters, remedy(table));
         for (String row : skipped) {
             if (!malformed.contains(row)) {
                 log.log(
@@ -147,6 +196,49 @@ final class SeedRegistration {
         return List.copyOf(seeds);
     }
 
+    private String remedy(SeedRows table) {
+        return "give the new cluster another name (in JdbcSeeds.of, or in Spring kepler.discovery-name), or run: DELETE FROM "
+                + table.name() + " WHERE cluster_name = '" + SeedRows.CLUSTERS + "' AND label = '"
+                + cluster.replace("'", "''") + "'";
+    }
+
+    History history() {
+        return history;
+    }
+
+    /** Writes or deletes the row that remembers a cluster. */
+    void setRemembered(UUID id, boolean isRemembered) throws IOException {
+        acquire();
+        try {
+            if (ended) {
+                return;
+            }
+            Set<UUID> clusters = new HashSet<>(history.clusters());
+            try (SeedRows table = connect()) {
+                if (isRemembered) {
+                    table.write(SeedRows.CLUSTERS, cluster + "/" + id, cluster);
+                    clusters.add(id);
+                } else {
+                    table.delete(SeedRows.CLUSTERS, cluster + "/" + id);
+                    clusters.remove(id);
+                }
+                history = new History(history.otherAddresses(), clusters, remedy(table));
+            }
+        } catch (SQLException | RuntimeException failed) {
+            throw unusable(failed);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private static Optional<UUID> parseCluster(String row) {
+        try {
+            return Optional.of(UUID.fromString(row.substring(row.lastIndexOf('/') + 1)));
+        } catch (IllegalArgumentException noId) {
+            return Optional.empty();
+        }
+    }
+
     private static Optional<String> parse(String row) {
         try {
             return Optional.of(HostText.seed(row)).filter(HostText::hasPort);
@@ -156,7 +248,14 @@ final class SeedRegistration {
     }
 
     /** Old rows only take room, so a failure must not cost the node its seeds. */
-    private void clean(SeedTable table) {
+    private void cleanIfDue(SeedRows table, long nowNanos) {
+        if (cleansAtNanos.isEmpty()) {
+            cleansAtNanos = OptionalLong.of(nowNanos + FIRST_CLEAN_AFTER.toNanos());
+        }
+        if (nowNanos - cleansAtNanos.getAsLong() < 0) {
+            return;
+        }
+        cleansAtNanos = OptionalLong.of(nowNanos + CLEAN_EVERY.toNanos());
         try {
             table.deleteExpired(cluster);
         } catch (SQLException failed) {
@@ -170,8 +269,7 @@ final class SeedRegistration {
         try {
             ended = true;
             if (mayHaveRow) {
-                try (Connection connection = connect();
-                        SeedTable table = SeedTable.on(connection)) {
+                try (SeedRows table = connect()) {
                     table.delete(cluster, address);
                 }
             }
@@ -191,9 +289,9 @@ final class SeedRegistration {
         }
     }
 
-    private Connection connect() throws IOException {
+    private SeedRows connect() throws IOException {
         try {
-            return database.getConnection();
+            return database.connect();
         } catch (SQLException | RuntimeException failed) {
             isInOutage = true;
             throw new IOException("no connection to the database: " + describe(failed), failed);

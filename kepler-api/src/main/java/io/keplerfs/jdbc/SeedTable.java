@@ -1,5 +1,6 @@
 package io.keplerfs.jdbc;
 
+import io.keplerfs.jdbc.TableName.Call;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -8,6 +9,7 @@ import java.sql.SQLFeatureNotSupportedException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import javax.sql.DataSource;
 
 /**
  * Runs the statements on the table {@code kepler_seeds} over one borrowed connection. Confined to a thread that has no transaction of the
@@ -16,26 +18,18 @@ import java.util.List;
  * <p>Each statement is a transaction of its own. In MariaDB, an update that finds no row locks a gap, so two nodes that went on to
  * insert in the same transaction would deadlock.
  */
-final class SeedTable implements AutoCloseable {
+final class SeedTable implements SeedRows {
     static final int LONGEST_NAME = 100;
 
     /** The time is a number, because drivers and sessions convert a timestamp between time zones. */
-    private static final String CREATE = "CREATE TABLE kepler_seeds (cluster_name VARCHAR(100) NOT NULL,"
+    private static final String CREATE = "CREATE TABLE %s (cluster_name VARCHAR(100) NOT NULL,"
             + " address VARCHAR(300) NOT NULL, label VARCHAR(100) NOT NULL, written_millis %s NOT NULL,"
             + " PRIMARY KEY (cluster_name, address))";
 
-    /** A node writes its row four times within this time. */
-    private static final Duration FRESH = Duration.ofMinutes(2);
-
-    private static final Duration KEPT = Duration.ofDays(1);
     private static final int STATEMENT_TIMEOUT_SECONDS = 5;
 
     /** The server ends a statement after its timeout. If the server is gone, only this timeout ends the driver's wait. */
     private static final int NETWORK_TIMEOUT_MILLIS = 8_000;
-
-    private interface Call<T> {
-        T run(PreparedStatement statement) throws SQLException;
-    }
 
     /** Puts a setting back to the value that it had. */
     private interface Reset extends AutoCloseable {
@@ -44,18 +38,30 @@ final class SeedTable implements AutoCloseable {
     }
 
     private final Connection connection;
+    private final TableName name;
     private final String product;
     private final Reset networkTimeout;
 
-    private SeedTable(Connection connection, String product, Reset networkTimeout) {
+    private SeedTable(Connection connection, TableName name) throws SQLException {
         this.connection = connection;
-        this.product = product;
-        this.networkTimeout = networkTimeout;
+        this.name = name;
+        this.product = connection.getMetaData().getDatabaseProductName();
+        this.networkTimeout = limitWaits(connection);
     }
 
-    /** The caller closes the result before it closes the connection. */
-    static SeedTable on(Connection connection) throws SQLException {
-        return new SeedTable(connection, connection.getMetaData().getDatabaseProductName(), limitWaits(connection));
+    /** All connections of the result use the same table, whatever their current schema is. */
+    static Source in(DataSource database) {
+        TableName name = new TableName("kepler_seeds");
+        return () -> {
+            Connection connection = database.getConnection();
+            try {
+                return new SeedTable(connection, name);
+            } catch (SQLException | RuntimeException | Error failed) {
+                try (connection) {
+                    throw failed;
+                }
+            }
+        };
     }
 
     private static Reset limitWaits(Connection connection) throws SQLException {
@@ -74,6 +80,7 @@ final class SeedTable implements AutoCloseable {
             case "MySQL", "MariaDB" -> "(TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(3)) DIV 1000)";
             case "Microsoft SQL Server" -> "DATEDIFF_BIG(MILLISECOND, '19700101', SYSUTCDATETIME())";
             case "Oracle" -> "ROUND((CAST(SYS_EXTRACT_UTC(SYSTIMESTAMP) AS DATE) - DATE '1970-01-01') * 86400000)";
+            case "SQLite" -> "CAST((julianday('now') - 2440587.5) * 86400000 AS INTEGER)";
             default -> "CAST(EXTRACT(EPOCH FROM CURRENT_TIMESTAMP) * 1000 AS BIGINT)";
         };
     }
@@ -83,53 +90,71 @@ final class SeedTable implements AutoCloseable {
         return "(written_millis BETWEEN %1$s - %2$s AND %1$s + %2$s)".formatted(now(), time.toMillis());
     }
 
-    /** Knows the errors of PostgreSQL, of MariaDB, MySQL and H2, of SQL Server, and of Oracle, in this order. */
-    static boolean isMissing(SQLException failure) {
-        String state = String.valueOf(failure.getSQLState());
-        return state.equals("42P01")
-                || state.startsWith("42S0")
-                || state.equals("S0002")
-                || (state.equals("42000") && failure.getErrorCode() == 942);
+    @Override
+    public String name() {
+        return name.sql();
     }
 
-    void create() throws SQLException {
+    private String table() throws SQLException {
+        return name.find(connection, this::run);
+    }
+
+    @Override
+    public void create() throws SQLException {
         TableCreation.unlessPresent(
                 () -> run(
-                        "SELECT cluster_name, address, label, written_millis FROM kepler_seeds WHERE 1 = 0",
+                        "SELECT cluster_name, address, label, written_millis FROM " + name() + " WHERE 1 = 0",
                         PreparedStatement::execute),
-                () -> change(CREATE.formatted(product.equals("Oracle") ? "NUMBER(19)" : "BIGINT")));
+                () -> change(CREATE.formatted(name(), product.equals("Oracle") ? "NUMBER(19)" : "BIGINT")));
     }
 
-    void write(String cluster, String address, String label) throws SQLException {
-        String update = "UPDATE kepler_seeds SET label = ?, written_millis = %s WHERE cluster_name = ? AND address = ?";
-        String insert = "INSERT INTO kepler_seeds (label, cluster_name, address, written_millis) VALUES (?, ?, ?, %s)";
-        if (change(update.formatted(now()), label, cluster, address) == 0) {
-            change(insert.formatted(now()), label, cluster, address);
+    @Override
+    public void write(String cluster, String address, String label) throws SQLException {
+        String update = "UPDATE %s SET label = ?, written_millis = %s WHERE cluster_name = ? AND address = ?"
+                .formatted(table(), now());
+        String insert = "INSERT INTO %s (label, cluster_name, address, written_millis) VALUES (?, ?, ?, %s)"
+                .formatted(table(), now());
+        if (change(update, label, cluster, address) == 0) {
+            try {
+                change(insert, label, cluster, address);
+            } catch (SQLException failed) {
+                // All members write the row of their cluster, so another one may have been faster.
+                if (!cluster.equals(CLUSTERS) || change(update, label, cluster, address) == 0) {
+                    throw failed;
+                }
+            }
         }
     }
 
-    /** Returns the addresses of the fresh rows as they are stored, the newest first. */
-    List<String> fresh(String cluster, int limit) throws SQLException {
-        String select = "SELECT address FROM kepler_seeds WHERE cluster_name = ? AND %s ORDER BY written_millis DESC";
-        Call<List<String>> read = statement -> {
-            statement.setMaxRows(limit);
-            List<String> addresses = new ArrayList<>();
+    @Override
+    public List<Row> read(String cluster, int most) throws SQLException {
+        RowLimit limit = RowLimit.of(most, connection);
+        String isCluster = "cluster_name = '" + CLUSTERS + "'";
+        String select = "SELECT CASE WHEN " + isCluster + " THEN 0 WHEN " + writtenWithin(FRESH)
+                + " THEN 1 ELSE 2 END AS row_kind, address FROM " + table() + " WHERE cluster_name = ? OR (" + isCluster
+                + " AND label = ?) ORDER BY row_kind, written_millis DESC" + limit.clause();
+        List<Kind> kinds = List.of(Kind.CLUSTER, Kind.FRESH_NODE, Kind.OUTDATED_NODE);
+        Call<List<Row>> read = statement -> {
+            limit.applyTo(statement);
+            List<Row> found = new ArrayList<>();
             try (ResultSet rows = statement.executeQuery()) {
                 while (rows.next()) {
-                    addresses.add(String.valueOf(rows.getString(1)));
+                    found.add(new Row(kinds.get(rows.getInt(1)), String.valueOf(rows.getString(2))));
                 }
             }
-            return addresses;
+            return found;
         };
-        return run(select.formatted(writtenWithin(FRESH)), read, cluster);
+        return run(select, read, cluster, cluster);
     }
 
-    void delete(String cluster, String address) throws SQLException {
-        change("DELETE FROM kepler_seeds WHERE cluster_name = ? AND address = ?", cluster, address);
+    @Override
+    public void delete(String cluster, String address) throws SQLException {
+        change("DELETE FROM " + table() + " WHERE cluster_name = ? AND address = ?", cluster, address);
     }
 
-    void deleteExpired(String cluster) throws SQLException {
-        change("DELETE FROM kepler_seeds WHERE cluster_name = ? AND NOT " + writtenWithin(KEPT), cluster);
+    @Override
+    public void deleteExpired(String cluster) throws SQLException {
+        change("DELETE FROM " + table() + " WHERE cluster_name = ? AND NOT " + writtenWithin(KEPT), cluster);
     }
 
     private int change(String sql, String... values) throws SQLException {
@@ -155,6 +180,8 @@ final class SeedTable implements AutoCloseable {
 
     @Override
     public void close() throws SQLException {
-        networkTimeout.close();
+        try (connection) {
+            networkTimeout.close();
+        }
     }
 }

@@ -26,6 +26,11 @@ final class TableCreation {
             try {
                 check.run(); // another instance may have been faster
             } catch (SQLException stillMissing) {
+                if (SqlErrors.isDenied(stillMissing)) {
+                    // The other error would blame the schema, or say that the table exists.
+                    stillMissing.addSuppressed(refused);
+                    throw stillMissing;
+                }
                 refused.addSuppressed(stillMissing);
                 throw refused;
             }

@@ -8,6 +8,7 @@ import io.keplerfs.backend.disk.DiskStore;
 import io.keplerfs.backend.disk.directory.DiskOptions;
 import io.keplerfs.backend.swim.SwimMembership;
 import io.keplerfs.backend.tcp.TcpTransport;
+import io.keplerfs.base.net.SeedHistory;
 import io.keplerfs.base.net.TlsIdentity;
 import io.keplerfs.node.host.CloseStack;
 import io.keplerfs.node.host.NodeThreads;
@@ -49,7 +50,7 @@ final class Backends {
     private final NodeThreads threads;
     private final SecureRandom random;
     private final CloseStack closeStack;
-    private final Optional<SeedProvider> seedProvider;
+    private final Optional<SeedHistory> seedProvider;
 
     /** The built-in membership, which asks the seed provider. A restore drill has none. */
     private Optional<SwimMembership> swim = Optional.empty();
@@ -65,7 +66,8 @@ final class Backends {
         this.threads = threads;
         this.random = random;
         this.closeStack = closeStack;
-        this.seedProvider = options.seedProvider().or(() -> registeredSeedProvider(options));
+        this.seedProvider =
+                options.seedProvider().or(() -> registeredSeedProvider(options)).map(SeedHistory::new);
         if (!options.ownsData()
                 && options.seeds().isEmpty()
                 && seedProvider.isEmpty()
@@ -144,21 +146,26 @@ final class Backends {
         return swim.get();
     }
 
-    /** Tells the seed provider where this node listens. If it registers nodes, returns the source of {@link SwimMembership#registryProblem}. */
-    Optional<Supplier<String>> register(NodeAddress address) {
+    /** Tells the seed provider where this node listens. Call it before the node starts. */
+    void register(NodeAddress address, NodeParts parts) {
         if (swim.isEmpty() || seedProvider.isEmpty()) {
-            return Optional.empty();
+            return;
         }
-        SeedProvider registry = seedProvider.get();
-        registry.nodeStarts(options, HostText.bracketed(address.host()) + ":" + address.gossipPort());
-        closeStack.add(() -> deregister(registry));
-        return registry.registersNodes() ? Optional.of(swim.get()::registryProblem) : Optional.empty();
+        SeedHistory history = seedProvider.get();
+        SeedProvider provider = history.provider();
+        provider.nodeStarts(options, HostText.bracketed(address.host()) + ":" + address.gossipPort());
+        closeStack.add(() -> deregister(history));
+        if (provider.registersNodes()) {
+            PlugInGaps.ofRegistry(options, provider).ifPresent(log::warn);
+            parts.useRegistry(history, swim.get()::registryProblem, options.autopilot());
+            closeStack.add(parts::lookForFirstFile);
+        }
     }
 
-    private void deregister(SeedProvider registry) {
+    private void deregister(SeedHistory history) {
         Thread call = threads.forApplication("seeds").newThread(() -> {
             try {
-                registry.nodeCloses();
+                history.close();
             } catch (IOException | RuntimeException failed) {
                 log.warn(
                         "node {} closes, but its seed provider may still list it: {}",

@@ -44,6 +44,7 @@ record HealthService(
         ApplicationCalls calls,
         Provisioning provisioning,
         Supplier<String> keyProblem,
+        Supplier<String> otherClusters,
         LongSupplier ownMissingFiles)
         implements HealthCheck {
     /** A loop that stands still for so long is unlikely to go on. */
@@ -120,9 +121,10 @@ record HealthService(
                 });
     }
 
-    /** A node that is ready needs no seeds, so its health does not depend on their registry. */
+    /** A node that is ready needs no seeds, so it ignores failures of their registry. It only names other clusters there. */
     private NodeHealth withRegistry(NodeHealth own) {
-        String problem = own.ready() ? "" : contact.registryProblem().get();
+        String problem =
+                own.ready() ? otherClusters.get() : contact.registryProblem().get();
         return problem.isEmpty()
                 ? own
                 : new NodeHealth(

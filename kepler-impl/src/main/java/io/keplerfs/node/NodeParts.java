@@ -6,6 +6,7 @@ import io.keplerfs.backend.tcp.TcpTransport;
 import io.keplerfs.base.async.Listeners;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.encryption.WrappingKeys;
+import io.keplerfs.base.net.SeedHistory;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.identity.IdentityGuard;
 import io.keplerfs.cluster.monitor.ClusterMonitor;
@@ -134,6 +135,7 @@ public final class NodeParts {
     private volatile Optional<ClusterEntry> founding = Optional.empty();
 
     private volatile Optional<Supplier<String>> registryProblem = Optional.empty();
+    private volatile Optional<ClusterMemory> memory = Optional.empty();
     private volatile Map<String, Target> targets = Map.of();
     private volatile MirrorAdmin.Trials trials = MirrorAdmin.Trials.NONE;
 
@@ -397,6 +399,7 @@ public final class NodeParts {
                 environment.calls(),
                 new Provisioning(),
                 () -> cluster().keyProblem(),
+                () -> memory.map(ClusterMemory::warning).orElse(""),
                 () -> repair().missingFiles().count());
     }
 
@@ -555,7 +558,7 @@ public final class NodeParts {
                 policy.expectedNodes(),
                 policy.foundAfter(),
                 local.keys().weakness(),
-                registryProblem.isPresent());
+                memory.map(ClusterFounding.Registry.class::cast));
         ClusterEntry founder = policy.ownsData()
                 ? new ClusterFounding(
                         loop,
@@ -566,7 +569,7 @@ public final class NodeParts {
                         rules,
                         membership::cardChanged,
                         proposer::expectFirstMembers)
-                : new NonOwnerEntry(loop, rpc, views, membership);
+                : new NonOwnerEntry(loop, rpc, views, membership, memory.isPresent());
         founding = Optional.of(founder);
         ClusterMerge merge = new ClusterMerge(
                 loop, views, proposer, new Survivors(loop, store, views, membership::seeds, contact()::answers));
@@ -576,6 +579,7 @@ public final class NodeParts {
 
     private void startJobs(ClusterEntry founder) {
         founder.start();
+        memory.ifPresent(ClusterMemory::start);
         disk.start();
         views.start();
         guard.start();
@@ -601,8 +605,16 @@ public final class NodeParts {
     }
 
     /** Says that the seeds come from a registry, and lets the health of this node say why it gets none. Call it before the start. Thread-safe. */
-    void reportRegistryProblem(Supplier<String> problem) {
+    public void useRegistry(SeedHistory history, Supplier<String> problem, boolean autopilot) {
+        ClusterMemory own = new ClusterMemory(loop, store, views, history, autopilot);
+        history.follow(own);
+        memory = Optional.of(own);
         registryProblem = Optional.of(problem);
+    }
+
+    /** Lets a closing node tell its registry of a file that it has stored a moment ago. Waits for the disk. */
+    void lookForFirstFile() {
+        memory.ifPresent(ClusterMemory::lookOnceMore);
     }
 
     /** Names the S3 endpoint of this node in its status. Thread-safe. */

@@ -363,7 +363,7 @@ final class NodeStartup {
     private void joinCluster(Opened opened, NodeAddress address) {
         NodeParts.Environment environment = opened.environment();
         MemberInfo self = self(environment.store(), address);
-        backends.register(address).ifPresent(parts()::reportRegistryProblem);
+        backends.register(address, parts());
         // To the founding of a cluster, a provider is like one name with the addresses of all seeds.
         List<String> seeds = backends.hasSeedProvider() ? List.of("the seed provider") : options.seeds();
         parts().start(self, options.replicationFactor(), seeds, local(environment.store(), self, opened.secrets()));

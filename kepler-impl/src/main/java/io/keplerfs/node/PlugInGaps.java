@@ -1,6 +1,7 @@
 package io.keplerfs.node;
 
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.SeedProvider;
 import io.keplerfs.spi.Transport;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
@@ -31,6 +32,18 @@ final class PlugInGaps {
             gaps.add("fsync(false) has no effect, because a store from a Supplier does not get it. Use openStore");
         }
         return gaps;
+    }
+
+    /** Autopilot relies on the history of a seed provider that registers nodes. */
+    static Optional<String> ofRegistry(KeplerOptions options, SeedProvider registry) {
+        Set<String> lost = defaultsIn(SeedProvider.class, registry);
+        lost.retainAll(Set.of("history", "rememberCluster"));
+        return !options.autopilot() || lost.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        "the seed provider " + registry.getClass().getName() + " does not implement "
+                                + String.join(", ", lost)
+                                + ", so nodes with empty disks can found a second cluster. A wrapper must pass on all methods of SeedProvider");
     }
 
     /** The compiler demands only abstract methods of a wrapper. Repair and the format mark are among the others. */

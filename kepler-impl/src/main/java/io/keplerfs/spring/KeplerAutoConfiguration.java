@@ -30,6 +30,7 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 @Conditional(KeplerAutoConfiguration.Enabled.class)
 @Import({
     NodeConfiguration.class,
+    JdbcDiscovery.Initialization.class,
     ClientConfiguration.class,
     WebConfiguration.class,
     HealthConfiguration.class,

@@ -156,6 +156,7 @@ class DiscoveryIT {
     @Test
     void aFrozenDatabaseFailsNoCall() throws Exception {
         startWithBucket();
+        load(Duration.ofSeconds(5)); // At its first file, each node looks for the row of its cluster.
         List<Long> before = numbers("statements");
         load(Duration.ofSeconds(30));
         List<Long> after = numbers("statements");
@@ -174,7 +175,7 @@ class DiscoveryIT {
 
         await().atMost(PATIENCE)
                 .pollInterval(Duration.ofSeconds(1))
-                .until(() -> database.addresses().size() == 3);
+                .until(() -> database.addresses().size() == 4); // three nodes and their cluster
         assertThat(numbers("connections")).containsOnly(1L);
     }
 

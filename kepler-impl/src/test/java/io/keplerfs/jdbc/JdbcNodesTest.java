@@ -154,6 +154,32 @@ class JdbcNodesTest {
     }
 
     @Test
+    void afterAForgottenVolumeHealthNamesTheFormerClusterUntilBothHaveMerged() throws Exception {
+        KeplerNode old = start(options("a", 1));
+        assertThat(old.awaitReady(PATIENCE)).isTrue();
+        String former = "remembers the cluster " + old.cluster().status().clusterId();
+        old.cluster().createBucket("files").put("old", CONTENT);
+        old.close();
+
+        KeplerNode waiting = start(options("b", 1).autopilot(true));
+        awaitReason(waiting, "founds no cluster", former);
+        waiting.close();
+
+        KeplerNode second = start(options("b", 1));
+        assertThat(second.awaitReady(PATIENCE)).isTrue();
+        second.cluster().createBucket("files").put("new", CONTENT);
+        awaitReason(second, "files may be missing", former);
+        String clusters = "SELECT address FROM kepler_seeds WHERE label = 'shop'";
+        await().atMost(PATIENCE).until(() -> pool.sql(clusters).size() == 2);
+
+        KeplerNode back = start(options("a", 1));
+        await().atMost(PATIENCE.multipliedBy(3)).untilAsserted(() -> {
+            assertThat(pool.sql(clusters)).hasSize(1);
+            assertThat(second.health().reason() + back.health().reason()).doesNotContain("remembers");
+        });
+    }
+
+    @Test
     void aWaitingNodeSaysWhy() throws Exception {
         pool.sql("DROP TABLE kepler_seeds");
         pool.down = true;

@@ -3,6 +3,7 @@ package io.keplerfs.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -10,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the suite on H2, and adds the rules that are the same for every database. */
 @Tag("long")
@@ -59,13 +61,17 @@ class JdbcSeedsTest extends SeedTableSuite {
         assertThat(reader.seeds()).containsExactly("a:1");
         reader.nodeCloses();
 
-        assertThat(pool.statements).singleElement().asString().startsWith("SELECT");
+        assertThat(pool.statements).isNotEmpty().allMatch(sql -> sql.startsWith("SELECT"));
     }
 
     @Test
     void aClusterOfOneNodeRestsBetweenItsWritesAndCleansEveryHour() throws Exception {
         SeedRegistration alone = new SeedRegistration(
-                pool.source(), "shop", false, options().expectedNodes(1).build(), "a:1");
+                SeedTable.in(pool.source()),
+                "shop",
+                false,
+                options().expectedNodes(1).build(),
+                "a:1");
         alone.refresh(0);
         pool.addRows(Duration.ofDays(2), List.of("killed:1"));
         pool.statements.clear();
@@ -82,7 +88,11 @@ class JdbcSeedsTest extends SeedTableSuite {
     @Test
     void afterAnOutageANodeIsNoSeedUntilRunningMembersHaveWrittenAgain() throws Exception {
         SeedRegistration waiting = new SeedRegistration(
-                pool.source(), "shop", true, options().expectedNodes(1).build(), "a:1");
+                SeedTable.in(pool.source()),
+                "shop",
+                true,
+                options().expectedNodes(1).build(),
+                "a:1");
         pool.sql("DROP TABLE kepler_seeds");
         pool.down = true;
         assertThatThrownBy(() -> waiting.refresh(0)).hasMessageContaining("no connection");
@@ -101,5 +111,24 @@ class JdbcSeedsTest extends SeedTableSuite {
         assertThatThrownBy(() -> started(node("a:1"), options(), "b:1")).hasMessageContaining("another running node");
         assertThatThrownBy(shop()::seeds).hasMessageContaining("knows no node");
         assertThatThrownBy(() -> JdbcSeeds.of(pool.source(), "x".repeat(101))).hasMessageContaining("1 to 100");
+    }
+
+    @Test
+    void missingRightsAreNamed() throws Exception {
+        pool.sql("CREATE USER IF NOT EXISTS guest PASSWORD 'guest'");
+        assertRightsAreNamed(new WatchedPool("jdbc:h2:mem:seeds;USER=guest;PASSWORD=guest", autoCommit).source());
+    }
+
+    @Test
+    void sqliteServesNodesOnOneMachine(@TempDir Path home) throws Exception {
+        WatchedPool sqlite = new WatchedPool("jdbc:sqlite:" + home.resolve("shop.db"), autoCommit);
+        JdbcSeeds a = started(JdbcSeeds.of(sqlite.source(), "shop"), options(), "a:1");
+        assertThatThrownBy(a::seeds).hasMessageContaining("JdbcSeeds.createTable");
+        JdbcSeeds.createTable(sqlite.source());
+        sqlite.addRows(Duration.ZERO, List.of("b:1"));
+        sqlite.addRows(Duration.ofMinutes(3), List.of("old:1"));
+
+        assertThat(a.seeds()).containsExactly("a:1", "b:1");
+        assertThat(a.history().otherAddresses()).containsExactly("old:1");
     }
 }

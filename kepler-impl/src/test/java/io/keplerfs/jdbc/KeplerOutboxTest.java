@@ -163,7 +163,7 @@ class KeplerOutboxTest {
         Row row = table.between(0, table.highestId()).get(0);
         round(any -> true);
         bucket.put("42.pdf", "later".getBytes(UTF_8));
-        OutboxTable.insert(transaction, row.bucket(), row.key(), row.uploadId(), row.writer());
+        table.insert(transaction, row.bucket(), row.key(), row.uploadId(), row.writer());
         transaction.commit();
 
         round(any -> true);

@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.keplerfs.KeplerOptions;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.FutureTask;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
@@ -32,6 +34,16 @@ abstract class SeedTableSuite {
 
     String setTimeZone(String offset) {
         return "SET TIME ZONE '" + offset + "'";
+    }
+
+    String useSchema(String schema) {
+        return "SET SCHEMA '" + schema + "'";
+    }
+
+    /** A schema that exists, and lacks the tables. */
+    String otherSchema() throws SQLException {
+        pool.sql("CREATE SCHEMA IF NOT EXISTS \"tenant\"");
+        return "tenant";
     }
 
     @BeforeEach
@@ -118,8 +130,88 @@ abstract class SeedTableSuite {
                 .containsExactly("z:1");
         assertThat(pool.addresses()).contains("killed:1");
 
-        assertThat(node("a:1").seeds()).containsExactly("a:1", "fresh:1");
+        SeedRegistration a = new SeedRegistration(
+                SeedTable.in(pool.source()), "shop", false, options().build(), "a:1");
+        assertThat(a.refresh(0)).containsExactly("a:1", "fresh:1");
+        a.refresh(Duration.ofMinutes(9).toNanos());
+        assertThat(a.history().otherAddresses()).containsExactly("dump:1", "future:1", "killed:1");
+
+        a.refresh(Duration.ofMinutes(10).toNanos());
         assertThat(pool.addresses()).containsExactly("a:1", "dump:1", "fresh:1", "future:1", "z:1");
+    }
+
+    @Test
+    void aClusterIsRememberedUnderItsNameUntilThePrintedStatementHasRun() throws Exception {
+        UUID id = UUID.randomUUID();
+        String name = "o'" + "x".repeat(98);
+        JdbcSeeds member = started(JdbcSeeds.of(pool.source(), name), options(), "a:1");
+        member.rememberCluster(id);
+        member.rememberCluster(id);
+        member.nodeCloses();
+        JdbcSeeds other = node("z:1");
+        other.rememberCluster(new UUID(1, 1));
+        other.rememberCluster(new UUID(2, 2));
+        other.forgetCluster(new UUID(2, 2));
+        pool.sql("UPDATE kepler_seeds SET written_millis = 0");
+        try (SeedRows table = SeedTable.in(pool.source()).connect()) {
+            table.deleteExpired(name);
+        }
+
+        JdbcSeeds empty = started(member, options(), "b:1");
+        assertThat(empty.seeds()).containsExactly("b:1");
+        assertThat(empty.history().clusters()).containsExactly(id);
+
+        pool.sql(empty.history().remedy().replaceFirst(".*run: ", ""));
+        empty.seeds();
+        other.seeds();
+        assertThat(empty.history().clusters()).isEmpty();
+        assertThat(other.history().clusters()).containsExactly(new UUID(1, 1));
+    }
+
+    @Test
+    void aNodeKeepsToTheSchemaInWhichItFoundItsTable() throws Exception {
+        JdbcSeeds a = started(shop().withTableCreation(), options(), "a:1");
+        a.seeds();
+        pool.setUp.add(useSchema(otherSchema()));
+        pool.sql("DROP TABLE kepler_seeds");
+
+        assertThatThrownBy(a::seeds).hasMessageContaining("kepler_seeds");
+        a.seeds();
+        assertThat(pool.addresses()).containsExactly("a:1");
+
+        a.nodeCloses();
+        assertThat(pool.addresses()).isEmpty();
+    }
+
+    @Test
+    void anOutboxKeepsToTheSchemaInWhichItFoundItsTable() throws Exception {
+        WatchedPool tenants = new WatchedPool(url(), autoCommit);
+        OutboxTable outbox = new OutboxTable(tenants.source());
+        outbox.create();
+        outbox.check();
+        tenants.setUp.add(useSchema(otherSchema()));
+
+        try (Connection transaction = tenants.source().getConnection()) {
+            transaction.setAutoCommit(false);
+            outbox.insert(transaction, "files", "key", "upload", "writer");
+            transaction.commit();
+        }
+
+        assertThat(pool.sql("SELECT file_key FROM kepler_outbox")).containsExactly("key");
+        outbox.delete(outbox.between(0, outbox.highestId()).get(0));
+        assertThat(outbox.count()).isZero();
+    }
+
+    /** Checks the advice for a user who may neither use the tables nor create any. */
+    void assertRightsAreNamed(DataSource restricted) throws SQLException {
+        KeplerOutbox.createTable(new WatchedPool(url(), autoCommit).source());
+        JdbcSeeds plain = JdbcSeeds.of(restricted, "shop");
+        for (JdbcSeeds seeds : List.of(plain, plain.withTableCreation())) {
+            assertThatThrownBy(started(seeds, options(), "a:1")::seeds)
+                    .hasMessageContaining("Grant the database user SELECT, INSERT, UPDATE and DELETE")
+                    .hasMessageNotContainingAny("for schema", "CREATE", "createTable");
+        }
+        assertThatThrownBy(() -> KeplerOutbox.createTable(restricted)).hasMessageContaining("Grant the database user");
     }
 
     @Test

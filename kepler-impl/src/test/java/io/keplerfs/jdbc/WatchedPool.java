@@ -35,13 +35,15 @@ final class WatchedPool {
 
     private final String url;
     private final boolean autoCommit;
-    private final List<String> setUp;
+
+    /** The statements that prepare each session. */
+    final List<String> setUp;
 
     /** @param setUp statements that prepare each session */
     WatchedPool(String url, boolean autoCommit, String... setUp) {
         this.url = url;
         this.autoCommit = autoCommit;
-        this.setUp = List.of(setUp);
+        this.setUp = new CopyOnWriteArrayList<>(setUp);
     }
 
     DataSource source() {

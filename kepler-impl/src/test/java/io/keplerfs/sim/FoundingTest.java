@@ -40,6 +40,18 @@ class FoundingTest {
     private static final Membership.Seed SILENT = new Membership.Seed("10.0.0.8:1", Optional.empty(), false);
     private static final Membership.Seed REFUSING = new Membership.Seed("10.0.0.9:1", Optional.empty(), true);
 
+    private static final ClusterFounding.Registry WITHOUT_HISTORY = new ClusterFounding.Registry() {
+        @Override
+        public boolean isOutdated(String address) {
+            return false;
+        }
+
+        @Override
+        public Optional<String> veto() {
+            return Optional.empty();
+        }
+    };
+
     private static final class Founder {
         final MemberInfo info;
         final SimProcess process;
@@ -146,7 +158,12 @@ class FoundingTest {
         SimNetwork network = new SimNetwork(loop, Weather.FINE);
         List<Membership.Seed> seeds = hasSilentSeed ? List.of(seed(1), seed(2), SILENT) : List.of(seed(1), seed(2));
         ClusterFounding.Rules rules = new ClusterFounding.Rules(
-                List.of("all:1"), () -> seeds, expectedNodes, Duration.ofSeconds(30), Optional.empty(), seedsExpire);
+                List.of("all:1"),
+                () -> seeds,
+                expectedNodes,
+                Duration.ofSeconds(30),
+                Optional.empty(),
+                seedsExpire ? Optional.of(WITHOUT_HISTORY) : Optional.empty());
         Founder one = new Founder(loop, network, 1, rules);
         for (int number = 2; number <= nodes; number++) {
             Founder other = new Founder(loop, network, number, rules);
@@ -198,8 +215,8 @@ class FoundingTest {
     void aNodeThatExpectsOnlyItselfWaitsUntilASilentEntryExpires() {
         SimLoop loop = new SimLoop(1);
         AtomicReference<List<Membership.Seed>> known = new AtomicReference<>(List.of(seed(1), SILENT));
-        ClusterFounding.Rules rules =
-                new ClusterFounding.Rules(List.of("all:1"), known::get, 1, Duration.ZERO, Optional.empty(), true);
+        ClusterFounding.Rules rules = new ClusterFounding.Rules(
+                List.of("all:1"), known::get, 1, Duration.ZERO, Optional.empty(), Optional.of(WITHOUT_HISTORY));
         Founder empty = new Founder(loop, new SimNetwork(loop, Weather.FINE), 1, rules);
 
         loop.runUntil(() -> false, Duration.ofMinutes(2));

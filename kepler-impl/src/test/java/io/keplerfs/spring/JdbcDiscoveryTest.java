@@ -3,7 +3,12 @@ package io.keplerfs.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
+import io.keplerfs.jdbc.JdbcSeeds;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -11,13 +16,19 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
+import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcConnectionPool;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.sql.init.dependency.DatabaseInitializationDependencyConfigurer;
+import org.springframework.boot.sql.init.dependency.DatabaseInitializerDetector;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.annotation.Import;
 
 @Tag("long")
 class JdbcDiscoveryTest {
@@ -66,6 +77,56 @@ class JdbcDiscoveryTest {
                 .run(context -> assertThat(
                                 context.getBean(KeplerNode.class).health().ready())
                         .isTrue());
+    }
+
+    /** Makes Spring Boot treat the bean "migration" as it treats Flyway. */
+    @Import(DatabaseInitializationDependencyConfigurer.class)
+    static final class MigrationDetector implements DatabaseInitializerDetector {
+        @Override
+        public Set<String> detect(ConfigurableListableBeanFactory beans) {
+            return Set.of("migration");
+        }
+    }
+
+    static final class CreatesTable {
+        CreatesTable(DataSource database) throws SQLException {
+            JdbcSeeds.createTable(database);
+        }
+    }
+
+    static final class WritesFile {
+        WritesFile(KeplerCluster cluster) throws Exception {
+            cluster.bucket("files").put("key", new byte[1]);
+        }
+    }
+
+    private void assertStartsWith(Class<?> migration, boolean createsTable) throws Exception {
+        Files.writeString(
+                Files.createDirectories(home.resolve("META-INF")).resolve("spring.factories"),
+                DatabaseInitializerDetector.class.getName() + "=" + MigrationDetector.class.getName());
+        try (var loader =
+                new URLClassLoader(new URL[] {home.toUri().toURL()}, getClass().getClassLoader())) {
+            application("a")
+                    .withClassLoader(loader)
+                    .withUserConfiguration(MigrationDetector.class)
+                    .withPropertyValues(
+                            "kepler.expected-nodes=1",
+                            "kepler.buckets=files",
+                            "kepler.discovery-create-table=" + createsTable)
+                    .withBean("inbox", WritesFile.class)
+                    .withBean("migration", migration)
+                    .run(context -> assertThat(context).hasNotFailed());
+        }
+    }
+
+    @Test
+    void aBeanMayWriteAtStartupAlthoughALaterMigrationCreatesTheTable() throws Exception {
+        assertStartsWith(CreatesTable.class, false);
+    }
+
+    @Test
+    void aMigrationMayUseTheCluster() throws Exception {
+        assertStartsWith(WritesFile.class, true);
     }
 
     @Test

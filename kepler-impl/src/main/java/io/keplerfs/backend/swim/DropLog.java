@@ -33,8 +33,17 @@ final class DropLog {
 
     private final TrafficCounters counters;
     private final Map<Reason, LogLimit> limits;
+    private final String secretAdvice;
 
     DropLog(TrafficCounters counters, LongSupplier nanoClock) {
+        this(counters, nanoClock, false);
+    }
+
+    /** @param usesRegistry whether other nodes find this one in a registry, which may have been copied to another environment */
+    DropLog(TrafficCounters counters, LongSupplier nanoClock, boolean usesRegistry) {
+        this.secretAdvice = usesRegistry
+                ? "It may belong to another environment with a copy of the database, and must not get this secret then"
+                : "If it is a node of this cluster, set the same CLUSTER_SECRET on both";
         this.counters = counters;
         this.limits = Maps.toMap(List.of(Reason.values()), reason -> new LogLimit(1, Duration.ofMinutes(1), nanoClock));
     }
@@ -50,10 +59,10 @@ final class DropLog {
         }
         if (reason == Reason.BROKEN_SEAL) {
             log.warn(
-                    "gossip from {} was refused: {}. If it is a node of this cluster, set the same CLUSTER_SECRET on both."
-                            + " Further refusals are counted, and logged once a minute.",
+                    "gossip from {} was refused: {}. {}. Further refusals are counted, and logged once a minute.",
                     from,
-                    detail);
+                    detail,
+                    secretAdvice);
         } else {
             log.info("gossip from {} was dropped ({}): {}", from, reason, detail);
         }

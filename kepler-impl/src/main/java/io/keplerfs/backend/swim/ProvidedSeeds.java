@@ -1,10 +1,12 @@
 package io.keplerfs.backend.swim;
 
 import io.keplerfs.SeedProvider;
+import io.keplerfs.base.net.SeedHistory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ThreadFactory;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,7 +24,7 @@ final class ProvidedSeeds {
     private static final Duration INTERRUPT_AFTER = Duration.ofSeconds(10);
     private static final Logger log = LoggerFactory.getLogger(ProvidedSeeds.class);
 
-    private final SeedProvider provider;
+    private final SeedHistory history;
     private final boolean isRegistry;
     private final ThreadFactory threads;
     private final Runnable changed;
@@ -33,20 +35,36 @@ final class ProvidedSeeds {
     private long askedNanos;
 
     ProvidedSeeds(SeedProvider provider, ThreadFactory threads) {
-        this(provider, threads, () -> {});
+        this(new SeedHistory(provider), threads, () -> {});
     }
 
     /** @param changed runs on the thread of a call, when {@link #last} has changed */
-    ProvidedSeeds(SeedProvider provider, ThreadFactory threads, Runnable changed) {
+    ProvidedSeeds(SeedHistory history, ThreadFactory threads, Runnable changed) {
         this.changed = changed;
-        this.provider = provider;
-        this.isRegistry = provider.registersNodes();
+        this.history = history;
+        this.isRegistry = history.provider().registersNodes();
         this.threads = threads;
     }
 
     /** The last good answer. Empty before the first one. */
     List<GossipAddress> last() {
         return last;
+    }
+
+    /** The last good answer, and the further addresses of a registry that a node without a cluster calls. */
+    List<GossipAddress> toGreet() {
+        return Stream.concat(last.stream(), history.seedsToTry().stream().flatMap(ProvidedSeeds::ifValid))
+                .distinct()
+                .toList();
+    }
+
+    private static Stream<GossipAddress> ifValid(String address) {
+        try {
+            return Stream.of(GossipAddress.parse(address));
+        } catch (IllegalArgumentException malformed) {
+            log.debug("skipping an address in the history of the seed provider", malformed);
+            return Stream.empty();
+        }
     }
 
     /** Says why the provider has given no current answer. Empty if it has given one. */
@@ -65,7 +83,7 @@ final class ProvidedSeeds {
                 warnOnce(problem, null);
                 latest.interrupt();
             }
-        } else if (latest == null || age.compareTo(pause(alone)) >= 0) {
+        } else if (latest == null || history.hasNews() || age.compareTo(pause(alone)) >= 0) {
             askedNanos = nowNanos;
             Thread next = threads.newThread(this::ask);
             call = next;
@@ -81,17 +99,18 @@ final class ProvidedSeeds {
     private void ask() {
         try {
             List<GossipAddress> answer =
-                    provider.seeds().stream().map(GossipAddress::parse).toList();
+                    history.ask().stream().map(GossipAddress::parse).toList();
             boolean isNew = !answer.equals(last);
-            if (failing || isNew) {
-                log.info("the seed provider names {}", answer);
-            }
             last = answer;
-            failing = false;
-            problem = "";
             if (isNew) {
                 changed.run();
             }
+            history.update();
+            if (failing || isNew) {
+                log.info("the seed provider names {}", answer);
+            }
+            failing = false;
+            problem = "";
         } catch (Throwable failure) { // An error of the application must not fail the node.
             problem = "failed: " + (failure instanceof IOException ? failure.getMessage() : "see the log");
             warnOnce("failed", failure);

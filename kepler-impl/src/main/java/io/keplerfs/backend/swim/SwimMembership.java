@@ -1,7 +1,7 @@
 package io.keplerfs.backend.swim;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.keplerfs.SeedProvider;
+import io.keplerfs.base.net.SeedHistory;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
@@ -29,7 +29,7 @@ public final class SwimMembership implements Membership {
 
     private final LongSupplier nanoClock;
     private final SecureRandom random;
-    private final Optional<SeedProvider> seedProvider;
+    private final Optional<SeedHistory> seedProvider;
     private final TrafficCounters counters = new TrafficCounters();
 
     private final Object lock = new Object();
@@ -47,7 +47,7 @@ public final class SwimMembership implements Membership {
      * @param random source of the key material of this run
      * @param seedProvider is asked instead of {@link Local#seeds}
      */
-    public SwimMembership(LongSupplier nanoClock, SecureRandom random, Optional<SeedProvider> seedProvider) {
+    public SwimMembership(LongSupplier nanoClock, SecureRandom random, Optional<SeedHistory> seedProvider) {
         this.seedProvider = seedProvider;
         this.nanoClock = nanoClock;
         this.random = random;

@@ -1,8 +1,8 @@
 package io.keplerfs.backend.swim;
 
-import io.keplerfs.SeedProvider;
 import io.keplerfs.backend.swim.EnvelopeCodec.Envelope;
 import io.keplerfs.base.async.NodeFailure;
+import io.keplerfs.base.net.SeedHistory;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
@@ -45,7 +45,7 @@ final class SwimRunner implements AutoCloseable {
     private static final long RESOLVE_SEEDS_NANOS = Duration.ofSeconds(1).toNanos();
 
     /** Seeds of a registry that get a hello at the same time. Each silent one holds a thread. */
-    private static final int MAX_REGISTERED_AT_ONCE = 64;
+    private static final int MAX_REGISTERED_AT_ONCE = 256;
 
     private static final long CLOSE_NANOS = Duration.ofSeconds(5).toNanos();
 
@@ -79,7 +79,7 @@ final class SwimRunner implements AutoCloseable {
     SwimRunner(
             GossipSockets sockets,
             Membership.Local local,
-            Optional<SeedProvider> seedProvider,
+            Optional<SeedHistory> seedProvider,
             Membership.Host host,
             LongSupplier nanoClock,
             Seal seal,
@@ -91,13 +91,16 @@ final class SwimRunner implements AutoCloseable {
         this.counters = counters;
         AddressResolver resolver = new AddressResolver(nanoClock);
         this.seal = seal;
-        codec = new EnvelopeCodec(seal, new DropLog(counters, nanoClock));
+        boolean isRegistry = seedProvider
+                .filter(source -> source.provider().registersNodes())
+                .isPresent();
+        codec = new EnvelopeCodec(seal, new DropLog(counters, nanoClock, isRegistry));
         timings = SwimTimings.of(local.network(), local.probeInterval(), local.probeTimeout());
         protocol = new SwimProtocol(local, timings, host::card, codec, nanoClock.getAsLong());
         members = protocol.members();
         seeds = local.seeds().stream().map(GossipAddress::parse).toList();
         provided = seedProvider.map(provider -> new ProvidedSeeds(provider, local.threads(), this::seedsChanged));
-        registry = seedProvider.filter(SeedProvider::registersNodes).flatMap(provider -> provided);
+        registry = isRegistry ? provided : Optional.empty();
         resolveSeedsAtNanos = nanoClock.getAsLong();
         exchanges = new TcpExchanges(codec, resolver, counters, nanoClock, local.threads());
         datagrams = new Datagrams(sockets.udp(), codec, resolver, exchanges, counters);
@@ -205,7 +208,7 @@ final class SwimRunner implements AutoCloseable {
         exchanges.closeOverdue(now);
         provided.ifPresent(provider -> provider.tick(isAlone(), now));
         if (registry.isPresent()) {
-            useRegistered(registry.get().last(), now);
+            useRegistered(registry.get().toGreet(), now);
         } else if ((provided.isPresent() || !seeds.isEmpty()) && !resolvingSeeds && now - resolveSeedsAtNanos >= 0) {
             resolveSeeds(now);
         }
@@ -239,7 +242,7 @@ final class SwimRunner implements AutoCloseable {
             int further = Math.min(addresses.size(), MAX_REGISTERED_AT_ONCE);
             exchanges.allowFurther(further);
             protocol.discovery().allowFurther(further);
-            protocol.useSeeds(addresses.stream().distinct().toList(), now);
+            protocol.useSeeds(addresses, now);
         }
     }
 

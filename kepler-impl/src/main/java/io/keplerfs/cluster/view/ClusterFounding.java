@@ -49,7 +49,7 @@ public final class ClusterFounding implements ClusterEntry {
      * @param expectedNodes number of nodes that must have met, 0 for a majority of the seeds
      * @param foundAfter time after which silent seeds are no longer waited for, if no number is expected
      * @param obstacle why this node may only join a cluster, if so
-     * @param seedsExpire whether each seed is a node that has run a short time ago, as in a registry
+     * @param registry present if each seed is a node that has entered itself into a registry
      */
     public record Rules(
             List<String> seeds,
@@ -57,7 +57,7 @@ public final class ClusterFounding implements ClusterEntry {
             int expectedNodes,
             Duration foundAfter,
             Optional<String> obstacle,
-            boolean seedsExpire) {
+            Optional<Registry> registry) {
 
         public Rules(
                 List<String> seeds,
@@ -65,9 +65,22 @@ public final class ClusterFounding implements ClusterEntry {
                 int expectedNodes,
                 Duration foundAfter,
                 Optional<String> obstacle) {
-            this(seeds, known, expectedNodes, foundAfter, obstacle, false);
+            this(seeds, known, expectedNodes, foundAfter, obstacle, Optional.empty());
         }
     }
+
+    /** What a registry of seeds knows besides their addresses. */
+    public interface Registry {
+        /** Whether the entry of this seed has expired. It is called, but nobody waits for it. */
+        boolean isOutdated(String address);
+
+        /** Why this node may only join a cluster at present, if so. */
+        Optional<String> veto();
+    }
+
+    /** The advice after a refusal by a node from a registry. It may be in production, and this one may use a copy of its database. */
+    static final String KEEP_SECRETS_APART =
+            "Check that each node has the secret and the database of its own environment. Two environments must never share a secret";
 
     private static final Duration LOOK_EVERY = Duration.ofMillis(500);
     /** Members let a new node into their view within seconds. */
@@ -200,7 +213,13 @@ public final class ClusterFounding implements ClusterEntry {
         }
         List<Membership.Seed> seeds = rules.known().get().stream()
                 .filter(seed -> seed.node().filter(nonOwnersMet::contains).isEmpty())
+                .filter(seed -> seed.node().isPresent() || !isOutdated(seed))
                 .toList();
+        Optional<String> veto = rules.registry().flatMap(Registry::veto);
+        if (veto.isPresent()) {
+            abstain(veto.get());
+            return;
+        }
         if (rules.seeds().isEmpty()
                 && rules.expectedNodes() <= 1
                 && seeds.stream().allMatch(this::isSelf)) {
@@ -216,11 +235,10 @@ public final class ClusterFounding implements ClusterEntry {
         String refusing = addresses(seeds, Membership.Seed::refuses);
         String silent = addresses(seeds, seed -> seed.node().isEmpty());
         // The vote of this node alone would elect it, although the only owner may just be restarting.
-        boolean awaitsOwner = rules.seedsExpire() && rules.expectedNodes() == 1 && !silent.isEmpty();
+        boolean awaitsOwner = rules.registry().isPresent() && rules.expectedNodes() == 1 && !silent.isEmpty();
         if (!refusing.isEmpty()) {
             waitingSinceNanos = loop.nanoTime();
-            progress = "refused by " + refusing + ", because the cluster secret or the version there is another one. "
-                    + "Set the same CLUSTER_SECRET on all nodes";
+            progress = refusal(refusing);
         } else if (awaitsOwner) {
             progress = "waiting for " + silent + ", which may have the data, until it answers or its entry expires";
         } else {
@@ -241,10 +259,32 @@ public final class ClusterFounding implements ClusterEntry {
         }
     }
 
+    private boolean isOutdated(Membership.Seed seed) {
+        return rules.registry()
+                .filter(registry -> registry.isOutdated(seed.address()))
+                .isPresent();
+    }
+
+    /** This node does not vote either, because a candidate may have a release or settings that ignore the veto. */
+    private void abstain(String veto) {
+        String refusing = addresses(rules.known().get(), Membership.Seed::refuses);
+        progress = refusing.isEmpty() ? veto : refusal(refusing) + "; " + veto;
+        electedSinceNanos = OptionalLong.empty();
+        if (vote.withdraw()) {
+            cardChanged.run();
+        }
+    }
+
+    private String refusal(String addresses) {
+        return "refused by " + addresses + ", because the cluster secret or the version there is another one. "
+                + (rules.registry().isPresent() ? KEEP_SECRETS_APART : "Set the same CLUSTER_SECRET on all nodes");
+    }
+
     /** A silent seed may be starting, or may have a cluster. But a registry also lists dead nodes, which must delay nothing. */
     private boolean haveAllMet(List<Membership.Seed> seeds) {
         boolean allAnswer = seeds.stream().allMatch(seed -> seed.node().isPresent());
-        return (allAnswer || rules.seedsExpire()) && (rules.expectedNodes() > 1 || vote.voters() >= replication);
+        return (allAnswer || rules.registry().isPresent())
+                && (rules.expectedNodes() > 1 || vote.voters() >= replication);
     }
 
     /** The first level must be one that each of the nodes knows, so their answers are worth some time. */

@@ -115,6 +115,11 @@ public final class FormerClusters {
                 .reduce((earlier, later) -> later);
     }
 
+    /** Whether this node has left that cluster in a merge. Thread-safe. */
+    public boolean contains(UUID cluster) {
+        return endOf(cluster).isPresent();
+    }
+
     Optional<Ownership> endOf(UUID cluster) {
         return clusters.stream()
                 .map(FormerCluster::end)

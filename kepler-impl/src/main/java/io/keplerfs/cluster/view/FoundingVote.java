@@ -83,6 +83,14 @@ final class FoundingVote {
         return true;
     }
 
+    /** Votes for nobody until the next {@link #revise}. Returns whether the vote has changed. */
+    boolean withdraw() {
+        heard.values().removeIf(other -> isOlder(other, KEPT));
+        boolean hasVoted = choice != null;
+        choice = null;
+        return hasVoted;
+    }
+
     private boolean isCandidate(NodeId other) {
         Heard last = heard.get(other);
         return last != null && last.card().founder().equals(Optional.of(other));

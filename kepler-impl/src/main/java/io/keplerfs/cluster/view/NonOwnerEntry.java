@@ -32,11 +32,13 @@ public final class NonOwnerEntry implements ClusterEntry {
     private final Rpc rpc;
     private final Views views;
     private final Membership membership;
+    private final boolean usesRegistry;
     private final Set<NodeId> asking = new HashSet<>();
     private volatile int looksWithoutOwner = LOOKS_UNTIL_ORPHANED;
     private volatile Optional<String> obstacle = Optional.empty();
 
-    public NonOwnerEntry(Loop loop, Rpc rpc, Views views, Membership membership) {
+    public NonOwnerEntry(Loop loop, Rpc rpc, Views views, Membership membership, boolean usesRegistry) {
+        this.usesRegistry = usesRegistry;
         this.loop = loop;
         this.rpc = rpc;
         this.views = views;
@@ -117,8 +119,11 @@ public final class NonOwnerEntry implements ClusterEntry {
     @Override
     public String progress() {
         List<Membership.Seed> seeds = membership.seeds();
+        String advice = usesRegistry
+                ? ClusterFounding.KEEP_SECRETS_APART
+                : "Set the same CLUSTER_SECRET on all nodes, and run the same release";
         return obstacle.orElseGet(() -> seeds.stream().anyMatch(Membership.Seed::refuses)
-                ? "a seed refuses this node. Set the same CLUSTER_SECRET on all nodes, and run the same release"
+                ? "a seed refuses this node. " + advice
                 : "this node owns no data, and waits for a cluster of format level 3 at its seeds "
                         + seeds.stream().map(Membership.Seed::address).toList());
     }

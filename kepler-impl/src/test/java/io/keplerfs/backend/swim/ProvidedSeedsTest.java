@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.SeedProvider;
+import io.keplerfs.base.net.SeedHistory;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
@@ -16,7 +17,7 @@ class ProvidedSeedsTest {
     private final List<List<GossipAddress>> reported = new ArrayList<>();
     private volatile SeedProvider provider = () -> List.of("a:4000");
     private final ProvidedSeeds seeds = new ProvidedSeeds(
-            () -> provider.seeds(),
+            new SeedHistory(() -> provider.seeds()),
             task -> {
                 calls.add(new Thread(task));
                 return calls.get(calls.size() - 1);

@@ -1,0 +1,34 @@
+package io.keplerfs.jdbc;
+
+import java.sql.SQLException;
+import java.util.Set;
+
+/** Recognizes the errors for which KeplerFS has advice. */
+final class SqlErrors {
+    private SqlErrors() {}
+
+    /** Knows the errors of PostgreSQL, of MariaDB, MySQL and H2, of SQL Server, of Oracle, and of SQLite, in this order. */
+    static boolean isMissingTable(SQLException failure) {
+        String state = String.valueOf(failure.getSQLState());
+        return state.equals("42P01")
+                || state.startsWith("42S0")
+                || state.equals("S0002")
+                || (state.equals("42000") && failure.getErrorCode() == 942)
+                // SQLite has one code for all errors in a statement.
+                || String.valueOf(failure.getMessage()).contains("no such table");
+    }
+
+    /** Knows the errors of PostgreSQL, of H2, of MariaDB, MySQL and Oracle, and of SQL Server, in this order. */
+    static boolean isDenied(SQLException failure) {
+        String state = String.valueOf(failure.getSQLState());
+        return state.equals("42501")
+                || state.equals("90096")
+                || (state.equals("42000") && Set.of(1142, 1143, 1031).contains(failure.getErrorCode()))
+                || (state.equals("S0005") && failure.getErrorCode() == 229);
+    }
+
+    /** Whether the error is of the standard class "syntax error or access rule violation". */
+    static boolean isBadStatement(SQLException failure) {
+        return String.valueOf(failure.getSQLState()).startsWith("42");
+    }
+}

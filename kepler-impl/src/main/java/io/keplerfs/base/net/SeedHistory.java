@@ -1,0 +1,100 @@
+package io.keplerfs.base.net;
+
+import io.keplerfs.SeedProvider;
+import io.keplerfs.SeedProvider.History;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+
+/** Holds the {@link History} of a seed provider that registers nodes, and keeps the cluster of this node in it. Thread-safe. */
+public final class SeedHistory {
+    /** What the node knows of its cluster. Thread-safe, and never waits. */
+    public interface Node {
+        boolean hasView();
+
+        /** The cluster of this node, once this node has stored a file. */
+        Optional<UUID> clusterWithFiles();
+
+        /** Whether this node was in that cluster when it merged into another one. */
+        boolean hasLeft(UUID cluster);
+    }
+
+    private final SeedProvider provider;
+    private volatile Optional<Node> node = Optional.empty();
+    private volatile History last = History.NONE;
+    private volatile Optional<UUID> told = Optional.empty();
+
+    public SeedHistory(SeedProvider provider) {
+        this.provider = provider;
+    }
+
+    public SeedProvider provider() {
+        return provider;
+    }
+
+    /** The membership is built before the node. Without this call, the provider is asked only for its seeds. */
+    public void follow(Node registered) {
+        node = Optional.of(registered);
+    }
+
+    public History last() {
+        return last;
+    }
+
+    /** The addresses to call besides the seeds. A node with a view needs none, and dead ones would delay its start. */
+    public List<String> seedsToTry() {
+        return node.filter(Node::hasView).isPresent() ? List.of() : last.otherAddresses();
+    }
+
+    /** Asks the provider for its seeds. Their history is known when this returns, so that no node founds a cluster without it. */
+    public List<String> ask() throws IOException {
+        told = node.flatMap(Node::clusterWithFiles);
+        try {
+            return provider.seeds();
+        } finally {
+            if (node.isPresent()) {
+                read();
+            }
+        }
+    }
+
+    /** Whether the cluster has got its first file since the last {@link #ask}. */
+    public boolean hasNews() {
+        return !node.flatMap(Node::clusterWithFiles).equals(told);
+    }
+
+    /** Enters the cluster of this node if it has files and is missing, and then deletes those that have merged into it. */
+    public void update() throws IOException {
+        UUID own = node.flatMap(Node::clusterWithFiles).orElse(null);
+        if (own == null) {
+            return;
+        } else if (!last.clusters().contains(own)) {
+            provider.rememberCluster(own);
+        }
+        for (UUID other : last.clusters()) {
+            if (!other.equals(own) && node.orElseThrow().hasLeft(other)) {
+                provider.forgetCluster(other);
+            }
+        }
+        read();
+    }
+
+    /** A mock or proxy that is older than the method returns null. */
+    private void read() {
+        last = Objects.requireNonNullElse(provider.history(), History.NONE);
+    }
+
+    /** Deregisters the node. It may be the last member, and the entry of its cluster may have been deleted since it has looked. */
+    public void close() throws IOException {
+        Optional<UUID> own = node.flatMap(Node::clusterWithFiles);
+        try {
+            if (own.isPresent()) {
+                provider.rememberCluster(own.get());
+            }
+        } finally {
+            provider.nodeCloses();
+        }
+    }
+}

@@ -1,0 +1,152 @@
+package io.keplerfs.node;
+
+import io.keplerfs.SeedProvider.History;
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.net.SeedHistory;
+import io.keplerfs.base.notes.ReservedNotes;
+import io.keplerfs.cluster.view.ClusterFounding;
+import io.keplerfs.cluster.view.Views;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterRow;
+import io.keplerfs.spi.Store;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Compares the cluster of this node with those that its registry of seeds remembers. With autopilot, a remembered cluster keeps an empty
+ * node from founding another one. Thread-safe. See docs/java/discovery.md#the-database-remembers-the-cluster.
+ */
+final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry {
+    private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
+
+    /** Every new instance of a deploy is without a cluster for a moment, which deserves no error. */
+    private static final Duration JOINS_WITHIN = Duration.ofSeconds(15);
+
+    /** The names of internal buckets begin with a dollar sign, and all others sort after this key. */
+    private static final RegisterKey BEFORE_FILES = new RegisterKey("%", 0, "");
+
+    private static final int PAGE = 64;
+    private static final Logger log = LoggerFactory.getLogger(ClusterMemory.class);
+
+    private final Loop loop;
+    private final Store store;
+    private final Views views;
+    private final SeedHistory history;
+    private final boolean autopilot;
+    private volatile boolean hasFiles;
+    private volatile RegisterKey cursor = BEFORE_FILES;
+
+    /** Confined to the loop. */
+    private String logged = "";
+
+    ClusterMemory(Loop loop, Store store, Views views, SeedHistory history, boolean autopilot) {
+        this.loop = loop;
+        this.store = store;
+        this.views = views;
+        this.history = history;
+        this.autopilot = autopilot;
+    }
+
+    /** Call it on the loop, once. */
+    void start() {
+        look(loop.nanoTime());
+    }
+
+    private void look(long startedNanos) {
+        boolean isStuck = views.ownsData()
+                && views.clusterId().isEmpty()
+                && loop.nanoTime() - startedNanos >= JOINS_WITHIN.toNanos();
+        String problem = isStuck ? veto().orElse("") : warning();
+        if (!problem.isEmpty() && !problem.equals(logged)) {
+            log.error("{}", problem);
+        }
+        logged = problem;
+        loop.when(lookForFiles(), (done, failure) -> loop.schedule(LOOK_EVERY, () -> look(startedNanos)));
+    }
+
+    /** Looks for a file now. A disk that fails or hangs holds the caller for a second at most. Not on the loop. */
+    void lookOnceMore() {
+        lookForFiles()
+                .exceptionally(failed -> false)
+                .completeOnTimeout(false, 1, TimeUnit.SECONDS)
+                .join();
+    }
+
+    /** Reads one page of registers, unless a file was found before. Empty buckets do not count, because each start creates them again. */
+    private CompletableFuture<Boolean> lookForFiles() {
+        if (hasFiles || !views.ownsData()) {
+            return CompletableFuture.completedFuture(hasFiles);
+        }
+        return store.read(tables -> {
+            List<RegisterRow> page = tables.registersAfter(cursor, PAGE);
+            cursor = page.size() < PAGE
+                    ? BEFORE_FILES
+                    : page.get(page.size() - 1).key();
+            if (page.stream().anyMatch(row -> row.live() && !row.key().bucket().equals(ReservedNotes.SYSTEM_BUCKET))) {
+                hasFiles = true;
+            }
+            return hasFiles;
+        });
+    }
+
+    private Optional<UUID> cluster() {
+        return views.ownership().map(known -> known.current().clusterId());
+    }
+
+    @Override
+    public boolean hasView() {
+        return cluster().isPresent();
+    }
+
+    @Override
+    public Optional<UUID> clusterWithFiles() {
+        return hasFiles ? cluster() : Optional.empty();
+    }
+
+    @Override
+    public boolean hasLeft(UUID cluster) {
+        return views.former().contains(cluster);
+    }
+
+    @Override
+    public boolean isOutdated(String address) {
+        return history.last().otherAddresses().contains(address);
+    }
+
+    @Override
+    public Optional<String> veto() {
+        return autopilot
+                ? others().map(others ->
+                        "this node has an empty data directory, and founds no cluster, because " + others)
+                : Optional.empty();
+    }
+
+    /** Names the remembered clusters other than that of this node. Empty if there is none, or if this node has no cluster. */
+    String warning() {
+        return cluster()
+                .flatMap(own -> others().map(others ->
+                        "files may be missing: this node is in the cluster " + own + ", but " + others))
+                .orElse("");
+    }
+
+    private Optional<String> others() {
+        History known = history.last();
+        String ids = known.clusters().stream()
+                .filter(id -> !cluster().equals(Optional.of(id)) && !hasLeft(id))
+                .map(UUID::toString)
+                .sorted()
+                .collect(Collectors.joining(" and "));
+        return ids.isEmpty()
+                ? Optional.empty()
+                : Optional.of("discovery remembers the cluster " + ids
+                        + ", which has files. Start its nodes with their data directories. If those files are not needed, "
+                        + known.remedy());
+    }
+}
