@@ -1,4 +1,13 @@
-// Starts the page. docs/internals/testing.md#the-browser-page has a map of the modules.
+// Starts the page, and chooses the view. The console consists of plain ES modules with Preact and htm:
+// ui/        colours and shared styles, Store (state outside components), formats, icons, dialog, long tables
+// net/       api (one request, retries) → connection (which node), session (which key), rights, problem (error → sentence); events (the stream)
+// shell/     route (the address), header, banners, sign-in
+// files/     view → buckets, folder → table, details → preview, versions, copies; bucket-dialog → settings, usage
+//            actions, restore → same-name, deletions → calls and history (HTTP), listing (the loaded entries)
+// uploads/   picking → queue → upload (its states) → transfer (its bytes); tray and receipt draw them
+// cluster/   state (built from the events) → view → headline, work, followers, nodes, ring, charts
+// keys/      view → actions → form, calls
+// A node serves scripts and styles without indentation, and without comments that have their lines to themselves.
 import { render } from 'preact';
 import { applyEvent } from './cluster/state.js';
 import { ClusterView } from './cluster/view.js';

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks the table of promises in testing.md against the tags of the tests that it names. */
+/** Checks the table in promises.md against the tags of the tests that it names. */
 class PromisesTest {
     private static final String HEADER = "| promise | in `mvn verify` | in the gate | in its group |";
     private static final Pattern TEST = Pattern.compile("`(\\w+(?:#\\w+)?)`");
@@ -50,7 +50,7 @@ class PromisesTest {
     }
 
     static List<String> promises() throws IOException {
-        return Files.readAllLines(Path.of("../docs/internals/testing.md")).stream()
+        return Files.readAllLines(Path.of("src/test/resources/promises.md")).stream()
                 .dropWhile(line -> !line.equals(HEADER))
                 .skip(2)
                 .takeWhile(line -> line.startsWith("|"))

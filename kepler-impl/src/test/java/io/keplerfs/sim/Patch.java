@@ -24,6 +24,10 @@ import java.util.stream.Stream;
  * <pre>{@code
  * What goes wrong, in one sentence.
  *
+ * <p>{@code plant().inPlace()} swaps a patch into the loaded classes, which is faster than loading a patched copy of
+ * them. Its test must be {@code @Isolated}, and it cannot patch a static initializer. A patch that adds a lambda, or
+ * changes what one captures, runs in such a copy instead.
+ *
  * @@ SimpleNameOfAClass
  *  code that stays
  * -code that goes

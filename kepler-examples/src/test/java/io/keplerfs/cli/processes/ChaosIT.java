@@ -25,7 +25,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kills, pauses, adds and removes nodes while eight clients increment counters, and checks that the answers are linearizable. */
+/**
+ * Kills, pauses, adds and removes nodes while eight clients increment counters, and checks that the answers are linearizable.
+ *
+ * <p>{@code -Dkepler.it.chaos.seconds=300} makes it run longer, and {@code -Dseed} replays one seed.
+ */
 @Tag("long")
 @ExtendWith(SeedReplay.class)
 class ChaosIT {

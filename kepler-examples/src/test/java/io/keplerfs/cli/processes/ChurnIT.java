@@ -28,6 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Eight clients store and delete the same hundred chunks under names of their own, while chunks without references are collected
  * after a second and deleted a second later: the worst case for collection against upload of the same content.
+ *
+ * <p>{@code -Dkepler.it.churn.seconds=600} makes it run longer.
  */
 @Tag("long")
 class ChurnIT {

@@ -44,6 +44,8 @@ import software.amazon.awssdk.core.sync.RequestBody;
 /**
  * Measures compression on three nodes with the files of {@code -Dsource}, by default the C headers. {@code -Dfiles} takes only so many of
  * them. The figures of CPU and speed come from nodes in this JVM, and need the optimising compiler.
+ *
+ * <p>It needs {@code garage} and {@code minio}.
  */
 @Timeout(value = 1, unit = TimeUnit.HOURS)
 class CompressionFigures {

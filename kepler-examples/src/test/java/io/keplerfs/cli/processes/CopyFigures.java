@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Measures copies and renames of a large file on three processes, and the room that they take. It needs four times the size of the
- * file on disk. docs/internals/testing.md has the command.
+ * file on disk. {@code -Dit.test=CopyFigures} runs it with a file of 10 GB.
  */
 class CopyFigures {
     private static final long BYTES = Long.getLong("megabytes", 10_000) * 1_000_000;

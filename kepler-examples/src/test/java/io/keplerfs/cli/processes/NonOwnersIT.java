@@ -23,7 +23,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Starts twenty daemons without data beside three owners, and kills each with SIGKILL in the middle of its calls. */
+/**
+ * Starts twenty daemons without data beside three owners, and kills each with SIGKILL in the middle of its calls.
+ *
+ * <p>{@code -Dkepler.it.nonowners=60} starts more of them.
+ */
 @Tag("long")
 class NonOwnersIT {
     private static final int NON_OWNERS = Integer.getInteger("kepler.it.nonowners", 20);

@@ -48,6 +48,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Cuts the power of real processes on a {@link VolatileDisk}, and then reads everything that they have acknowledged. Every other
  * cut loses all that was not synced. The rest lose a random part of it. A failed test keeps its logs and disk images.
+ *
+ * <p>{@code -Dkepler.it.powercut.rounds=20} makes it run longer, and {@code -Dseed} replays one seed.
  */
 @Tag("long")
 @ExtendWith(SeedReplay.class)

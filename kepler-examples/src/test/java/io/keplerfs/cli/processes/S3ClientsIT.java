@@ -28,6 +28,8 @@ import org.junit.jupiter.params.provider.EnumSource;
  *
  * <p>Each client has one session in a plain bucket, over TLS, and the same in an encrypted one, over HTTP. {@code -Dencrypted=HTTPS} swaps
  * them.
+ *
+ * <p>The scripts also run against other endpoints.
  */
 @Tag("long")
 class S3ClientsIT {

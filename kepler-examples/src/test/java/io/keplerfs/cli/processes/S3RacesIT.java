@@ -19,7 +19,11 @@ import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.ListObjectVersionsResponse;
 
-/** Clients write the same key at the same time through different processes. */
+/**
+ * Clients write the same key at the same time through different processes.
+ *
+ * <p>{@code -Draces=3000} makes it run longer.
+ */
 @Tag("long")
 class S3RacesIT {
     /** A third each runs before the kill, during it, and after the return of the node. */

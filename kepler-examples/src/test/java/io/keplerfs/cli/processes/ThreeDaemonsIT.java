@@ -33,7 +33,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Uses a cluster of three processes with 256 MB of heap each. */
+/**
+ * Uses a cluster of three processes with 256 MB of heap each.
+ *
+ * <p>{@code -Dkepler.it.bigfile.mb=2048} makes the large file larger.
+ */
 class ThreeDaemonsIT {
     private static final String BUCKET = "tests";
     private static final int CHUNK_BYTES = 4 << 20;

@@ -49,6 +49,9 @@ import java.util.concurrent.CompletableFuture;
  * </ol>
  *
  * <p>{@link BackupLawsTest} also tells the stories that {@linkplain BackupDraw#fitsAnyPlan fit no plan}, without faults.
+ *
+ * <p>Only {@code mirror restore} from a KeplerFS target and {@code rebuild} are also simulated with faults, because the
+ * other tools and S3 targets need the real clock.
  */
 public final class BackupLaws implements Workload {
     private final Simulation run;

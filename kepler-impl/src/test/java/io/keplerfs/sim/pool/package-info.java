@@ -11,6 +11,28 @@
  *     FileModel      says what each call may do, and searches for an order that explains all results
  *     Inspection     reads what is left in the end, and deletes it
  * </pre>
+ *
+ * <p>After the faults of the plan, more callers run in the healthy cluster. The pool checks these laws:
+ *
+ * <ul>
+ *   <li>Nothing acknowledged disappears, a change happens once, and success is true: One order of all calls on a pair
+ *       explains every result under {@code FileModel}. A fast write takes effect no later than its delivery, unless it
+ *       is a conflict or its node has replaced it. Kept and held versions exist in the end. A write through a
+ *       {@code Path} returns no version id, so the check cannot tell whether a removal took its version. Each removal
+ *       therefore excuses one such missing version of that file
+ *   <li>Every call ends: In the healthy cluster, no call outlasts the default timeout. None is unavailable, and none
+ *       times out with an unknown outcome unless the test has disturbed it. The exceptions are a lost disk, a fault
+ *       that has just ended, and damage to a replica that the call may need. A listing or a {@code Path} call may need
+ *       the metadata of any file
+ *   <li>Nothing is left behind: After the callers' files are deleted, the bucket counts nothing towards a quota, and
+ *       can be deleted
+ *   <li>All APIs agree: One model judges them all. In the end they read the same bytes, and the watcher has an event
+ *       for the last version of each file. If a version was removed or clusters have merged, and the test does not know
+ *       the id of the last version, any event for that file counts. {@code PoolOverHttpTest} runs the callers on real
+ *       nodes, most of them through the remote client
+ * </ul>
+ *
+ * <p>It also checks that no keystream is used twice, and that no existing file loses the references to its chunks.
  */
 @NullMarked
 package io.keplerfs.sim.pool;
