@@ -5,9 +5,11 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
 import io.keplerfs.values.NodeId;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
@@ -67,6 +69,9 @@ public interface ClusterViews {
      *
      * <p>It overrules {@code minimumOwners}, and is refused while a member is unreachable. If the call is interrupted or fails, the
      * drains continue until {@link #cancelDrain}.
+     *
+     * <p>With an {@linkplain io.keplerfs.KeplerOptions.Builder#autopilot autopilot}, it {@linkplain #evict evicts} the dead owners that you
+     * do not name, if every file has a living majority.
      */
     default void shrinkTo(List<NodeId> nodes) throws KeplerException, InterruptedException {
         ViewStatus before = status();
@@ -96,9 +101,14 @@ public interface ClusterViews {
         Map<NodeId, String> leaving = new LinkedHashMap<>();
         before.members().forEach(member -> leaving.put(member.id(), member.label()));
         Map<NodeId, Long> left = new LinkedHashMap<>();
+        Set<NodeId> evictedByShrink = new HashSet<>();
         while (true) {
             ViewStatus view = status();
             view.members().forEach(member -> leaving.put(member.id(), member.label()));
+            if (view.epoch() == before.epoch() + 1) {
+                evictedByShrink.addAll(ownersEvictedBetween(before, view));
+            }
+            leaving.keySet().removeAll(evictedByShrink);
             leaving.keySet().removeAll(nodes);
             boolean hasShrunk = view.settled();
             for (Map.Entry<NodeId, String> member : leaving.entrySet()) {
@@ -114,6 +124,15 @@ public interface ClusterViews {
             progress.accept(left.values().stream().mapToLong(Long::longValue).sum());
             TimeUnit.MILLISECONDS.sleep(500);
         }
+    }
+
+    private static List<NodeId> ownersEvictedBetween(ViewStatus before, ViewStatus after) {
+        return before.members().stream()
+                .filter(member -> member.state() == ViewStatus.State.ACTIVE)
+                .map(ViewStatus.Member::id)
+                .filter(id -> after.members().stream()
+                        .noneMatch(member -> member.id().equals(id) && member.state() != ViewStatus.State.LEAVING))
+                .toList();
     }
 
     /** As {@link #shrinkTo}, but returns when the drains have started. */

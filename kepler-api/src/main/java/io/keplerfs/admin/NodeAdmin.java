@@ -32,7 +32,7 @@ public interface NodeAdmin extends NodeMaintenance {
     /**
      * Announces that this node will be closed within seconds. It goes on serving, but is no longer {@linkplain
      * io.keplerfs.NodeHealth#ready ready}. So load balancers that ask {@code /health/ready} send their requests to other nodes
-     * before this one refuses them. Only a restart takes it back.
+     * before this one refuses them. Only a restart takes it back. A node with an autopilot begins to hand its data over.
      */
     void announceStop();
 

@@ -80,11 +80,11 @@ public record Combinations(Map<Setting<?>, Object> values) {
         int expected = Settings.EXPECTED_NODES.get(values);
         int minimum = Settings.MINIMUM_OWNERS.find(values).orElse(1);
         if (expected == 0) {
-            throw new IllegalArgumentException("AUTOPILOT (autopilot) needs EXPECTED_NODES (expectedNodes). "
+            throw new IllegalArgumentException("the autopilot needs EXPECTED_NODES (expectedNodes). "
                     + "Set it to the fewest instances that you ever run, such as 3");
         } else if (minimum > expected) {
             throw new IllegalArgumentException(
-                    "AUTOPILOT (autopilot) lets the owners fall to EXPECTED_NODES (expectedNodes), which is " + expected
+                    "the autopilot lets the owners fall to EXPECTED_NODES (expectedNodes), which is " + expected
                             + ", but MINIMUM_OWNERS (minimumOwners) is " + minimum
                             + ". Raise the first number, or remove the second");
         }

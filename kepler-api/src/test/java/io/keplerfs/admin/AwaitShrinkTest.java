@@ -1,6 +1,7 @@
 package io.keplerfs.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.mockito.Mockito.CALLS_REAL_METHODS;
 import static org.mockito.Mockito.doNothing;
@@ -77,6 +78,14 @@ class AwaitShrinkTest {
     void anEvictionRightAfterTheOrderFailsTheShrink() throws Exception {
         ClusterViews views = reporting(view(List.of(), member("old", State.ACTIVE)), view(List.of()));
         assertThatThrownBy(() -> views.shrinkTo(List.of(KEPT))).hasMessageContaining("node old was evicted");
+    }
+
+    @Test
+    void aDeadOwnerThatTheShrinkItselfHasEvictedDoesNotFailIt() throws Exception {
+        ViewStatus shrunk = new ViewStatus(3, true, 3, 0, List.of(member("kept", State.ACTIVE)), List.of(), "");
+        ClusterViews views = reporting(view(List.of(), member("old", State.ACTIVE)), shrunk);
+
+        assertThatCode(() -> views.shrinkTo(List.of(KEPT))).doesNotThrowAnyException();
     }
 
     @Test

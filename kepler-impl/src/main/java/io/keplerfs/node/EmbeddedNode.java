@@ -13,6 +13,7 @@ import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.MetadataBackup;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.cluster.view.policy.Candidacy;
 import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.node.host.CloseStack;
 import io.keplerfs.text.HostText;
@@ -35,7 +36,7 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Gives the application access to its running node, and closes the node. Thread-safe. */
-final class EmbeddedNode implements KeplerNode, NodeAdmin {
+final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
     private static final Duration READY_INTERVAL = Duration.ofMillis(50);
     private static final Duration PROGRESS_INTERVAL = Duration.ofMillis(500);
 
@@ -50,7 +51,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
     private final EmbeddedCluster forApplication;
     private final ClusterKeys keys;
     private final HealthService health;
-    private final RolloutGate rollout;
+    private final Duration handOverTimeout;
     private final NodeMeters meters;
     private final Backups backups;
     private final CloseStack closeStack;
@@ -65,7 +66,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
             int s3Port,
             NodeParts parts,
             ClusterKeys keys,
-            RolloutGate rollout,
+            Duration handOverTimeout,
             NodeMeters meters,
             Backups backups,
             CloseStack closeStack) {
@@ -77,7 +78,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
         this.forApplication = parts.openToApplication();
         this.keys = keys;
         this.health = parts.health();
-        this.rollout = rollout;
+        this.handOverTimeout = handOverTimeout;
         this.meters = meters;
         this.backups = backups;
         this.closeStack = closeStack;
@@ -140,11 +141,34 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
     @Override
     public void announceStop() {
         health.announceStop();
+        hostStops();
+    }
+
+    @Override
+    public void hostRunsTasks() {
+        parts.views().candidacy().hostRunsTasks();
+    }
+
+    @Override
+    public void hostIsReady() {
+        parts.views().candidacy().hostIsReady();
+    }
+
+    @Override
+    public void hostStops() {
+        var unused = parts.handOver(handOverTimeout);
+    }
+
+    @Override
+    public CompletableFuture<Void> hostDrains() {
+        return parts.drainOfStop().remember();
     }
 
     @Override
     public Optional<String> rolloutObstacle() {
-        return closed.get() ? Optional.of("the node is closed") : rollout.obstacle();
+        return closed.get()
+                ? Optional.of("the node is closed")
+                : parts.rolloutObstacle().join();
     }
 
     @Override
@@ -187,6 +211,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
 
     @Override
     public boolean awaitRedundant(int members, Duration timeout) throws InterruptedException {
+        hostIsReady();
         return await(() -> health.owners() >= members && health(true).redundant(), timeout);
     }
 
@@ -204,7 +229,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
 
     @Override
     public void drain(LongConsumer progress) throws KeplerException, InterruptedException {
-        if (options.ownsData()) {
+        if (options.ownsData() && !withdrawsAsCandidate()) {
             ClusterViews views = ClusterAdmin.of(cluster()).views();
             views.drain(id);
             for (ViewStatus now = views.status(); !now.hasHandedOver(id, label()); now = views.status()) {
@@ -222,6 +247,18 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
         progress.accept(0);
     }
 
+    /** A node that has yet to join has nothing to drain, and only has to stay out. */
+    private boolean withdrawsAsCandidate() throws UnavailableException, InterruptedException {
+        Candidacy candidacy = parts.views().candidacy();
+        if (candidacy.isCandidate() && !candidacy.wasMember()) {
+            candidacy.close();
+            while (candidacy.mayBeJoining()) {
+                pauseUnlessClosed();
+            }
+        }
+        return candidacy.isCandidate() && !candidacy.wasMember();
+    }
+
     private void pauseUnlessClosed() throws UnavailableException, InterruptedException {
         if (closed.get()) {
             throw new UnavailableException("node " + label() + " is not drained, because it was closed. Keep its disk");
@@ -234,12 +271,33 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin {
         if (closed.compareAndSet(false, true)) {
             closer = Thread.currentThread();
             try {
-                closeStack.close();
+                awaitHandOver();
             } finally {
-                end.countDown();
+                closeParts();
             }
         } else if (Thread.currentThread() != closer) {
             awaitEnd();
+        }
+    }
+
+    /** An interrupt ends the wait, and so does the failure of the node. */
+    private void awaitHandOver() {
+        CountDownLatch handedOver = new CountDownLatch(1);
+        var unused = parts.handOver(handOverTimeout).thenRun(handedOver::countDown);
+        try {
+            while (handedOver.getCount() > 0 && health.liveness().join().live()) {
+                var unusedResult = handedOver.await(PROGRESS_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void closeParts() {
+        try {
+            closeStack.close();
+        } finally {
+            end.countDown();
         }
     }
 

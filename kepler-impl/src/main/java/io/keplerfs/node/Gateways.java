@@ -123,7 +123,7 @@ public final class Gateways {
         GatewayAccess access = gateway.access();
         int http = options.httpPort() == KeplerOptions.NO_HTTP
                 ? 0
-                : new HttpGateway(server, gateway, cluster, parts.health(), monitor, measures)
+                : new HttpGateway(server, gateway, cluster, new ProbedHealth(parts), monitor, measures)
                         .listen(options.httpPort());
         int s3 = options.s3().isOn()
                 ? new S3Gateway(

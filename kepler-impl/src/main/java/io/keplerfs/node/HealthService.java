@@ -73,16 +73,17 @@ record HealthService(
         return views.ownership().map(known -> known.newest().owners().size()).orElse(0);
     }
 
-    /** What this node or the other members still have to do, see {@link RolloutGate}. Empty if nothing. Waits for them. */
-    Optional<String> unfinishedWork() {
-        NodeHealth own = health(false).join();
-        if (!own.ready()) {
-            return Optional.of(own.reason());
-        }
-        return views.ownsData()
-                ? calls.probe(loop, redundancy::unfinishedWork, () -> Optional.of(calls.whyCutOff()))
-                        .join()
-                : Optional.empty();
+    /** What this node or the other members still have to do, see {@link RolloutGate}. Empty if nothing. */
+    CompletableFuture<Optional<String>> unfinishedWork() {
+        boolean isCandidate = views.candidacy().isCandidate();
+        return health(false).thenCompose(own -> {
+            if (!own.ready() || isCandidate) {
+                return completedFuture(Optional.of(own.reason()));
+            }
+            return views.ownsData()
+                    ? calls.probe(loop, redundancy::unfinishedWork, () -> Optional.of(calls.whyCutOff()))
+                    : completedFuture(Optional.empty());
+        });
     }
 
     /** Whether the cluster would lose something with this node. A node that has failed can hand over nothing more. Waits. */
@@ -158,13 +159,37 @@ record HealthService(
             return completedFuture(Condition.UNREADY.because(refusal.get()));
         }
         Optional<Ownership> known = views.ownership();
-        if (known.isEmpty() || (views.ownsData() && !known.get().newest().has(rpc.self()))) {
+        boolean isCandidate = views.candidacy().isCandidate();
+        if (known.isEmpty()
+                || (views.ownsData() && !isCandidate && !known.get().newest().has(rpc.self()))) {
             return contact.reasonToBeOutside(known).thenApply(Condition.UNREADY::because);
         }
         Set<NodeId> answering = answering(known.get());
         CompletableFuture<NodeHealth> health =
                 new DiskUsageRpc(rpc).full(answering).thenApply(full -> asMember(known.get(), answering, full));
+        if (isCandidate) {
+            return health.thenCombine(reasonToBeCandidate(known.get()), HealthService::asCandidate);
+        }
         return withRedundant ? health.thenCombine(redundancy.obstacle(), this::withRedundancy) : health;
+    }
+
+    private CompletableFuture<String> reasonToBeCandidate(Ownership known) {
+        View view = known.newest();
+        if (!views.candidacy().isStable() || view.departed().contains(rpc.self())) {
+            return completedFuture(views.candidacy().reasonToWait());
+        }
+        String silent = ClusterContact.labels(view, member -> !member.draining() && !contact.answers(member.id()));
+        return views.candidacy().autopilot().evictsEarly()
+                        && !silent.isEmpty()
+                        && !known.lacksMajority(answering(known))
+                ? completedFuture("this node serves calls, and joins the owners when " + silent
+                        + " has returned or has been dead for a minute")
+                : contact.reasonToBeOutside(Optional.of(known));
+    }
+
+    /** A candidate never calls the cluster redundant, because its own join is still to come. */
+    private static NodeHealth asCandidate(NodeHealth own, String wait) {
+        return own.ready() && own.writableShare() == 1 ? Condition.READY.because(wait + "; " + own.reason(), 1) : own;
     }
 
     private Set<NodeId> answering(Ownership ownership) {

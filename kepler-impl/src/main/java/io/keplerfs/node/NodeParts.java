@@ -8,6 +8,9 @@ import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.base.net.SeedHistory;
 import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.cluster.autopilot.CandidateEntry;
+import io.keplerfs.cluster.autopilot.Departure;
+import io.keplerfs.cluster.autopilot.DrainOfStop;
 import io.keplerfs.cluster.identity.IdentityGuard;
 import io.keplerfs.cluster.monitor.ClusterMonitor;
 import io.keplerfs.cluster.register.AcceptorServer;
@@ -130,6 +133,9 @@ public final class NodeParts {
     private final NodeContext nodeContext;
     private final EmbeddedCluster cluster;
     private final Repair repair;
+    private final DrainOfStop drainOfStop;
+    private final Departure departure;
+    private final RolloutGate rollout;
 
     /** Empty until the start, because the founding needs the ports of this node. */
     private volatile Optional<ClusterEntry> founding = Optional.empty();
@@ -221,6 +227,7 @@ public final class NodeParts {
         views = new Views(loop, rpc, store, release, policy.ownsData());
         members = new Members(store, views, environment.listeners());
         views.load();
+        views.candidacy().use(policy.views().autopilot());
         queue = new ReplicationQueue(
                 loop, rpc, store, this::allMembers, policy.ownsData() ? Long.MAX_VALUE : MOST_TASKS_IN_MEMORY);
 
@@ -280,7 +287,24 @@ public final class NodeParts {
             proposer.memberChanged(member);
         });
         repair = buildRepair(replication, antiEntropy);
+        drainOfStop = new DrainOfStop(store, viewAdmin);
+        departure = new Departure(viewAdmin, drainOfStop, this::requireRoomForOwnDrain, antiEntropy, unique);
+        rollout = new RolloutGate(health::unfinishedWork, hasKeptItsShare(), loop::nanoTime);
         tellViewChanges();
+    }
+
+    private CompletableFuture<Void> requireRoomForOwnDrain(Ownership now) {
+        return capacity.requireRoomForDrain(
+                now, member -> !member.draining() && !member.id().equals(rpc.self()));
+    }
+
+    /** A node that an autopilot has drained must fetch its share again, like one with an empty disk. */
+    private boolean hasKeptItsShare() {
+        return views.candidacy().wasMember()
+                && views.ownership()
+                        .filter(known -> !policy.views().autopilot().isOn()
+                                || known.newest().owners().contains(rpc.self()))
+                        .isPresent();
     }
 
     /** The RPC needs the addresses of the members, and the members need views, which need the RPC. So it asks here. */
@@ -570,6 +594,9 @@ public final class NodeParts {
                         membership::cardChanged,
                         proposer::expectFirstMembers)
                 : new NonOwnerEntry(loop, rpc, views, membership, memory.isPresent());
+        if (views.candidacy().isDelayed()) {
+            founder = new CandidateEntry(loop, rpc.self(), views, membership, founder);
+        }
         founding = Optional.of(founder);
         ClusterMerge merge = new ClusterMerge(
                 loop, views, proposer, new Survivors(loop, store, views, membership::seeds, contact()::answers));
@@ -587,7 +614,7 @@ public final class NodeParts {
         soleHolders.start();
         demands.start();
         proposer.start();
-        viewAdmin.rejoin();
+        drainOfStop.start();
         levels.start();
         queue.start();
         repair.jobs().forEach(Runnable::run);
@@ -620,6 +647,21 @@ public final class NodeParts {
     /** Names the S3 endpoint of this node in its status. Thread-safe. */
     void reportS3Uri(URI uri) {
         s3Uri = Optional.of(uri);
+    }
+
+    /** Keeps this node from joining, and lets its autopilot hand the data over. Completes when the node may be closed. Thread-safe. */
+    public CompletableFuture<Void> handOver(Duration timeout) {
+        return isTwin() ? CompletableFuture.completedFuture(null) : departure.begin(timeout);
+    }
+
+    /** Lets a host that drains this node itself record that the drain belongs to a stop. */
+    public DrainOfStop drainOfStop() {
+        return drainOfStop;
+    }
+
+    /** Says why a rolling update must not go on, see {@link RolloutGate}. Thread-safe. */
+    public CompletableFuture<Optional<String>> rolloutObstacle() {
+        return rollout.obstacle();
     }
 
     /** Answers the requests of other nodes. */

@@ -15,12 +15,14 @@ import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.base.net.CertificateFiles;
 import io.keplerfs.base.net.TlsIdentity;
 import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.cluster.autopilot.Departure;
 import io.keplerfs.cluster.monitor.ClusterMonitor;
 import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
 import io.keplerfs.cluster.run.Run;
 import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.ViewPolicy;
+import io.keplerfs.cluster.view.policy.Autopilot;
 import io.keplerfs.files.context.ApplicationCalls;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.expiry.LifecycleRounds;
@@ -101,6 +103,7 @@ final class NodeStartup {
     private final ClusterTime time = new ClusterTime(System::nanoTime, System.currentTimeMillis());
     private Supplier<List<Measure>> gatewayMeasures = List::of;
     private volatile @Nullable NodeParts built;
+    private boolean hasLeft;
 
     /** What is open before the parts are built. */
     private record Opened(
@@ -122,9 +125,13 @@ final class NodeStartup {
     }
 
     KeplerNode start() throws IOException {
+        return start(HostedNode.Rules.PLAIN_JAVA);
+    }
+
+    KeplerNode start(HostedNode.Rules rules) throws IOException {
         boolean started = false;
         try {
-            KeplerNode node = build();
+            KeplerNode node = build(rules);
             started = true;
             return node;
         } finally {
@@ -139,7 +146,7 @@ final class NodeStartup {
         return Objects.requireNonNull(built, "a part of the node is used before it was built");
     }
 
-    private KeplerNode build() throws IOException {
+    private KeplerNode build(HostedNode.Rules rules) throws IOException {
         String host = AdvertisedHost.of(options.advertiseHost());
         Map<String, Target> targets = targets();
         Future<Boolean> hasGateways = beginNettyTrial();
@@ -149,7 +156,7 @@ final class NodeStartup {
         ClusterSecrets secrets = opened.secrets();
         NodeAccess access = opened.access();
 
-        NodeParts parts = buildParts(opened.environment());
+        NodeParts parts = buildParts(opened.environment(), rules);
         ClusterMonitor monitor = parts.startMonitor(options.label());
         boolean isMember = parts.views().ownership().isPresent();
         checkStrength(secrets.ring(), isMember);
@@ -195,9 +202,10 @@ final class NodeStartup {
 
         startWatchdog(opened.environment());
         NodeMeters meters = new NodeMeters(gatewayMeasures, () -> measures(parts, membership), callTimes);
-        RolloutGate rollout = new RolloutGate(parts.health()::unfinishedWork, isMember, System::nanoTime);
+        closeStack.add(() -> leaveIfJoining(parts));
+        Duration handOver = rules.handOverTimeout().orElse(Departure.DEFAULT_TIMEOUT);
         KeplerNode node = new EmbeddedNode(
-                store.nodeId(), options, address, ports.s3(), parts, secrets, rollout, meters, backups, closeStack);
+                store.nodeId(), options, address, ports.s3(), parts, secrets, handOver, meters, backups, closeStack);
         node.httpUri().ifPresent(uri -> access.gatewayListens(uri, ports.http(), random, closeStack));
         if (ports.s3() != 0) {
             access.keepKeysFresh();
@@ -285,9 +293,17 @@ final class NodeStartup {
         return provisioning;
     }
 
+    /** The members keep a promise to join, so they must hear of the stop before this node waits for its running calls. */
+    private void leaveIfJoining(NodeParts parts) {
+        if (parts.views().candidacy().hasPromised()) {
+            leave(parts);
+        }
+    }
+
     /** A twin would tell the others that its original leaves. */
     private void leave(NodeParts parts) {
-        if (!parts.isTwin() && threads.failure().cause() == null) {
+        if (!hasLeft && !parts.isTwin() && threads.failure().cause() == null) {
+            hasLeft = true;
             parts.environment().membership().leave(LEAVE_TIMEOUT);
         }
     }
@@ -335,8 +351,12 @@ final class NodeStartup {
         return new Opened(environment, secrets, access, storage.backups());
     }
 
-    private NodeParts buildParts(NodeParts.Environment environment) {
-        ViewPolicy views = new ViewPolicy(options.evictAfter(), options.replaceSameLabel(), options.minimumOwners());
+    private NodeParts buildParts(NodeParts.Environment environment, HostedNode.Rules rules) {
+        Autopilot autopilot = options.autopilot() && options.ownsData()
+                ? new Autopilot(options.expectedNodes(), rules.handsOver(), rules.evictsEarly())
+                : Autopilot.OFF;
+        ViewPolicy views =
+                new ViewPolicy(options.evictAfter(), options.replaceSameLabel(), options.minimumOwners(), autopilot);
         NodeParts.Policy policy = new NodeParts.Policy(
                 views,
                 options.rebalanceBytesPerSecond(),
@@ -348,6 +368,9 @@ final class NodeStartup {
                 options.compress());
         NodeParts parts = new NodeParts(environment, policy);
         built = parts;
+        if (rules.reportsStart() && options.ownsData()) {
+            parts.views().candidacy().awaitHost();
+        }
         parts.queue().watch(flight::beginRepair);
         return parts;
     }

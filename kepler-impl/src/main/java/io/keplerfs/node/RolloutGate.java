@@ -2,6 +2,7 @@ package io.keplerfs.node;
 
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -18,7 +19,7 @@ final class RolloutGate {
 
     private static final Logger log = LoggerFactory.getLogger(RolloutGate.class);
 
-    private final Supplier<Optional<String>> unfinished;
+    private final Supplier<CompletableFuture<Optional<String>>> unfinished;
     private final boolean keptItsDisk;
     private final LongSupplier nanoClock;
     private final long startNanos;
@@ -28,7 +29,7 @@ final class RolloutGate {
      * @param unfinished tells what the members still have to do. Empty if nothing
      * @param keptItsDisk whether this node had a cluster before it started
      */
-    RolloutGate(Supplier<Optional<String>> unfinished, boolean keptItsDisk, LongSupplier nanoClock) {
+    RolloutGate(Supplier<CompletableFuture<Optional<String>>> unfinished, boolean keptItsDisk, LongSupplier nanoClock) {
         this.unfinished = unfinished;
         this.keptItsDisk = keptItsDisk;
         this.nanoClock = nanoClock;
@@ -36,12 +37,14 @@ final class RolloutGate {
     }
 
     /** Returns why the update must wait. Empty if it may go on. */
-    Optional<String> obstacle() {
-        if (open) {
-            return Optional.empty();
-        }
-        Optional<String> obstacle = unfinished.get();
-        if (obstacle.isPresent()) {
+    CompletableFuture<Optional<String>> obstacle() {
+        return open
+                ? CompletableFuture.completedFuture(Optional.empty())
+                : unfinished.get().thenApply(this::openUnless);
+    }
+
+    private Optional<String> openUnless(Optional<String> obstacle) {
+        if (obstacle.isPresent() && !open) {
             if (!keptItsDisk || nanoClock.getAsLong() - startNanos < RESTART_WAITS.toNanos()) {
                 return obstacle;
             }

@@ -3,6 +3,7 @@ package io.keplerfs.spring;
 import io.keplerfs.KeplerException;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.node.HostedNode;
 import io.keplerfs.work.IsolatedThreads;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
@@ -53,12 +54,16 @@ final class DrainAtShutdown implements DisposableBean {
     }
 
     /** Returns false if the node is no member, and so has nothing to hand over. */
-    private boolean drain() throws KeplerException, InterruptedException {
+    private boolean drain() throws KeplerException, InterruptedException, ExecutionException {
         if (ClusterAdmin.of(node.cluster()).views().status().members().stream()
                 .noneMatch(member -> member.id().equals(node.id()))) {
             return false;
         }
         log.info("node {} hands its data over before it stops", node.label());
+        HostedNode hosted = HostedNode.of(node).orElse(null);
+        if (hosted != null) {
+            hosted.hostDrains().get();
+        }
         while (true) {
             try {
                 node.drain(left -> obstacle = left + " chunks and manifests are still to be handed over");

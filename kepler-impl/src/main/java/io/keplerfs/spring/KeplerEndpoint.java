@@ -5,6 +5,7 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.ClusterUpgrade;
 import io.keplerfs.admin.ClusterViews;
@@ -96,6 +97,7 @@ final class KeplerEndpoint {
             case "drain" -> views.drain(only(nodes));
             case "cancel-drain" -> views.cancelDrain(only(nodes));
             case "shrink-to" -> views.drainAllBut(nodes);
+            case "shrink-and-wait" -> shrinkAndWait(views, nodes);
             case "evict" -> views.evict(only(nodes));
             case "force" -> {
                 if (!acceptsDataLoss || nodes.isEmpty()) {
@@ -104,7 +106,7 @@ final class KeplerEndpoint {
                 }
                 views.force(nodes);
             }
-            default -> throw unknownAction(action, "drain, cancel-drain, shrink-to, evict or force");
+            default -> throw unknownAction(action, "drain, cancel-drain, shrink-to, shrink-and-wait, evict or force");
         }
         return views.status();
     }
@@ -112,6 +114,15 @@ final class KeplerEndpoint {
     /** It changes nothing, but the names of files must not show at an endpoint that is only readable. */
     private JsonObject missingFiles() throws KeplerException {
         return ClusterJson.MISSING_FILES.tree(cluster.admin().repair().missingFiles("", MOST_MISSING_FILES));
+    }
+
+    private static void shrinkAndWait(ClusterViews views, List<NodeId> nodes) throws KeplerException {
+        try {
+            views.shrinkTo(nodes);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new UnavailableException("the wait was interrupted, and the shrink continues. Repeat the call");
+        }
     }
 
     private RepairReport changeRepair(

@@ -4,12 +4,16 @@ import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.SeedProvider;
+import io.keplerfs.node.HostedNode;
 import io.keplerfs.node.WeakSecretException;
 import io.keplerfs.node.host.LibraryMismatchException;
 import io.keplerfs.node.host.OptionalLibrary;
+import io.keplerfs.spring.KeplerProperties.OnShutdown;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
@@ -18,6 +22,7 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
@@ -58,7 +63,12 @@ final class NodeConfiguration {
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean({KeplerNode.class, KeplerCluster.class})
-    KeplerNode keplerNode(KeplerOptions options, ListableBeanFactory beans) {
+    KeplerNode keplerNode(
+            KeplerOptions options,
+            KeplerProperties properties,
+            ListableBeanFactory beans,
+            ConfigurableApplicationContext context) {
+        warnOfUndecidedStops(options, properties);
         new PluginBeans(beans).warnOfUnused(options);
         if (options.httpPort() != KeplerOptions.NO_HTTP && !OptionalLibrary.NETTY.isUsable()) {
             throw new SetupException(
@@ -67,11 +77,36 @@ final class NodeConfiguration {
                     OptionalLibrary.NETTY.advice() + ", or turn the gateway off with the port -1");
         }
         try {
-            return KeplerNode.start(isTrainingRun() ? forTraining(options) : options);
+            KeplerNode node = HostedNode.start(isTrainingRun() ? forTraining(options) : options, rules(properties));
+            context.addApplicationListener(
+                    new ApplicationProgress(context, HostedNode.of(node).orElseThrow()));
+            return node;
         } catch (LibraryMismatchException mismatch) {
             throw new SetupException(mismatch.problem(), mismatch.advice(), mismatch);
         } catch (IOException | IllegalArgumentException refused) {
             throw explain(refused, options);
+        }
+    }
+
+    /** An explicit {@code kepler.on-shutdown} overrules the autopilot. */
+    private static HostedNode.Rules rules(KeplerProperties properties) {
+        Optional<OnShutdown> chosen = properties.get("on-shutdown", OnShutdown.class);
+        return new HostedNode.Rules(
+                /* reportsStart= */ true,
+                chosen.isEmpty(),
+                !chosen.equals(Optional.of(OnShutdown.LEAVE)),
+                properties.get("drain-timeout", Duration.class));
+    }
+
+    private static void warnOfUndecidedStops(KeplerOptions options, KeplerProperties properties) {
+        if (options.ownsData()
+                && options.seedProvider().filter(SeedProvider::registersNodes).isPresent()
+                && !options.autopilot()
+                && properties.get("autopilot", String.class).isEmpty()
+                && properties.get("on-shutdown", OnShutdown.class).isEmpty()) {
+            log.warn(
+                    "this node keeps its share of the files when it stops, so a deploy that replaces disks or removes instances can lose files. "
+                            + "Set kepler.autopilot=true. If every instance returns with its disk, you can set kepler.on-shutdown=leave instead");
         }
     }
 

@@ -53,8 +53,16 @@ final class PropertyNames {
                     Boolean.class,
                     "false",
                     "Whether a node on loopback uses the database too, for a cluster on one machine"),
-            new Own("on-shutdown", OnShutdown.class, "leave", "`leave` keeps the node's place, `drain` removes it"),
-            new Own("drain-timeout", Duration.class, "60s", "Longest time for the drain at shutdown"),
+            new Own(
+                    "on-shutdown",
+                    OnShutdown.class,
+                    "leave",
+                    "`leave` keeps the node's place, `drain` removes it. If it is not set, `autopilot` decides at each stop"),
+            new Own(
+                    "drain-timeout",
+                    Duration.class,
+                    "60s",
+                    "Longest time for the drain at shutdown. If it is not set, `autopilot` takes up to ten minutes"),
             new Own(
                     "targets",
                     Map.class,

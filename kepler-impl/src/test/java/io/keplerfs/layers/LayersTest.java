@@ -75,6 +75,7 @@ class LayersTest {
                     "cluster.register.value",
                     "BallotWindow ChangeFunction ChangeResult HybridClock ListResult ReadResult RegisterValue SeenWrites Summary"
                             + " WriteFateResult"),
+            entry("cluster.view.policy", "Autopilot Candidacy"),
             entry("cluster.repair.audit", "ManifestAudit PeriodicWalk Scrub VersionChunks"),
             entry("cluster.repair.compare", "AntiEntropy"),
             entry("cluster.repair.context", "RepairContext RetentionTimes UploadNeedCheck"),
@@ -137,6 +138,7 @@ class LayersTest {
         layers.put("cluster.identity", owned);
         layers.put("cluster.replication", owned);
         layers.put("cluster.repair", with(owned, "cluster.replication", "cluster.monitor"));
+        layers.put("cluster.autopilot", with(owned, "cluster.repair"));
         layers.put("json", List.of("base.wire"));
         layers.put("access", with(base, "json"));
         layers.put(

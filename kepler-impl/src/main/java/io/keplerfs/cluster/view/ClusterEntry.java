@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Brings a node into a cluster. Confined to the loop, except where a method says otherwise. */
-public sealed interface ClusterEntry permits ClusterFounding, NonOwnerEntry {
+public interface ClusterEntry {
     /** Call it once, after {@link Views#load}. */
     void start();
 

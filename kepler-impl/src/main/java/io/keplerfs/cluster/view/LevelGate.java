@@ -1,6 +1,7 @@
 package io.keplerfs.cluster.view;
 
 import com.google.common.collect.Maps;
+import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.spi.MemberInfo;
@@ -8,6 +9,7 @@ import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -48,6 +50,21 @@ final class LevelGate {
             }
         }
         return Maps.filterValues(nodes, node -> admits(view, node));
+    }
+
+    /** Asks the new nodes of a proposal again, because one may have begun to close. Completes on the loop with whether all agree. */
+    CompletableFuture<Boolean> confirm(View view, View proposal) {
+        List<NodeId> joining =
+                proposal.ids().stream().filter(promised::containsKey).toList();
+        return Futures.all(
+                        joining,
+                        node -> loop.onLoop(views.promise().ask(node, view, view.level(), true))
+                                .thenAccept(given -> {
+                                    if (!given) {
+                                        promised.remove(node);
+                                    }
+                                }))
+                .thenApply(asked -> promised.keySet().containsAll(joining));
     }
 
     private boolean admits(View view, MemberInfo node) {

@@ -105,6 +105,11 @@ final class LevelPromise {
     }
 
     private CompletableFuture<Boolean> give(Promise asked, boolean despiteHold) {
+        boolean wouldJoin = views.ownsData()
+                && views.known().filter(known -> known.newest().has(rpc.self())).isEmpty();
+        if (wouldJoin && !views.candidacy().agreesToJoin()) {
+            return CompletableFuture.completedFuture(false);
+        }
         if (!release.knows(asked.level()) || !isOpen(asked) || views.level().number() >= asked.level()) {
             return CompletableFuture.completedFuture(binds(asked));
         }

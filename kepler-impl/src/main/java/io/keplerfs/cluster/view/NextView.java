@@ -3,6 +3,7 @@ package io.keplerfs.cluster.view;
 import com.google.common.collect.Maps;
 import io.keplerfs.cluster.monitor.Eviction;
 import io.keplerfs.cluster.ring.RingMember;
+import io.keplerfs.cluster.view.policy.Autopilot;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
@@ -27,6 +28,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A new node with the label of a dead member takes its place at once. So a node that lost its disk costs the cluster
  * no owner. While the member with this label answers, the new node stays out.
+ *
+ * <p>With an {@link Autopilot}, any new node waits outside the view while an owner is dead, and then takes its place. If it joined beside
+ * the dead one and was stopped again, two owners of some files would be missing.
  */
 final class NextView {
     /** If more than one member in this many is dead at the same time, the cause is probably the network. */
@@ -41,6 +45,12 @@ final class NextView {
     /** New nodes that the log has named, because a live member has their label. */
     private final Set<NodeId> keptOut = new HashSet<>();
 
+    /** The nodes that want to join, as of the last {@link #noteDeaths}. */
+    private List<ViewMember> waiting = List.of();
+
+    private Autopilot.Replicas replicas = Autopilot.Replicas.AWAITED;
+    private long replicasEpoch;
+
     NextView(ViewPolicy policy, Predicate<NodeId> hasOnlyReplicas) {
         this.hasOnlyReplicas = hasOnlyReplicas;
         this.policy = policy;
@@ -53,6 +63,18 @@ final class NextView {
                 .collect(Collectors.toSet());
         deadSinceNanos.keySet().retainAll(dead);
         dead.forEach(id -> deadSinceNanos.putIfAbsent(id, nowNanos));
+        waiting = admissible(view, members);
+    }
+
+    /** Whether the next view depends on {@link #noteReplicas}. */
+    boolean awaitsReplicas(View view) {
+        return policy.autopilot().evictsEarly()
+                && deadSinceNanos.keySet().stream().anyMatch(view::isDraining);
+    }
+
+    void noteReplicas(View view, Autopilot.Replicas found) {
+        replicas = found;
+        replicasEpoch = view.epoch();
     }
 
     /**
@@ -65,7 +87,8 @@ final class NextView {
 
     /** Returns the members of the next view by id, or those of the current view if nothing changes. */
     List<ViewMember> after(View current, Map<NodeId, MemberInfo> members, long nowNanos) {
-        Optional<NodeId> evicted = evictable(current, nowNanos);
+        Map<NodeId, Eviction> fates = evictions(current, admissible(current, members), nowNanos);
+        Optional<NodeId> evicted = evictable(fates);
         List<ViewMember> next = new ArrayList<>();
         for (ViewMember member : current.members()) {
             MemberInfo info = members.get(member.id());
@@ -73,22 +96,51 @@ final class NextView {
                 next.add(info != null && canJoin(info) ? member.refreshed(info) : member);
             }
         }
-        members.values().stream()
-                .filter(info -> canJoin(info) && !current.has(info.id()))
-                .filter(info -> !current.departed().contains(info.id()))
-                .sorted(Comparator.comparing(MemberInfo::id))
-                .forEach(info -> join(next, ViewMember.joining(info, current.epoch() + 1)));
+        boolean awaitsEviction = awaitsEviction(current, fates)
+                && evicted.filter(id -> !current.isDraining(id)).isEmpty();
+        newNodes(current, members).stream()
+                .filter(joining ->
+                        !awaitsEviction || !withLabelOf(joining, next).isEmpty())
+                .forEach(joining -> join(next, joining));
         next.sort(Comparator.comparing(ViewMember::id));
         return next;
     }
 
-    /** Adds a new node, unless a member with its label is alive. */
-    private void join(List<ViewMember> next, ViewMember joining) {
-        List<ViewMember> sameLabel = policy.replaceSameLabel()
-                ? next.stream()
+    /** A dead owner that only an operator can evict keeps no node out, because that operator must add one first. */
+    private boolean awaitsEviction(View current, Map<NodeId, Eviction> fates) {
+        return policy.autopilot().evictsEarly()
+                && current.owners().stream()
+                        .map(fates::get)
+                        .anyMatch(fate -> fate instanceof Eviction.Due || fate == Eviction.Blocked.TOO_MANY_DEAD);
+    }
+
+    private static List<ViewMember> newNodes(View current, Map<NodeId, MemberInfo> members) {
+        return members.values().stream()
+                .filter(info -> canJoin(info) && !current.has(info.id()))
+                .filter(info -> !current.departed().contains(info.id()))
+                .sorted(Comparator.comparing(MemberInfo::id))
+                .map(info -> ViewMember.joining(info, current.epoch() + 1))
+                .toList();
+    }
+
+    /** The new nodes that add an owner. One with the label of a member replaces that member, or stays out. */
+    private List<ViewMember> admissible(View current, Map<NodeId, MemberInfo> members) {
+        return newNodes(current, members).stream()
+                .filter(joining -> withLabelOf(joining, current.members()).isEmpty())
+                .toList();
+    }
+
+    private List<ViewMember> withLabelOf(ViewMember joining, List<ViewMember> members) {
+        return policy.replaceSameLabel()
+                ? members.stream()
                         .filter(member -> member.label().equals(joining.label()))
                         .toList()
                 : List.of();
+    }
+
+    /** Adds a new node, unless a member with its label is alive. */
+    private void join(List<ViewMember> next, ViewMember joining) {
+        List<ViewMember> sameLabel = withLabelOf(joining, next);
         if (sameLabel.stream().allMatch(member -> deadSinceNanos.containsKey(member.id()))) {
             next.removeAll(sameLabel);
             next.add(joining);
@@ -111,8 +163,8 @@ final class NextView {
      * Evicts one member at a time, and never if too few owners would remain or it has the only replicas. If many members are dead at the
      * same time, it evicts none, because the cause is probably the network.
      */
-    private Optional<NodeId> evictable(View current, long nowNanos) {
-        return evictions(current, nowNanos).entrySet().stream()
+    private static Optional<NodeId> evictable(Map<NodeId, Eviction> fates) {
+        return fates.entrySet().stream()
                 .filter(dead ->
                         dead.getValue() instanceof Eviction.Due due && due.in().isZero())
                 .map(Map.Entry::getKey)
@@ -121,21 +173,47 @@ final class NextView {
 
     /** What will happen to each dead member, in the order of the view. */
     Map<NodeId, Eviction> evictions(View current, long nowNanos) {
+        return evictions(current, waiting, nowNanos);
+    }
+
+    private Map<NodeId, Eviction> evictions(View current, List<ViewMember> joining, long nowNanos) {
         List<NodeId> dead =
                 current.ids().stream().filter(deadSinceNanos::containsKey).toList();
         boolean wholeZone = wholeZoneIsDead(current, dead);
         return Maps.toMap(dead, id -> {
             if (hasOnlyReplicas.test(id)) {
                 return Eviction.Blocked.ONLY_REPLICAS;
+            } else if (policy.autopilot().evictsEarly()) {
+                return byAutopilot(id, current, joining, nowNanos);
             }
             if (!policy.allowsWithout(id, current)) {
                 return Eviction.Blocked.TOO_FEW_NODES;
             } else if (dead.size() * LARGEST_DEAD_FRACTION > current.members().size()) {
                 return Eviction.Blocked.TOO_MANY_DEAD;
             }
-            Duration left = policy.evictAfter().minusNanos(nowNanos - deadSinceNanos.getOrDefault(id, nowNanos));
-            return wholeZone ? Eviction.Blocked.WHOLE_ZONE : new Eviction.Due(left.isNegative() ? Duration.ZERO : left);
+            return wholeZone ? Eviction.Blocked.WHOLE_ZONE : due(id, policy.evictAfter(), nowNanos);
         });
+    }
+
+    /** A dead member that was draining owns nothing, so it counts in no majority. */
+    private Eviction byAutopilot(NodeId id, View current, List<ViewMember> joining, long nowNanos) {
+        Set<NodeId> dead = deadSinceNanos.keySet();
+        if (!ViewPolicy.hasMajorities(Ownership.settled(current), dead)) {
+            return Eviction.Blocked.TOO_MANY_DEAD;
+        } else if (current.isDraining(id)) {
+            Autopilot.Replicas known = replicasEpoch == current.epoch() ? replicas : Autopilot.Replicas.AWAITED;
+            return due(id, Autopilot.waitForDraining(known, policy.evictAfter()), nowNanos);
+        } else if (!policy.canSpareOwner(current, joining)) {
+            return Eviction.Blocked.TOO_FEW_NODES;
+        }
+        return ViewPolicy.hasLostZone(current, dead, joining)
+                ? Eviction.Blocked.WHOLE_ZONE
+                : due(id, Autopilot.early(policy.evictAfter()), nowNanos);
+    }
+
+    private Eviction due(NodeId id, Duration after, long nowNanos) {
+        Duration left = after.minusNanos(nowNanos - deadSinceNanos.getOrDefault(id, nowNanos));
+        return new Eviction.Due(left.isNegative() ? Duration.ZERO : left);
     }
 
     private static boolean wholeZoneIsDead(View current, List<NodeId> dead) {

@@ -51,7 +51,7 @@ public record View(
         List<ViewMember> members,
         List<NodeId> departed,
         Supplier<Ring> lazyRing) {
-    static final long FIRST_EPOCH = 1;
+    public static final long FIRST_EPOCH = 1;
     /** Stands where level 1 has the replication factor. No view has this one, so release eb7be69e cannot misread the view. */
     private static final int LEVEL_FOLLOWS = 0;
     /** Leaves room for views that the other cluster agrees on meanwhile. */

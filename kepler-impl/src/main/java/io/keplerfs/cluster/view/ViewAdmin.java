@@ -1,5 +1,6 @@
 package io.keplerfs.cluster.view;
 
+import com.google.common.collect.Sets;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Futures;
@@ -10,6 +11,7 @@ import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -100,7 +102,44 @@ public record ViewAdmin(
         });
     }
 
-    /** Drains all other members in one view, however few remain. Completes when the view is agreed. */
+    /**
+     * Drains this node if the autopilot allows that, and otherwise changes nothing. The owners are counted in the edit, because nodes that
+     * stop together would all find enough others before it.
+     */
+    public CompletableFuture<View> drainForStop(BooleanSupplier isStillWanted) {
+        return proposer.request(
+                TIMEOUT,
+                current -> isStillWanted.getAsBoolean() && leavesEnoughOwners(current, /* withNewNodes= */ false)
+                        ? current.successor(draining(current, rpc.self(), true))
+                        : current);
+    }
+
+    /** Whether the floor of the autopilot holds without this node. A new node with the label of a member adds no owner. */
+    public boolean leavesEnoughOwners(View view, boolean withNewNodes) {
+        long newNodes = membership.get().stream()
+                .filter(node -> withNewNodes && node.ownsData() && !NextView.isDead(node))
+                .filter(node -> !view.has(node.id()) && !view.departed().contains(node.id()))
+                .filter(node -> !policy.replaceSameLabel()
+                        || view.members().stream()
+                                .noneMatch(member -> member.label().equals(node.label())))
+                .count();
+        return policy.allowsDrainForStop(rpc.self(), view, deadAmong(view.ids()), (int) newNodes);
+    }
+
+    /** Whether every partition and the voters have a living majority. */
+    public boolean hasLivingMajorities(Ownership ownership) {
+        return ViewPolicy.hasMajorities(ownership, deadAmong(ownership.allMembers()));
+    }
+
+    /** Those of the nodes that have died or stopped. */
+    public Set<NodeId> deadAmong(Collection<NodeId> nodes) {
+        return nodes.stream().filter(id -> !id.equals(rpc.self()) && isDead(id)).collect(Collectors.toSet());
+    }
+
+    /**
+     * Drains all other members in one view, however few remain. With an autopilot, that view also evicts the dead owners. Completes when
+     * the view is agreed.
+     */
     public CompletableFuture<View> drainAllBut(List<NodeId> nodes) {
         Set<NodeId> kept = new LinkedHashSet<>(nodes);
         return proposer.request(TIMEOUT, current -> {
@@ -113,14 +152,22 @@ public record ViewAdmin(
                 }
                 required(current, node);
             }
+            Set<NodeId> evicted = Sets.difference(evictableForShrink(current), kept);
             List<ViewMember> next = current.members().stream()
+                    .filter(member -> !evicted.contains(member.id()))
                     .map(member -> member.withDraining(!kept.contains(member.id())))
                     .toList();
             if (!next.equals(current.members())) {
-                requireAllAnswer(current);
+                requireAllAnswer(next);
             }
             return current.successor(next);
         });
+    }
+
+    private Set<NodeId> evictableForShrink(View current) {
+        return policy.autopilot().isOn() && hasLivingMajorities(Ownership.settled(current))
+                ? Sets.filter(deadAmong(current.owners()), id -> !proposer.hasOnlyReplicas(id))
+                : Set.of();
     }
 
     /** The operator probably wants to cancel a shrink, and must learn that it continues. */
@@ -136,8 +183,8 @@ public record ViewAdmin(
     }
 
     /** With an absent member, a drain would never end, or leave the files without a majority. */
-    private void requireAllAnswer(View view) throws PreconditionFailedException {
-        for (ViewMember member : view.members()) {
+    private void requireAllAnswer(List<ViewMember> members) throws PreconditionFailedException {
+        for (ViewMember member : members) {
             if (!rpc.reachable(member.id())) {
                 throw new PreconditionFailedException("the cluster cannot shrink while node " + member.label()
                         + " is unreachable. Start it again, with an empty directory if its disk is lost");
@@ -165,8 +212,16 @@ public record ViewAdmin(
 
     /** Makes a draining member an owner again, or lets a removed member join again. Completes when the view is agreed. */
     public CompletableFuture<View> cancelDrain(NodeId node) {
+        return cancelDrain(node, () -> true);
+    }
+
+    /** As {@link #cancelDrain(NodeId)}, but changes nothing once it is no longer wanted. */
+    public CompletableFuture<View> cancelDrain(NodeId node, BooleanSupplier isStillWanted) {
         Objects.requireNonNull(node, "node");
         return proposer.request(TIMEOUT, current -> {
+            if (!isStillWanted.getAsBoolean()) {
+                return current;
+            }
             List<NodeId> departed = new ArrayList<>(current.departed());
             departed.removeIf(node::equals);
             return current.successor(draining(current, node, false), departed);

@@ -1,8 +1,14 @@
 package io.keplerfs.cluster.view;
 
+import com.google.common.collect.Sets;
+import io.keplerfs.cluster.view.policy.Autopilot;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
+import java.util.List;
 import java.util.OptionalInt;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What the operator has decided about members that come and go. The same on every node.
@@ -11,7 +17,12 @@ import java.util.OptionalInt;
  * @param replaceSameLabel whether a new node takes the place of a dead member with its label
  * @param minimumOwners owners that must remain when a member is drained or evicted. Empty: as many as copies
  */
-public record ViewPolicy(Duration evictAfter, boolean replaceSameLabel, OptionalInt minimumOwners) {
+public record ViewPolicy(
+        Duration evictAfter, boolean replaceSameLabel, OptionalInt minimumOwners, Autopilot autopilot) {
+    public ViewPolicy(Duration evictAfter, boolean replaceSameLabel, OptionalInt minimumOwners) {
+        this(evictAfter, replaceSameLabel, minimumOwners, Autopilot.OFF);
+    }
+
     /** Two owners that wait for a third may become one again. A refusal would leave the other without a majority. */
     boolean allowsDrain(NodeId member, View view) {
         return allowsWithout(member, view)
@@ -22,5 +33,32 @@ public record ViewPolicy(Duration evictAfter, boolean replaceSameLabel, Optional
     boolean allowsWithout(NodeId member, View view) {
         boolean owns = view.owners().contains(member);
         return !owns || view.owners().size() > Math.min(view.replication(), minimumOwners.orElse(view.replication()));
+    }
+
+    /** Whether an owner that stops leaves the living owners that the autopilot needs, if so many new nodes join. */
+    boolean allowsDrainForStop(NodeId member, View view, Set<NodeId> dead, int joining) {
+        long others = view.owners().stream()
+                .filter(owner -> !owner.equals(member) && !dead.contains(owner))
+                .count();
+        return others + joining >= autopilot.floor();
+    }
+
+    /** Whether the floor of the autopilot holds without one dead owner. Further dead ones count, so that each new node takes one place. */
+    boolean canSpareOwner(View view, List<ViewMember> joining) {
+        return view.owners().size() - 1 + joining.size() >= autopilot.floor();
+    }
+
+    /** Whether every partition and the voters have a living majority, so that the next view can settle. */
+    static boolean hasMajorities(Ownership ownership, Set<NodeId> dead) {
+        return !ownership.lacksMajority(Sets.difference(ownership.allMembers(), dead));
+    }
+
+    /** Whether a zone with owners has neither a living member nor a new node. The cause is then probably the network. */
+    static boolean hasLostZone(View view, Set<NodeId> dead, List<ViewMember> joining) {
+        Set<String> living = Stream.concat(view.members().stream(), joining.stream())
+                .filter(member -> !dead.contains(member.id()))
+                .map(ViewMember::zone)
+                .collect(Collectors.toSet());
+        return view.members().stream().anyMatch(member -> !member.draining() && !living.contains(member.zone()));
     }
 }

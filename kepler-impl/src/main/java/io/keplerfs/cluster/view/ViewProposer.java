@@ -9,6 +9,7 @@ import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
+import io.keplerfs.cluster.view.policy.Autopilot;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.MemberState;
@@ -66,6 +67,11 @@ public final class ViewProposer {
 
         /** Learns what the reachable members know. Is called on the loop, completes there, and never fails. */
         CompletableFuture<Void> askMembers();
+
+        /** Asks these owners of the settled view how far they are. Is called on the loop, and never fails. */
+        default CompletableFuture<Autopilot.Replicas> replicasAt(List<NodeId> owners, Ownership settled) {
+            return CompletableFuture.completedFuture(Autopilot.Replicas.AWAITED);
+        }
     }
 
     /** Changes that come within this time of each other become one view. */
@@ -88,6 +94,7 @@ public final class ViewProposer {
     private final Supplier<List<MemberInfo>> membership;
 
     private final NextView rules;
+    private final Autopilot autopilot;
     private final LevelGate levelGate;
     private final JoinGate joinGate;
     private final EvictionCheck evictionCheck;
@@ -98,6 +105,8 @@ public final class ViewProposer {
     private List<ViewMember> nextMembers = List.of();
     private long nextMembersSinceNanos;
     private boolean deciding;
+    private boolean askingForReplicas;
+    private long epochToEnd;
     private @Nullable Ownership lastMove;
 
     /** The nodes that wait for the cluster that this node has founded. Empty after its first view. Any thread reads it. */
@@ -124,6 +133,7 @@ public final class ViewProposer {
         this.registers = registers;
         this.membership = membership;
         this.rules = new NextView(policy, evictionCheck::hasOnlyReplicas);
+        this.autopilot = policy.autopilot();
         this.levelGate = new LevelGate(loop, views);
     }
 
@@ -151,6 +161,16 @@ public final class ViewProposer {
     /** Whether this is the last view that this node has proposed. Call it on the loop. */
     boolean hasProposed(View view) {
         return view.equals(lastProposal);
+    }
+
+    /** Has a view agreed after the one with this epoch, even if nothing changes. Call it on the loop. */
+    public void endEpoch(long epoch) {
+        epochToEnd = epoch;
+    }
+
+    /** Whether the member may have the only replicas of something. Thread-safe. */
+    boolean hasOnlyReplicas(NodeId member) {
+        return evictionCheck.hasOnlyReplicas(member);
     }
 
     /** Looks at the membership now, and proposes what it finds without waiting for further changes. Thread-safe. */
@@ -205,10 +225,25 @@ public final class ViewProposer {
         View current = ownership.current();
         if (edited.isPresent()) {
             propose(current, edited.get());
-        } else if (current.has(self) && views.promise().isOverdue()) {
+        } else if (current.has(self) && (views.promise().isOverdue() || current.epoch() == epochToEnd)) {
             propose(current, current.successor(current.members()));
         } else if (current.has(self)) {
+            askForReplicas(ownership, admitted);
             proposeWhenDue(current, joinGate.filter(current, admitted), batching);
+        }
+    }
+
+    private void askForReplicas(Ownership settled, Map<NodeId, MemberInfo> members) {
+        View view = settled.current();
+        if (rules.awaitsReplicas(view) && !askingForReplicas) {
+            askingForReplicas = true;
+            List<NodeId> living = view.owners().stream()
+                    .filter(owner -> !NextView.isDead(members.get(owner)))
+                    .toList();
+            loop.when(evictionCheck.replicasAt(living, settled), (found, never) -> {
+                askingForReplicas = false;
+                rules.noteReplicas(view, found == null ? Autopilot.Replicas.AWAITED : found);
+            });
         }
     }
 
@@ -292,8 +327,10 @@ public final class ViewProposer {
     private void proposeIfAdmitted(View current, View proposal) {
         deciding = true;
         CompletableFuture<Boolean> checked = mayEvict(current, proposal)
-                .thenCompose(
-                        may -> may ? joinGate.admits(current, proposal) : CompletableFuture.completedFuture(false));
+                .thenCompose(may -> may ? joinGate.admits(current, proposal) : CompletableFuture.completedFuture(false))
+                .thenCompose(may -> may && autopilot.isOn()
+                        ? levelGate.confirm(current, proposal)
+                        : CompletableFuture.completedFuture(may));
         var unused = checked.whenComplete((admitted, failure) -> {
             deciding = false;
             if (settledAt(current).isPresent() && !Boolean.FALSE.equals(admitted)) {

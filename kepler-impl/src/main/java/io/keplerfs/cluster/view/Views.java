@@ -11,6 +11,7 @@ import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.ring.Ring;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.view.StoredOwnership.ForcedLoss;
+import io.keplerfs.cluster.view.policy.Candidacy;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.MemberState;
@@ -58,6 +59,7 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     private final FormerClusters formerClusters;
     private final Releases releases;
     private final LevelPromise promise;
+    private final Candidacy candidacy;
     private final Rpc rpc;
     private final UnstoredView unstored;
     private final ShardGroups shardGroups = new ShardGroups();
@@ -86,6 +88,7 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
         this.loop = loop;
         this.rpc = rpc;
         this.self = rpc.self();
+        this.candidacy = new Candidacy(loop);
         this.unstored = new UnstoredView(loop);
         this.store = store;
         this.formerClusters = new FormerClusters(loop, store, rpc.self());
@@ -105,6 +108,10 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
                 .join()
                 .orElse(null);
         newest = applied;
+        if (applied != null && store.read(StoredOwnership::memberSince).join() != 0) {
+            candidacy.noteFormerMembership();
+        }
+        known().ifPresent(this::noteMembership);
         ownership().ifPresent(whenKnown::complete);
         formerClusters.load();
         releases.record().load();
@@ -133,6 +140,22 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     /** Whether this node knows the views of its cluster, and is in none of them. It has left, or has yet to join. Thread-safe. */
     public boolean isOutside() {
         return ownership().filter(known -> known.member(self).isEmpty()).isPresent();
+    }
+
+    /** Whether this node agrees to join. Thread-safe. */
+    public Candidacy candidacy() {
+        return candidacy;
+    }
+
+    private void noteMembership(Ownership now) {
+        if (now.newest().has(self)) {
+            candidacy.noteMembership();
+        }
+    }
+
+    /** Compares views with this node now. Call it on the loop. */
+    public void exchangeWith(NodeId peer) {
+        gossip.exchange(peer);
     }
 
     LevelPromise promise() {
@@ -387,7 +410,7 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
      *
      * @param done is told on the loop whether it happened. False if the store holds data by now
      */
-    void changeCluster(Optional<UUID> otherCluster, Consumer<Boolean> done) {
+    public void changeCluster(Optional<UUID> otherCluster, Consumer<Boolean> done) {
         changingCluster = true;
         loop.when(store.write(tables -> stored.dissolve(tables, otherCluster)), (happened, failure) -> {
             changingCluster = false;
@@ -398,6 +421,7 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
                 newest = null;
                 applied = null;
                 clusterId = otherCluster.orElse(null);
+                candidacy.forgetCluster();
                 promise.keepMarked();
             }
             openStage();
@@ -407,7 +431,7 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     }
 
     /** Whether {@link #changeCluster} is at work. Call it on the loop. */
-    boolean isChangingCluster() {
+    public boolean isChangingCluster() {
         return changingCluster;
     }
 
@@ -547,6 +571,7 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
             viewBefore = before.current();
         }
         applied = ownership;
+        noteMembership(ownership);
         openStage();
         promise.keepMarked();
         releases.entered();

@@ -42,7 +42,9 @@ public record CurrentVersionReader(
 
     /** A node without data would find every file missing, so it asks the owners. */
     boolean isLocal(Consistency consistency) {
-        return consistency == Consistency.LOCAL && views.ownsData();
+        return consistency == Consistency.LOCAL
+                && views.ownsData()
+                && !views.candidacy().isCandidate();
     }
 
     /** Completes on any thread, also on the caller's. */

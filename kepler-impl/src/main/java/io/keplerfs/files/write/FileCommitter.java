@@ -202,7 +202,8 @@ public record FileCommitter(
 
     /** Whether a fast write cannot wait on this node's disk. A node without data has none, and that of a drained one may be wiped. */
     boolean mustReachOwners(Durability durability) {
-        return durability == Durability.FAST && (!views.ownsData() || isLeavingIn(Ownership::newest));
+        return durability == Durability.FAST
+                && (!views.ownsData() || views.candidacy().mayAbandonDisk() || isLeavingIn(Ownership::newest));
     }
 
     private boolean isLeavingIn(Function<Ownership, View> which) {

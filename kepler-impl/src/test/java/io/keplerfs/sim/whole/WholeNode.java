@@ -15,6 +15,7 @@ import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.Releases;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewPolicy;
+import io.keplerfs.cluster.view.policy.Autopilot;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.context.TestCalls;
 import io.keplerfs.node.NodeParts;
@@ -71,6 +72,8 @@ public class WholeNode {
     public SimLimits limits = SimLimits.PRODUCTION;
 
     public String zone = "";
+    /** For the next start. */
+    public Autopilot autopilot = Autopilot.OFF;
 
     public int replication = World.REPLICATION;
 
@@ -238,7 +241,7 @@ public class WholeNode {
                         Runnable::run,
                         keys(loop)),
                 new NodeParts.Policy(
-                        new ViewPolicy(world.evictAfter, true, OptionalInt.empty()),
+                        new ViewPolicy(world.evictAfter, true, OptionalInt.empty(), autopilot),
                         rebalanceBytesPerSecond,
                         retention,
                         0,

@@ -206,6 +206,15 @@ public final class AntiEntropy implements PausableJob {
         return searched ? lacking : Math.max(1, node.store().usage().chunks());
     }
 
+    /** Whether all owners of the settled view have what this node holds for them, except for some of these dead ones. */
+    public boolean hasGivenAllButTo(Set<NodeId> dead) {
+        return !dead.isEmpty()
+                && searched
+                && owned != null
+                && node.settledView().equals(Optional.of(owned.view()))
+                && pairings.values().stream().allMatch(pairing -> pairing.compared || dead.contains(pairing.peer));
+    }
+
     /** Has an owner read these registers of one bucket from its disk. Fails if one is damaged, or the stage has ended. */
     public CompletableFuture<?> readAt(NodeId owner, long stage, List<RegisterKey> keys) {
         return registers.registers().acceptedAt(owner, stage, keys, READ_TIMEOUT);

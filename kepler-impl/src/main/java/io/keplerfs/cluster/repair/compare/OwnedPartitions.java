@@ -3,6 +3,7 @@ package io.keplerfs.cluster.repair.compare;
 import io.keplerfs.cluster.repair.context.RepairContext;
 import io.keplerfs.cluster.ring.Ring;
 import io.keplerfs.cluster.view.View;
+import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Priority;
@@ -21,6 +22,9 @@ final class OwnedPartitions {
     private final View view;
     private final @Nullable View before;
     private final boolean followsEviction;
+    /** The view as it would be without its drains, if they may be those of nodes that a platform is about to kill. */
+    private final @Nullable View withoutDrains;
+
     private final BitSet owned = new BitSet();
     private final BitSet gained = new BitSet();
 
@@ -33,6 +37,12 @@ final class OwnedPartitions {
         this.view = view;
         this.before = informed != null && informed.clusterId().equals(view.clusterId()) ? informed : null;
         this.followsEviction = before != null && hasEvicted(before, view);
+        this.withoutDrains = node.views().candidacy().autopilot().isOn()
+                        && view.members().stream().anyMatch(ViewMember::draining)
+                ? view.successor(view.members().stream()
+                        .map(member -> member.withDraining(false))
+                        .toList())
+                : null;
         boolean skippedViews = before == null || view.epoch() > before.epoch() + 1;
         for (int first = 0, end; first < view.ring().partitions(); first = end) {
             end = Math.min(
@@ -109,7 +119,16 @@ final class OwnedPartitions {
         // A cluster that has just grown beyond one node needs more copies than it had before.
         int wanted = Math.max(earlier.size(), view.ring().owners(partition).size());
         Priority priority = before == null ? Priority.UNDER_REPLICATED : Priority.ofCopiesLeft(left, wanted);
+        if (!priority.isShort() && isOnlyAtDrainingNodes(partition)) {
+            priority = Priority.UNDER_REPLICATED;
+        }
         return gained.get(partition) ? Optional.of(priority) : Optional.empty();
+    }
+
+    /** Nodes that stop together drain in one view each, so the earlier owners may include some that have nothing yet. */
+    private boolean isOnlyAtDrainingNodes(int partition) {
+        return withoutDrains != null
+                && withoutDrains.ring().owners(partition).stream().allMatch(view::isDraining);
     }
 
     private List<NodeId> earlierOwners(int partition) {

@@ -61,7 +61,9 @@ public final class Drain {
     /** An owner needs the comparison with the other owners, and a draining node their check as well. Thread-safe. */
     private boolean mayHaveOnlyReplicas() {
         Ownership now = node.views().ownership().orElse(null);
-        if (now == null) {
+        if (node.views().candidacy().isCandidate() && !node.views().candidacy().wasMember()) {
+            return false;
+        } else if (now == null) {
             return node.views().ownsData();
         } else if (!now.allMembers().contains(node.self())) {
             return node.views().ownsData() && !now.newest().departed().contains(node.self());

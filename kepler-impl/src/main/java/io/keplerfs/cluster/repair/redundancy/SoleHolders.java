@@ -9,6 +9,7 @@ import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewProposer.EvictionCheck;
+import io.keplerfs.cluster.view.policy.Autopilot;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
@@ -26,12 +27,14 @@ import org.slf4j.LoggerFactory;
  * Remembers which other members have the only replicas of something, because a dead member can no longer be asked for its
  * {@link UniqueData}. Confined to the loop, except where a method says otherwise.
  *
- * <p>A member is noted when it owns data in a view with one replica, survives a forced view, or joins with files of its own. This node
+ * <p>A member is noted when it owns data in a view with one replica, survives a forced view, or joins with files of its own. With an
+ * autopilot, so is each owner that survives an eviction, so that no second one follows before the replicas are restored. This node
  * then asks until the other owners have everything. Without such a member it sends nothing. See docs/internals/protocol.md#unique-data.
  *
  * <pre>
  * request                u8 kind
  * answer                 long stage | bool brings files | bool has unique data | bool has chunks | bool lacks nothing | holders
+ *                          | [ bool true: has no copy queued ], only with an autopilot
  * setting "sole holders" holders
  * holders                list of (uuid member | bool its own report counts)
  * </pre>
@@ -66,14 +69,23 @@ public final class SoleHolders implements EvictionCheck {
             boolean hasUniqueData,
             boolean hasChunks,
             boolean lacksNothing,
-            Map<NodeId, Awaited> holders) {
+            Map<NodeId, Awaited> holders,
+            boolean awaitsNoCopy) {
         static Answer read(WireReader in) {
-            return new Answer(in.int64(), in.bool(), in.bool(), in.bool(), in.bool(), readHolders(in));
+            return new Answer(
+                    in.int64(),
+                    in.bool(),
+                    in.bool(),
+                    in.bool(),
+                    in.bool(),
+                    readHolders(in),
+                    in.remaining() > 0 && in.bool());
         }
 
         WireWriter write(WireWriter out) {
             out.int64(stage).bool(bringsFiles).bool(hasUniqueData).bool(hasChunks);
-            return writeHolders(out.bool(lacksNothing), holders);
+            writeHolders(out.bool(lacksNothing), holders);
+            return awaitsNoCopy ? out.bool(true) : out;
         }
     }
 
@@ -116,14 +128,16 @@ public final class SoleHolders implements EvictionCheck {
 
     private Answer answer(Store.Snapshot tables, long ownStage, boolean hasCompared) {
         List<Kind> held = unique.held(tables);
+        boolean awaitsNoCopy = tables.copiesQueued(Set.of(node.self()), 1) == 0;
         return new Answer(
                 ownStage,
                 held.contains(Kind.SET_ASIDE_ROWS)
                         || node.views().former().latest().isPresent(),
                 !held.isEmpty(),
                 !tables.chunksAfter(null, 1).isEmpty(),
-                hasCompared && tables.copiesQueued(Set.of(node.self()), 1) == 0,
-                holders);
+                hasCompared && awaitsNoCopy,
+                holders,
+                awaitsNoCopy && node.views().candidacy().autopilot().isOn());
     }
 
     /** Follows the views from now on. Call it once, on the loop. */
@@ -157,6 +171,21 @@ public final class SoleHolders implements EvictionCheck {
         });
     }
 
+    @Override
+    public CompletableFuture<Autopilot.Replicas> replicasAt(List<NodeId> owners, Ownership settled) {
+        return ask(owners).thenApply(answers -> {
+            answers.values().removeIf(answer -> answer.stage() != settled.stage());
+            if (answers.size() < owners.size()) {
+                return Autopilot.Replicas.AWAITED;
+            } else if (answers.values().stream().allMatch(Answer::lacksNothing)) {
+                return Autopilot.Replicas.COMPLETE;
+            }
+            return answers.values().stream().allMatch(Answer::awaitsNoCopy)
+                    ? Autopilot.Replicas.NONE_AWAITED
+                    : Autopilot.Replicas.AWAITED;
+        });
+    }
+
     private void follow(Ownership now) {
         if (now.stage() == stage) {
             return;
@@ -170,6 +199,12 @@ public final class SoleHolders implements EvictionCheck {
         Map<NodeId, Awaited> next = new TreeMap<>(holders);
         if (hasOneReplica(now.current()) || now.current().isBridge()) {
             now.current().owners().forEach(owner -> next.putIfAbsent(owner, Awaited.COPIES));
+        }
+        if (node.views().candidacy().autopilot().evictsEarly()
+                && !now.newest().ids().containsAll(now.current().owners())) {
+            now.current().owners().stream()
+                    .filter(owner -> now.newest().has(owner) && node.rpc().reachable(owner))
+                    .forEach(owner -> next.putIfAbsent(owner, Awaited.COPIES));
         }
         for (Set<NodeId> members : List.of(next.keySet(), newcomers)) {
             members.retainAll(now.allMembers());

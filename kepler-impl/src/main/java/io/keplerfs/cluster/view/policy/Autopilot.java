@@ -1,0 +1,52 @@
+package io.keplerfs.cluster.view.policy;
+
+import java.time.Duration;
+
+/**
+ * Says when an owner may go without an operator: only if enough others remain, by a drain if it lives, and by an early eviction if it
+ * is dead. {@code ViewPolicy} applies these limits to a view, and {@link Candidacy} delays the join. See
+ * docs/internals/protocol.md#autopilot.
+ *
+ * @param floor the living owners that must remain. 0 if the autopilot is off
+ * @param handsOver whether an owner drains when it is closed
+ * @param evictsEarly whether dead members go before the usual time
+ */
+public record Autopilot(int floor, boolean handsOver, boolean evictsEarly) {
+    public static final Autopilot OFF = new Autopilot(0, false, false);
+
+    /** Longer than a crash loop or a short job runs. */
+    static final Duration STABLE_AFTER = Duration.ofSeconds(10);
+    /** Longer than most restarts take. */
+    static final Duration EVICT_AFTER = Duration.ofSeconds(60);
+
+    /** How far the living owners are with their replicas. It decides how long they wait for a member that has died during its drain. */
+    public enum Replicas {
+        /** Every owner has compared with the others, and lacks nothing. */
+        COMPLETE,
+        /** No owner knows of a chunk that it lacks, but some cannot finish their comparisons while a dead member is in the view. */
+        NONE_AWAITED,
+        /** An owner waits for chunks, which only a dead member may have, or has not answered. */
+        AWAITED
+    }
+
+    public static Autopilot keeping(int floor) {
+        return new Autopilot(floor, true, true);
+    }
+
+    public boolean isOn() {
+        return floor > 0;
+    }
+
+    /** For how long a member that has died during its drain stays in the view. */
+    public static Duration waitForDraining(Replicas replicas, Duration evictAfter) {
+        return switch (replicas) {
+            case COMPLETE -> Duration.ofSeconds(5);
+            case NONE_AWAITED -> early(evictAfter);
+            case AWAITED -> evictAfter;
+        };
+    }
+
+    public static Duration early(Duration evictAfter) {
+        return EVICT_AFTER.compareTo(evictAfter) < 0 ? EVICT_AFTER : evictAfter;
+    }
+}

@@ -1,0 +1,49 @@
+package io.keplerfs.node;
+
+import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.admin.NodeAdmin;
+import io.keplerfs.node.host.RequiredLibraries;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Lets a framework tell its node how far the start and the stop of the application have come. Thread-safe. */
+public interface HostedNode {
+    /**
+     * What the host has decided beside the options.
+     *
+     * @param reportsStart whether the node stays out of the view until the host has started
+     * @param handsOver false if the host itself decides what a stop does, even with an autopilot
+     * @param evictsEarly false if the disks outlast their processes, so that an autopilot waits for dead members
+     * @param handOverTimeout empty for the default
+     */
+    record Rules(boolean reportsStart, boolean handsOver, boolean evictsEarly, Optional<Duration> handOverTimeout) {
+        static final Rules PLAIN_JAVA = new Rules(false, true, true, Optional.empty());
+    }
+
+    /** As {@link KeplerNode#start}. */
+    static KeplerNode start(KeplerOptions options, Rules rules) throws IOException {
+        RequiredLibraries.check();
+        return new NodeStartup(options).start(rules);
+    }
+
+    /** Looks through proxies. Empty for another implementation, such as a fake in a test. */
+    static Optional<HostedNode> of(KeplerNode node) {
+        return node instanceof HostedNode hosted
+                ? Optional.of(hosted)
+                : NodeAdmin.find(node).filter(HostedNode.class::isInstance).map(HostedNode.class::cast);
+    }
+
+    /** The host has built all its parts, and now runs tasks that can still make its start fail. */
+    void hostRunsTasks();
+
+    void hostIsReady();
+
+    /** The node no longer joins, and begins its hand-over. It serves calls until it is closed. */
+    void hostStops();
+
+    /** Records that the drain for which the host is about to ask belongs to its stop, so that the next start cancels it. */
+    CompletableFuture<Void> hostDrains();
+}

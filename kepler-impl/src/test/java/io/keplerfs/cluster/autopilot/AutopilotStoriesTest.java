@@ -1,0 +1,319 @@
+package io.keplerfs.cluster.autopilot;
+
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.Consistency;
+import io.keplerfs.Durability;
+import io.keplerfs.FileSnapshot;
+import io.keplerfs.GetOptions;
+import io.keplerfs.PutOptions;
+import io.keplerfs.cluster.view.View;
+import io.keplerfs.cluster.view.policy.Autopilot;
+import io.keplerfs.node.NodeParts;
+import io.keplerfs.sim.whole.WholeNode;
+import io.keplerfs.sim.whole.World;
+import io.keplerfs.values.ChunkId;
+import java.io.ByteArrayInputStream;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Scripts the rules of the autopilot one by one, on whole nodes in virtual time. */
+@Tag("long")
+@Tag("gate")
+@Tag("busy")
+class AutopilotStoriesTest {
+    private final World world = new World(1);
+    private Autopilot rules = Autopilot.keeping(3);
+    private int files = 20;
+
+    private final class Instance extends WholeNode {
+        NodeParts parts;
+
+        Instance() {
+            super(world, world.nodes.size(), world.nodes.isEmpty());
+            autopilot = rules;
+            world.nodes.add(this);
+            start();
+        }
+
+        @Override
+        protected void built(NodeParts built) {
+            parts = built;
+        }
+
+        Bucket bucket() {
+            return cluster().bucket(World.BUCKET);
+        }
+
+        View view() {
+            return ownership().newest();
+        }
+
+        void awaitReady(Duration limit) {
+            world.require(
+                    () -> isServing() && await(parts.rolloutObstacle()).isEmpty(), limit, name() + " is not ready");
+        }
+
+        CompletableFuture<Void> stop() {
+            return parts.handOver(Departure.DEFAULT_TIMEOUT).thenRun(this::crash);
+        }
+    }
+
+    @Test
+    void aShortJobServesCallsFromOutsideAndLeavesItsFastWriteWithTheOwners() {
+        Instance owner = cluster(3).get(0);
+        View before = owner.view();
+        Instance job = new Instance();
+        world.pass(ofSeconds(8));
+
+        assertThat(await(job.parts.rolloutObstacle())).get().asString().contains("joins the owners 10 s after");
+        assertThat(await(job.bucket().snapshotAsync("0", GetOptions.defaults().withConsistency(Consistency.LOCAL)))
+                        .info()
+                        .sizeBytes())
+                .isEqualTo(content(0).length);
+        put(job, files++, Durability.FAST);
+        world.wipe(job);
+        world.pass(ofSeconds(20));
+
+        assertThat(owner.view()).isEqualTo(before);
+        assertFiles(owner);
+    }
+
+    @Test
+    void aNodeThatClosesAfterItsPromiseDoesNotJoin() {
+        Instance owner = cluster(3).get(0);
+        View before = owner.view();
+        Instance late = new Instance();
+        world.loop.runUntil(
+                () -> late.isServing() && late.parts.views().candidacy().hasPromised(), ofSeconds(20));
+
+        await(late.parts.handOver(Departure.DEFAULT_TIMEOUT));
+        world.pass(ofSeconds(20));
+
+        assertThat(owner.view()).isEqualTo(before);
+    }
+
+    @Test
+    void threeOfSixStopTogetherAndLoseNothing() {
+        List<Instance> all = cluster(6);
+
+        all.subList(0, 3).stream().map(Instance::stop).toList().forEach(this::await);
+
+        world.require(() -> all.get(3).view().members().size() == 3, ofSeconds(2), "a stopped node is still a member");
+        assertFiles(all.get(3));
+    }
+
+    @Test
+    void ownersThatStopBeforeTheirSuccessorsHaveJoinedWaitForThem() {
+        List<Instance> blue = cluster(3);
+        List<Instance> green = start(3);
+        world.pass(ofSeconds(3));
+
+        blue.stream().map(Instance::stop).toList().forEach(this::await);
+
+        assertFiles(green.get(0));
+    }
+
+    @Test
+    void sixThatStopTogetherKeepTheFloorAndAllReturn() {
+        List<Instance> all = cluster(6);
+
+        all.stream().map(Instance::stop).toList().forEach(this::await);
+        assertThat(all)
+                .allMatch(node ->
+                        node.lastOwnership().orElseThrow().newest().owners().size() >= 3);
+        all.forEach(Instance::start);
+
+        all.forEach(node -> node.awaitReady(ofMinutes(2)));
+        assertThat(all.get(0).view().owners()).hasSize(6);
+        assertFiles(all.get(0));
+    }
+
+    @Test
+    void theDrainOfAnOperatorContinuesAfterARestart() {
+        List<Instance> all = cluster(4);
+        Instance drained = all.get(3);
+        await(drained.cluster().admin().views().drainAsync(drained.id()));
+
+        await(drained.parts.drainOfStop().remember());
+        drained.crash();
+        drained.start();
+        world.pass(ofSeconds(30));
+
+        assertThat(all.get(0).view().departed()).containsExactly(drained.id());
+    }
+
+    @Test
+    void nodesThatAreKilledDuringTheirDrainsDoNotKeepLaterOnesUnready() {
+        List<Instance> all = cluster(5);
+        List<Instance> killed = all.subList(3, 5);
+        killed.forEach(node -> {
+            var unused = node.stop();
+        });
+        world.loop.runUntil(() -> all.get(0).ownership().current().owners().size() == 3, ofSeconds(30));
+        killed.forEach(world::wipe);
+
+        Instance later = new Instance();
+
+        later.awaitReady(ofSeconds(90));
+        assertFiles(later);
+    }
+
+    @Test
+    void aReplacementWaitsOutsideAndMayItselfBeReplaced() {
+        List<Instance> all = cluster(3);
+        world.wipe(all.get(2));
+        Instance first = new Instance();
+        world.pass(ofSeconds(50));
+        assertThat(all.get(0).view().has(first.id())).isFalse();
+        assertThat(world.loop.runUntil(() -> all.get(0).view().has(first.id()), ofSeconds(30)))
+                .isTrue();
+
+        world.wipe(first);
+        assertFiles(all.get(0));
+        Instance second = new Instance();
+
+        second.awaitReady(ofSeconds(90));
+        assertThat(second.view().members()).hasSize(3);
+    }
+
+    @Test
+    void noSecondOwnerIsEvictedBeforeTheReplacementOfTheFirstHasItsReplicas() {
+        List<Instance> all = cluster(3);
+        world.wipe(all.get(2));
+        Instance first = new Instance();
+        assertThat(world.loop.runUntil(() -> all.get(0).ownership().current().has(first.id()), ofSeconds(90)))
+                .isTrue();
+
+        all.get(1).crash();
+        start(1);
+        world.pass(ofMinutes(3));
+
+        assertThat(all.get(0).view().has(all.get(1).id())).isTrue();
+    }
+
+    @Test
+    void withLastingDisksAStoppedOwnerKeepsItsPlace() {
+        rules = new Autopilot(3, false, false);
+        List<Instance> all = cluster(4);
+
+        await(all.get(3).stop());
+        world.pass(ofMinutes(2));
+
+        assertThat(all.get(0).view().owners()).hasSize(4);
+    }
+
+    @Test
+    void aSingleInstanceHandsOverToItsSuccessor() {
+        rules = Autopilot.keeping(1);
+        Instance old = cluster(1).get(0);
+        Instance next = new Instance();
+        next.awaitReady(ofSeconds(30));
+
+        await(old.stop());
+
+        assertFiles(next);
+    }
+
+    @Test
+    void aDeadOwnerDoesNotBlockAShrink() {
+        List<Instance> all = cluster(6);
+        world.wipe(all.get(0));
+        world.pass(ofSeconds(10));
+
+        await(all.get(3)
+                .cluster()
+                .admin()
+                .views()
+                .drainAllButAsync(all.subList(3, 6).stream().map(Instance::id).toList()));
+
+        world.require(() -> all.get(3).view().members().size() == 3, ofSeconds(30), "the shrink does not end");
+        all.subList(1, 3).forEach(world::wipe);
+        assertFiles(all.get(3));
+    }
+
+    @Test
+    void chunksThatOnlyDrainingNodesHaveMoveFirst() {
+        files = 400;
+        List<Instance> all = cluster(6);
+        List<Instance> green = all.subList(3, 6);
+        List<ChunkId> chunks = IntStream.range(0, files)
+                .mapToObj(file -> ChunkId.of(ByteBuffer.wrap(content(file))))
+                .toList();
+        await(green.get(0).cluster().admin().repair().throttleAsync(100_000, List.of()));
+        assertThat(chunks).anyMatch(chunk -> replicas(green, chunk) == 0);
+        long lacking =
+                chunks.stream().mapToLong(chunk -> 3 - replicas(green, chunk)).sum();
+
+        await(green.get(0)
+                .cluster()
+                .admin()
+                .views()
+                .drainAllButAsync(green.stream().map(Instance::id).toList()));
+        world.require(
+                () -> chunks.stream().allMatch(chunk -> replicas(green, chunk) > 0),
+                ofSeconds(30),
+                "chunks do not move");
+
+        assertThat(chunks.stream()
+                        .mapToLong(chunk -> 3 - replicas(green, chunk))
+                        .sum())
+                .isGreaterThan(lacking / 2);
+    }
+
+    private static long replicas(List<Instance> nodes, ChunkId chunk) {
+        return nodes.stream()
+                .filter(node -> node.onDisk(tables -> tables.isLive(chunk)))
+                .count();
+    }
+
+    private List<Instance> start(int count) {
+        return IntStream.range(0, count).mapToObj(number -> new Instance()).toList();
+    }
+
+    private List<Instance> cluster(int size) {
+        List<Instance> all = start(size);
+        all.forEach(node -> node.awaitReady(ofMinutes(1)));
+        await(all.get(0).cluster().createBucketAsync(World.BUCKET));
+        IntStream.range(0, files).forEach(file -> put(all.get(0), file, Durability.ALL));
+        return all;
+    }
+
+    private static byte[] content(int file) {
+        byte[] bytes = new byte[WholeNode.CHUNK];
+        new Random(file).nextBytes(bytes);
+        return bytes;
+    }
+
+    private void put(Instance through, int file, Durability durability) {
+        await(through.bucket()
+                .putAsync(
+                        "" + file,
+                        new ByteArrayInputStream(content(file)),
+                        PutOptions.defaults().withDurability(durability)));
+    }
+
+    private void assertFiles(Instance through) {
+        for (int file = 0; file < files; file++) {
+            FileSnapshot snapshot = await(through.bucket().snapshotAsync("" + file, GetOptions.defaults()));
+            assertThat(await(snapshot.readAsync(0, WholeNode.CHUNK))).isEqualTo(content(file));
+        }
+    }
+
+    /** The time is the grace period of Kubernetes. */
+    private <T> T await(CompletableFuture<T> call) {
+        assertThat(world.loop.runUntil(call::isDone, ofSeconds(30)))
+                .as("done in time")
+                .isTrue();
+        return call.join();
+    }
+}

@@ -1,0 +1,191 @@
+package io.keplerfs.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.keplerfs.InMemoryNetwork;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.node.Provisioning;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.h2.jdbcx.JdbcDataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.ThrowingConsumer;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.InitializingBean;
+import org.springframework.boot.ApplicationRunner;
+import org.springframework.boot.Banner;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.support.GenericApplicationContext;
+
+/** Starts and stops applications beside a running node, and checks when they own data. */
+@Tag("long")
+class ApplicationProgressTest {
+    private static final ThrowingConsumer<KeplerNode> NOTHING = node -> {};
+
+    private final InMemoryNetwork network = InMemoryNetwork.create();
+    private KeplerNode old;
+
+    @BeforeEach
+    void startOldNode() throws Exception {
+        old = Applications.node("old", network);
+        old.cluster().createBucket("files").put("a", new byte[100_000]);
+    }
+
+    @AfterEach
+    void closeOldNode() {
+        old.close();
+    }
+
+    @Test
+    @Tag("gate")
+    void anApplicationWhoseBeanFailsHasReadFilesButNeverOwnedAny() throws Exception {
+        assertThatThrownBy(() -> start(this::readAndFail, NOTHING)).hasRootCauseMessage("broken");
+        assertThat(members()).containsExactly("old");
+    }
+
+    @Test
+    void anApplicationWhoseRunnerFailsOwnsNothing() throws Exception {
+        assertThatThrownBy(() -> start(NOTHING, this::readAndFail)).hasRootCauseMessage("broken");
+        assertThat(members()).containsExactly("old");
+    }
+
+    private void readAndFail(KeplerNode node) throws Exception {
+        assertThat(node.awaitReady(Applications.PATIENCE)).isTrue();
+        assertThat(node.cluster().bucket("files").get("a")).hasSize(100_000);
+        await().during(Duration.ofSeconds(2)).until(() -> {
+            old.admin().admitNewNodes();
+            return members().size() == 1;
+        });
+        assertThat(HealthReport.readiness(node, new Provisioning()).status()).isEqualTo(HealthReport.OUT_OF_SERVICE);
+        throw new IllegalStateException("broken");
+    }
+
+    @Test
+    void aBeanThatWaitsForRedundancyLetsItsNodeJoin() throws Exception {
+        try (KeplerNode third = Applications.node("third", network);
+                var context = start(
+                        node -> assertThat(node.awaitRedundant(3, Applications.PATIENCE))
+                                .isTrue(),
+                        NOTHING)) {
+            assertThat(members())
+                    .contains(third.label(), context.getBean(KeplerNode.class).label());
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"enabled=true, 1", "on-shutdown=leave, 2"})
+    void anAutopilotIsReadyOnceItOwnsDataAndDrainsUnlessThatIsOverruled(String property, int remaining)
+            throws Exception {
+        try (var context = start(
+                NOTHING,
+                NOTHING,
+                "--kepler.autopilot=true",
+                "--kepler.expected-nodes=1",
+                "--kepler.http-port=0",
+                "--kepler." + property)) {
+            HttpRequest probe = HttpRequest.newBuilder(context.getBean(KeplerNode.class)
+                            .httpUri()
+                            .orElseThrow()
+                            .resolve("/health/ready"))
+                    .build();
+            HttpClient http = HttpClient.newHttpClient();
+            await().until(() ->
+                    http.send(probe, HttpResponse.BodyHandlers.discarding()).statusCode() == 200);
+            assertThat(members()).hasSize(2);
+        }
+        await().until(() -> members().size() == remaining);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "expected-nodes=0, autopilot needs kepler.expected-nodes",
+        "minimum-owners=3, kepler.minimum-owners is 3"
+    })
+    void anAutopilotThatCannotWorkFailsTheStart(String property, String message) {
+        Applications.inMemory()
+                .withPropertyValues("kepler.autopilot=true", "kepler.expected-nodes=2")
+                .withPropertyValues("kepler." + property)
+                .run(context -> assertThat(Applications.analysis(context.getStartupFailure()))
+                        .contains(message));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"enabled=true, 1", "autopilot=true, 0", "on-shutdown=leave, 0"})
+    void discoveryWarnsIfNothingSaysWhatAStopDoes(String property, int warnings, @TempDir Path directory) {
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        Logger log = (Logger) LoggerFactory.getLogger(NodeConfiguration.class);
+        String thread = Thread.currentThread().getName();
+        lines.start();
+        log.addAppender(lines);
+        try {
+            Applications.plain()
+                    .withBean(JdbcDataSource.class)
+                    .withPropertyValues(
+                            "spring.application.name=shop",
+                            "kepler.data-directory=" + directory,
+                            "kepler.gossip-port=0",
+                            "kepler.transfer-port=0",
+                            "kepler.discovery=jdbc",
+                            "kepler.expected-nodes=3",
+                            "kepler." + property)
+                    .run(context -> assertThat(context).hasNotFailed());
+        } finally {
+            log.detachAppender(lines);
+        }
+        assertThat(lines.list)
+                .filteredOn(line ->
+                        line.getThreadName().equals(thread) && line.getMessage().contains("kepler.autopilot=true"))
+                .hasSize(warnings);
+    }
+
+    private List<String> members() throws Exception {
+        return old.cluster().admin().views().status().members().stream()
+                .map(ViewStatus.Member::label)
+                .toList();
+    }
+
+    private ConfigurableApplicationContext start(
+            ThrowingConsumer<KeplerNode> bean, ThrowingConsumer<KeplerNode> runner, String... arguments) {
+        SpringApplication application = new SpringApplication(KeplerAutoConfiguration.class);
+        application.setWebApplicationType(WebApplicationType.NONE);
+        application.setRegisterShutdownHook(false);
+        application.setBannerMode(Banner.Mode.OFF);
+        // One of the listeners would configure the log of all tests anew.
+        application.setListeners(List.of());
+        application.addInitializers((GenericApplicationContext context) -> {
+            context.registerBean(
+                    KeplerOptionsCustomizer.class,
+                    () -> node -> Applications.joining(network)
+                            .customize(node.label("new").seeds("127.0.0.1:4000")));
+            context.registerBean(InitializingBean.class, () -> () -> run(bean, context));
+            context.registerBean(ApplicationRunner.class, () -> ignored -> run(runner, context));
+        });
+        return application.run(arguments);
+    }
+
+    private static void run(ThrowingConsumer<KeplerNode> code, GenericApplicationContext context) {
+        try {
+            code.accept(context.getBean(KeplerNode.class));
+        } catch (Throwable failure) {
+            throw new IllegalStateException(failure);
+        }
+    }
+}
