@@ -54,6 +54,14 @@ import java.util.stream.StreamSupport;
  * KeplerOptions.Builder#callbackExecutor executor} that the options of a node name. So a callback may block, and may call the
  * bucket. A callback that is added to a completed future runs at once, on the thread that adds it. Cancelling a future does not
  * cancel its call. A blocking write whose thread is interrupted begins no further attempt.
+ *
+ * <p>A class that wraps a bucket should forward {@code append} and {@code annotate}. Otherwise an append with notes or {@code
+ * ifNotTag} can miss a concurrent move or change of notes. A change of notes beside other writers of a versioned file can then also
+ * happen twice, be overwritten, or stay on an older version although the call fails.
+ *
+ * <p>A wrapper that changes keys must change every key. If it leaves the source of a move unchanged, a node that completes the move
+ * uses the target unchanged too. A wrapper that confines callers to a prefix must not let them set the note {@code nio-move}, which
+ * names that target.
  */
 public interface Bucket {
     /** The largest file that {@link #get(String)} returns: 64 MiB. */

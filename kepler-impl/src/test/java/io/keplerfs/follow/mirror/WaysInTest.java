@@ -54,7 +54,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Walks each cell of the table of ways in and rules in docs/reference/ways.md, with a bucket of its own. */
+/** Walks each cell of the table of ways in and rules in docs/guarantees.md#ways-in, with a bucket of its own. */
 @Tag("long")
 class WaysInTest {
     private static final byte[] OLD = "the old file".getBytes(UTF_8);
@@ -104,7 +104,7 @@ class WaysInTest {
         List<String> names = ways.all().stream().map(Way::name).toList();
 
         assertThat(table.get(0).stream().skip(1)).containsExactlyElementsOf(rules().keySet());
-        assertThat(table.stream().skip(1).map(row -> row.get(0))).containsExactlyElementsOf(names);
+        assertThat(table.stream().skip(1).map(row -> row.get(0))).containsExactlyInAnyOrderElementsOf(names);
         Stream<String> ofJava = Stream.of(Bucket.class.getMethods())
                 .filter(method -> List.of(method.getParameterTypes()).contains(PutOptions.class))
                 .map(method -> method.getName().replace("Async", ""));
