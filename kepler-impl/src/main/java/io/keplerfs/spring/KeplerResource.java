@@ -104,9 +104,26 @@ public final class KeplerResource extends AbstractResource implements WritableRe
         try {
             return bucket.snapshot(key, GetOptions.defaults());
         } catch (NotFoundException missing) {
-            FileNotFoundException expected = new FileNotFoundException(getDescription() + " does not exist");
+            FileNotFoundException expected =
+                    new FileNotFoundException(getDescription() + " does not exist" + hintAtTrimmedKey());
             expected.initCause(missing);
             throw expected;
+        }
+    }
+
+    /** A location that a program composes is literal, so it keeps a blank or a comment that a setting has brought along. */
+    private String hintAtTrimmedKey() {
+        try {
+            String trimmed = BucketAndKey.locationInSetting(getDescription())
+                    .map(location -> BucketAndKey.parse(location).key())
+                    .orElse(key);
+            return !trimmed.equals(key) && bucket.exists(trimmed)
+                    ? ", but '" + trimmed + "' does. The key '" + key
+                            + "' ends with whitespace or a comment. Remove that from the location"
+                    : "";
+        } catch (KeplerException | IllegalArgumentException noHint) {
+            // The caller must still learn that its file is missing.
+            return "";
         }
     }
 

@@ -2,10 +2,12 @@ package io.keplerfs.spring;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerCluster;
+import java.io.FileNotFoundException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -59,6 +61,21 @@ class LiteralNamesTest {
                 .withInitializer(context -> context.getEnvironment()
                         .getPropertySources()
                         .addFirst(new MapPropertySource("untrimmed", new HashMap<>(properties))));
+    }
+
+    @Test
+    void aMissingFileNamesTheTrimmedKeyIfThatExists() {
+        with(Map.of()).run(context -> {
+            context.getBean(KeplerCluster.class).createBucket("docs").put("logo.png", new byte[1]);
+            for (String end : List.of(" ", " # the logo")) {
+                assertThatThrownBy(context.getResource("kepler:docs/logo.png" + end)::getInputStream)
+                        .isInstanceOf(FileNotFoundException.class)
+                        .hasMessageContaining("but 'logo.png' does");
+                assertThatThrownBy(context.getResource("kepler:docs/other.png" + end)::getInputStream)
+                        .isInstanceOf(FileNotFoundException.class)
+                        .hasMessageEndingWith("does not exist");
+            }
+        });
     }
 
     @Test
