@@ -37,28 +37,31 @@ record CopyExtension(
         KeplerCluster cluster, Bucket bucket, Site.Entry old, Site.Description description, Site.Content content) {
     private static final Logger log = LoggerFactory.getLogger(CopyExtension.class);
 
-    /** Returns the number of bytes that were sent. */
-    long write(long sharedBytes) throws IOException {
+    Site.Extension write(long sharedBytes) throws IOException {
         long keptBytes = description.parts().isEmpty() ? sharedBytes : wholePartsIn(sharedBytes);
         Piece kept = new Piece(bucket.name(), old.key(), Optional.of(VersionId.parse(old.etag())), 0, keptBytes);
         PutOptions options = BucketRules.forBytesOf(
                 description.notes(), StoredContent.optionsOf(description, Optional.of(old.etag())));
         Optional<FileInfo> encrypted = encryptedByTarget();
+        boolean keepsDataKey = false;
         try (InputStream rest = content.stream(keptBytes, content.sizeBytes() - keptBytes)) {
             if (!description.parts().isEmpty()) {
-                PartUpload upload = bucket.beginParts(
-                        old.key(),
-                        encrypted.map(copy -> withDataKeyOf(copy, options)).orElse(options));
+                PutOptions ofUpload =
+                        encrypted.map(copy -> withDataKeyOf(copy, options)).orElse(options);
+                keepsDataKey = ofUpload.inherits();
+                PartUpload upload = bucket.beginParts(old.key(), ofUpload);
                 StoredContent.writeParts(upload, old.key(), description, Optional.of(kept), rest, () -> options);
             } else if (encrypted.isPresent()
                     && keptBytes == old.sizeBytes()
                     && AppendInheritance.changesNothing(encrypted.get(), options)) {
                 bucket.append(old.key(), rest, options);
+                keepsDataKey = true;
             } else {
                 join(kept, rest, options);
             }
         }
-        return content.sizeBytes() - keptBytes;
+        return new Site.Extension(
+                content.sizeBytes() - keptBytes, keptBytes > 0 && (encrypted.isEmpty() || keepsDataKey));
     }
 
     /** The old copy, if its file is plain and it is under the key that its bucket names now. If it was replaced since, the write fails by its condition. */

@@ -37,7 +37,6 @@ import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -407,24 +406,25 @@ public final class KeplerSite implements Site {
     }
 
     @Override
-    public OptionalLong extend(Entry entry, long sharedBytes, Origin origin, Content content) throws IOException {
+    public Optional<Extension> extend(Entry entry, long sharedBytes, Origin origin, Content content)
+            throws IOException {
         Description copy = withOrigin(content.description(), origin);
         if (!withSpares(copy).equals(copy)) {
             // Only a put finds out whether the copy needs its spare notes.
-            return OptionalLong.empty();
+            return Optional.empty();
         }
-        long sentBytes;
+        Extension extension;
         try {
-            sentBytes = new CopyExtension(cluster, bucket, entry, copy, content).write(sharedBytes);
+            extension = new CopyExtension(cluster, bucket, entry, copy, content).write(sharedBytes);
         } catch (InvalidRequestException
                 | ForbiddenException
                 | NotFoundException
                 | CorruptFileException
                 | UnavailableException cannotCopy) {
-            return OptionalLong.empty();
+            return Optional.empty();
         }
         grantsOf(entry.key()).deactivateRecent();
-        return OptionalLong.of(sentBytes);
+        return Optional.of(extension);
     }
 
     @Override

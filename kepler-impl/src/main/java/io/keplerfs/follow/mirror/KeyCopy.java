@@ -4,6 +4,7 @@ import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
@@ -19,7 +20,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /**
  * Makes the site's copy of one key equal to the source. Thread-safe.
@@ -58,10 +58,11 @@ record KeyCopy(
      *
      * @param origin of the copy. Empty if there is none that a mirror has written
      * @param keepsOldBytes whether the last write is known to begin with bytes of the copy that it has replaced
+     * @param sharesSpace whether the site stores those bytes only once
      */
-    record Result(Optional<Origin> origin, long sentBytes, boolean keepsOldBytes) {
+    record Result(Optional<Origin> origin, long sentBytes, boolean keepsOldBytes, boolean sharesSpace) {
         Result(Optional<Origin> origin, long sentBytes) {
-            this(origin, sentBytes, false);
+            this(origin, sentBytes, false, false);
         }
     }
 
@@ -82,7 +83,11 @@ record KeyCopy(
             }
             try {
                 Result written = write(key, copy, file, round == 1);
-                result = new Result(written.origin, result.sentBytes + written.sentBytes, written.keepsOldBytes);
+                result = new Result(
+                        written.origin,
+                        result.sentBytes + written.sentBytes,
+                        written.keepsOldBytes,
+                        written.sharesSpace);
             } catch (UnreadableException unreadable) {
                 if (round == MOST_ROUNDS) {
                     throw new KeyRefusedException(
@@ -98,7 +103,8 @@ record KeyCopy(
                 continue;
             }
             boolean hasChanged = hasChanged(source, key, file);
-            if (file.isEmpty()) {
+            // A mirror without deletes is an archive, which must have the last lines of a deleted log.
+            if (file.isEmpty() || result.sharesSpace || !deletes) {
                 pacing.forget(key);
             } else if (hasChanged || copy.isPresent()) {
                 pacing.sent(PlainView.storedInfo(file.get()), result.keepsOldBytes);
@@ -198,37 +204,65 @@ record KeyCopy(
                     ? mayReuse && copy.get().sizeBytes() >= site.leastSharedBytes()
                     : Pacing.appliesTo(info);
             long sharedBytes = asks ? SharedPrefix.bytesOf(site, copy.get(), content) : 0;
-            OptionalLong sentBytes = mayReuse ? extend(copy.get(), sharedBytes, origin, content) : OptionalLong.empty();
-            if (sentBytes.isEmpty()) {
+            Optional<Site.Extension> extension =
+                    mayReuse ? extend(copy.get(), sharedBytes, origin, content) : Optional.empty();
+            if (extension.isEmpty()) {
                 guard.requireRunning();
                 site.put(name, origin, new Paced(content, link), copy.map(Site.Entry::etag));
             }
-            return new Result(Optional.of(origin), sentBytes.orElse(info.sizeBytes()), sharedBytes > 0);
+            return new Result(
+                    Optional.of(origin),
+                    extension.map(Site.Extension::sentBytes).orElse(info.sizeBytes()),
+                    sharedBytes > 0,
+                    extension.filter(Site.Extension::sharesSpace).isPresent());
         }
         site.putNew(name, origin, new Paced(content, link), () -> names.isApart(name));
         return new Result(Optional.of(origin), info.sizeBytes());
     }
 
     /** A file that a tool has brought back keeps the date of its original, unless it replaces the copy of a later state. */
-    private Instant dateOf(FileInfo file, Optional<Site.Entry> replaced) {
+    private Instant dateOf(FileInfo file, Optional<Site.Entry> replaced) throws IOException {
         Instant rebuiltBefore = StateDate.rebuiltBefore(
                 sourceInfo,
                 Instant.ofEpochMilli(link.clock().clusterMillis()),
                 link.clock().wall());
-        Instant ofState = StateDate.of(file, rebuiltBefore).time();
+        StateDate state = StateDate.of(file, rebuiltBefore);
+        Instant ofState = state.time();
         Instant endOfWrite = ofState.plus(StateDate.USUAL_WRITE);
         Instant ofReplaced =
                 replaced.flatMap(Site.Entry::origin).map(Origin::writtenAt).orElse(ofState);
+        if (state.writer() == StateDate.Writer.MIRROR_RESTORE_TO_A_TIME
+                && (ofState.isAfter(rebuiltBefore)
+                        || ofReplaced.isAfter(ofState)
+                        || (replaced.isEmpty() && mayHaveHadCopy(file.key())))) {
+            // The user has chosen this state over the later ones that this bucket or the site has had.
+            return file.modifiedAt();
+        }
         return endOfWrite.isBefore(file.modifiedAt()) && endOfWrite.isAfter(ofReplaced)
                 ? Times.max(ofState, ofReplaced)
                 : file.modifiedAt();
     }
 
-    private OptionalLong extend(Site.Entry copy, long sharedBytes, Origin origin, Site.Content content)
+    private boolean mayHaveHadCopy(String key) throws IOException {
+        String name = SiteKeys.ofCopy(key);
+        try {
+            for (Site.Listing listing : site.listingsOf(name, true)) {
+                if (listing.page(Optional.empty()).files().stream()
+                        .anyMatch(version -> version.key().equals(name))) {
+                    return true;
+                }
+            }
+            return false;
+        } catch (ForbiddenException mayNotListVersions) {
+            return true;
+        }
+    }
+
+    private Optional<Site.Extension> extend(Site.Entry copy, long sharedBytes, Origin origin, Site.Content content)
             throws IOException {
         guard.requireRunning();
         return sharedBytes < site.leastSharedBytes()
-                ? OptionalLong.empty()
+                ? Optional.empty()
                 : site.extend(copy, sharedBytes, origin, new Paced(content, link));
     }
 

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Decides how long a file that keeps changing waits for its next copy, because a target may keep each copy in full. Only a log
+ * Decides how long a file that keeps changing waits for its next copy, at a target that keeps each copy in full. Only a large log
  * waits at all, which is a file whose last copies have each added bytes to the end of the one before. Thread-safe.
  *
  * <p>The interval between two copies grows with the bytes that the next copy repeats, and shrinks with its new bytes. The wait ends
@@ -23,19 +23,17 @@ final class Pacing {
     static final Duration LONGEST_WAIT = Duration.ofMinutes(4);
 
     /** After so many copies in a row that only add bytes, a file counts as a log. */
-    static final int GROWTHS_OF_A_LOG = 5;
+    static final int GROWTHS_OF_A_LOG = 2;
 
-    /** A large file counts as a log sooner, because each copy until then may cost its whole size. */
-    private static final int GROWTHS_OF_A_LARGE_LOG = 2;
-
-    private static final long LARGE_BYTES = 1 << 20;
+    /** A smaller log never waits, because the space of its copies is not worth the risk to its last lines. */
+    private static final int LARGE_BYTES = 1 << 20;
 
     /** A file that has not changed for so long after its copy begins to count anew. */
     private static final Duration LONGEST_GAP = LONGEST_WAIT.multipliedBy(2);
 
     private static final Duration SHORTEST_REST = Duration.ofSeconds(5);
 
-    /** So many repeated bytes add a second to the interval. A smaller file never waits. */
+    /** So many repeated bytes add a second to the interval. */
     private static final long BYTES_PER_SECOND = 1024;
 
     /** Bounds the memory. A forgotten file is sent at its next change. */
@@ -151,7 +149,7 @@ final class Pacing {
     }
 
     private Duration timeLeft(BusyFile busy, long sizeBytes) {
-        if (busy.growths < (busy.sentBytes < LARGE_BYTES ? GROWTHS_OF_A_LOG : GROWTHS_OF_A_LARGE_LOG)) {
+        if (busy.sentBytes < LARGE_BYTES || busy.growths < GROWTHS_OF_A_LOG) {
             return Duration.ZERO;
         }
         long repeatedBytes = Math.min(sizeBytes, busy.sentBytes);

@@ -14,7 +14,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -162,11 +161,19 @@ public interface Site extends AutoCloseable {
      * As {@link #put} over a current file, but the site takes the first bytes from that file. It needs no further permission.
      *
      * @param sharedBytes so many bytes at the start of the file and of the content are equal. The content has more
-     * @return the number of bytes that were sent. Empty if the site cannot do it, as for {@link #redescribe}
+     * @return empty if the site cannot do it, as for {@link #redescribe}
      */
-    default OptionalLong extend(Entry entry, long sharedBytes, Origin origin, Content content) throws IOException {
-        return OptionalLong.empty();
+    default Optional<Extension> extend(Entry entry, long sharedBytes, Origin origin, Content content)
+            throws IOException {
+        return Optional.empty();
     }
+
+    /**
+     * What {@link #extend} has cost.
+     *
+     * @param sharesSpace whether the site stores the old bytes once for both versions
+     */
+    record Extension(long sentBytes, boolean sharesSpace) {}
 
     /**
      * Mends what the site keeps beside a current copy that is in order, after damage or after a write that was broken off.

@@ -19,7 +19,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -331,14 +330,15 @@ public final class S3Site implements Site {
 
     /** As in {@link #redescribe}, any failure leaves the file to a put. */
     @Override
-    public OptionalLong extend(Entry entry, long sharedBytes, Origin origin, Content content) throws IOException {
+    public Optional<Extension> extend(Entry entry, long sharedBytes, Origin origin, Content content)
+            throws IOException {
         String name = name(entry.key(), entry.etag());
         try {
             long sentBytes = uploads.extend(name, bare(entry.etag()), sharedBytes, origin, content);
             releaseTable(entry.key(), entry.etag(), Optional.of(content.description()));
             // A server may ignore the range of a copy, or miss its last byte.
             if (has(name, content.sizeBytes(), origin)) {
-                return OptionalLong.of(sentBytes);
+                return Optional.of(new Extension(sentBytes, false));
             }
             copiesParts = false;
         } catch (ErrorAnswer | UnavailableException cannotCopy) {
@@ -346,7 +346,7 @@ public final class S3Site implements Site {
                 copiesParts = false;
             }
         }
-        return OptionalLong.empty();
+        return Optional.empty();
     }
 
     @Override

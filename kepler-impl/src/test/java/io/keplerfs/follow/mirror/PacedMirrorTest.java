@@ -2,6 +2,7 @@ package io.keplerfs.follow.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.KeplerCluster;
@@ -19,6 +20,7 @@ import io.keplerfs.sim.whole.World;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.Target;
 import java.io.ByteArrayInputStream;
+import java.lang.reflect.InvocationTargetException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -28,13 +30,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs a follower and its mirror beside a log, in virtual time. */
 @Tag("long")
 class PacedMirrorTest {
     private static final Target OFFSITE = Target.kepler("offsite", "http://offsite.invalid", "", "");
-    private static final int LOG_BYTES = 100_000;
+    private static final int LOG_BYTES = 1_100_000;
 
     private final ClustersApart apart = new ClustersApart(0, List.of(1));
     private final WholeNode node = apart.nodes.get(0);
@@ -42,6 +45,8 @@ class PacedMirrorTest {
     private final SimFollowers followers = new SimFollowers(apart.world.threads, World.BUCKET, bug -> {
         throw new AssertionError(bug);
     });
+
+    private boolean sharesSpace;
 
     private <T> T call(Callable<T> call) {
         var result = apart.world.threads.start(apart.world.outside(), call::call);
@@ -71,18 +76,39 @@ class PacedMirrorTest {
         followers.start(
                 node,
                 OFFSITE,
-                (cluster, bucket, rule, link) -> new MirrorDelivery(
-                        cluster, bucket, rule.mirrorOptions(), new KeplerSite(cluster, "copy"), link, start));
+                (cluster, bucket, rule, link) ->
+                        new MirrorDelivery(cluster, bucket, rule.mirrorOptions(), siteAt(cluster), link, start));
+    }
+
+    /** Unless the test wants shared space, the site reports that it stores each copy in full, as an S3 server does. */
+    private Site siteAt(KeplerCluster cluster) {
+        Site real = new KeplerSite(cluster, "copy");
+        return sharesSpace
+                ? real
+                : Reflection.newProxy(Site.class, (self, method, arguments) -> {
+                    try {
+                        Object result = method.invoke(real, arguments);
+                        return result instanceof Optional<?> answer
+                                        && answer.orElse(null) instanceof Site.Extension done
+                                ? Optional.of(new Site.Extension(done.sentBytes(), false))
+                                : result;
+                    } catch (InvocationTargetException failure) {
+                        throw failure.getCause();
+                    }
+                });
+    }
+
+    private void mirror(int logBytes, MirrorOptions options) {
+        call(() -> cluster().createBucket("copy", TwoSites.VERSIONED));
+        call(() -> cluster().changeBucket(World.BUCKET, FollowRule.mirror("offsite", 1, options)::addTo));
+        append(logBytes, 0);
+        follow();
+        pass(20);
     }
 
     /** Returns when the file counts as a log, and a change waits. */
     private void begin(int logBytes) {
-        call(() -> cluster().createBucket("copy", TwoSites.VERSIONED));
-        call(() ->
-                cluster().changeBucket(World.BUCKET, FollowRule.mirror("offsite", 1, MirrorOptions.defaults())::addTo));
-        append(logBytes, 0);
-        follow();
-        pass(20);
+        mirror(logBytes, MirrorOptions.defaults());
         for (int growth = 0; growth < Pacing.GROWTHS_OF_A_LOG; growth++) {
             append(100, 3);
             assertThat(unsentBytes()).as("the first changes do not wait").isZero();
@@ -123,7 +149,7 @@ class PacedMirrorTest {
     @ParameterizedTest
     @ValueSource(ints = {3, 30})
     void aLogThatNeverRestsIsSentRarelyAndItsWaitIsTheLag(int pauseSeconds) {
-        begin(270_000);
+        begin(LOG_BYTES);
         Duration longestLag = Duration.ZERO;
         for (int second = 0; second < 300; second += pauseSeconds) {
             append(100, pauseSeconds);
@@ -169,6 +195,17 @@ class PacedMirrorTest {
         assertThat(call(() -> copies().exists("log"))).isFalse();
     }
 
+    @ParameterizedTest
+    @CsvSource({"true, true, 1100000", "false, false, 1100000", "false, true, 100000"})
+    void aLogDoesNotWaitIfItsCopiesShareSpaceOrAreArchivedOrSmall(boolean shares, boolean deletes, int logBytes) {
+        sharesSpace = shares;
+        mirror(logBytes, MirrorOptions.defaults().withDeletes(deletes));
+        for (int line = 0; line < 8; line++) {
+            append(100, 3);
+            assertThat(unsentBytes()).isZero();
+        }
+    }
+
     @Test
     void aCrashLosesNoChangeThatWaits() {
         begin(LOG_BYTES);
@@ -194,10 +231,10 @@ class PacedMirrorTest {
         node.hasKeys = true;
         node.start();
         apart.until(node::isServing);
-        begin(20_000);
+        begin(LOG_BYTES);
         call(() -> cluster().changeBucket(World.BUCKET, settings -> encrypts ? settings.withEncryption() : settings));
         for (int save = 0; save < Pacing.GROWTHS_OF_A_LOG + 3; save++) {
-            byte[] document = new byte[19_000 + save];
+            byte[] document = new byte[LOG_BYTES - 1000 + save];
             random.nextBytes(document);
             call(() -> source().put("log", document));
             pass(3);

@@ -558,7 +558,9 @@ class S3SiteTest implements FollowClock {
 
     private OptionalLong extendByThreeBytes() throws IOException {
         Site.Entry old = new Site.Entry("k", 11, SEEN, Optional.empty(), Optional.empty());
-        return site.extend(old, 11, ORIGIN, new Text("0123456789abcd", DESCRIPTION));
+        return site.extend(old, 11, ORIGIN, new Text("0123456789abcd", DESCRIPTION)).stream()
+                .mapToLong(Site.Extension::sentBytes)
+                .findFirst();
     }
 
     private static Answer copiedPart() {

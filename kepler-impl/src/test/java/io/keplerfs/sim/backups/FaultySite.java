@@ -5,7 +5,6 @@ import io.keplerfs.follow.mirror.Site;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /** Stands between a mirror and its site. Its calls take time, fail before or after they have happened, and may lack conditions. */
 record FaultySite(Site site, boolean hasConditions, Faults faults) implements Site {
@@ -99,7 +98,8 @@ record FaultySite(Site site, boolean hasConditions, Faults faults) implements Si
     }
 
     @Override
-    public OptionalLong extend(Entry entry, long sharedBytes, Origin origin, Content content) throws IOException {
+    public Optional<Extension> extend(Entry entry, long sharedBytes, Origin origin, Content content)
+            throws IOException {
         faults.beforeWrite(entry.key());
         return call(() -> site.extend(entry, sharedBytes, origin, content));
     }

@@ -81,7 +81,7 @@ public final class MirrorWorkload implements Workload, FaultySite.Faults {
     public static final String BUCKET = "photos";
     private static final List<String> KEYS = List.of("a", "b", "c", "d/e", "d-e", ".kepler/claim", "\uD83D\uDE00");
 
-    /** Each version begins with the one before. It is large enough to be paced, and for the target to build on its old copy. */
+    /** Each version begins with the one before. It is large enough for the target to build on its old copy. */
     private static final String GROWING = "growing";
 
     private static final Target OFFSITE = Target.kepler("offsite", "http://offsite.invalid", "", "");

@@ -213,6 +213,33 @@ class RecoveryStoriesTest {
         });
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRescuedFileIsNewerThanTheSpoiledOne(boolean rescuesIntoNewCluster) {
+        simulate(() -> {
+            RestoreOptions good = save("good");
+            save("spoiled");
+            var night = scene.image(KEYS);
+            scene.bucket.delete(KEY);
+            send();
+            if (rescuesIntoNewCluster) {
+                World interim = scene.clusters.newCluster(1, true);
+                restore(scene.clusters.connect(interim), good);
+                adopt(scene.clusters.connect(interim));
+                scene.mirrorFrom(interim, scene.site).send(KEYS);
+            } else {
+                restore(scene.source, good);
+                send();
+            }
+            KeplerCluster home = newCluster();
+            scene.rebuild(night, home);
+
+            assertThatThrownBy(() -> adopt(home)).isInstanceOf(PreconditionFailedException.class);
+            restore(home, PLAIN);
+            assertThat(MirroredBucket.read(home.bucket(NAME), KEY)).isEqualTo("good");
+        });
+    }
+
     @Test
     void aRollbackIsUndoneOnlyWithOverwrite() {
         simulate(() -> {
