@@ -21,10 +21,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Changes the notes of the current version of a file, whichever that is when the change happens. */
+/**
+ * Changes the notes of the current version of a file. A caller that sets fixed values, such as attributes, means whichever version is
+ * current at the commit. An application may have judged the content, so its notes are only for the version that it has seen.
+ */
 public final class CurrentNotes {
     private CurrentNotes() {}
 
@@ -48,11 +52,21 @@ public final class CurrentNotes {
      * @throws PreconditionFailedException if the caller must read the notes again
      */
     public static FileInfo replace(Bucket bucket, FileInfo seen, Notes notes) throws KeplerException {
+        return replace(bucket, seen, notes, inner -> inner.replaceCurrentNotesAsync(seen, notes, false));
+    }
+
+    /** As {@link #replace(Bucket, FileInfo, Notes)}, but it changes no other version than the one that was seen. */
+    public static FileInfo replaceIfCurrent(Bucket bucket, FileInfo seen, Notes notes) throws KeplerException {
+        return replace(bucket, seen, notes, inner -> inner.replaceNotesIfCurrentAsync(seen, notes, false));
+    }
+
+    private static FileInfo replace(
+            Bucket bucket, FileInfo seen, Notes notes, Function<InnerBucket, CompletableFuture<FileInfo>> inOneStep)
+            throws KeplerException {
         Optional<InnerBucket> inner = innerFor(bucket, seen, notes);
         if (inner.isPresent()) {
             try {
-                return Waiting.forResult(
-                        Waiting.withoutCallbackExecutor(inner.get()).replaceCurrentNotesAsync(seen, notes, false));
+                return Waiting.forResult(inOneStep.apply(Waiting.withoutCallbackExecutor(inner.get())));
             } catch (InvalidRequestException perhapsByOldNode) {
                 // Invalid notes are refused again below.
             }
@@ -70,15 +84,38 @@ public final class CurrentNotes {
         return changed;
     }
 
-    /** Async twin of {@link #replace}. */
+    /** Async twin of {@link #replace(Bucket, FileInfo, Notes)}. */
     public static CompletableFuture<FileInfo> replaceAsync(
             Bucket bucket, FileInfo seen, Notes notes, boolean overridesHold) {
+        return replaceAsync(
+                bucket,
+                seen,
+                notes,
+                overridesHold,
+                inner -> inner.replaceCurrentNotesAsync(seen, notes, overridesHold));
+    }
+
+    /** Async twin of {@link #replaceIfCurrent}. */
+    public static CompletableFuture<FileInfo> replaceIfCurrentAsync(
+            Bucket bucket, FileInfo seen, Notes notes, boolean overridesHold) {
+        return replaceAsync(
+                bucket,
+                seen,
+                notes,
+                overridesHold,
+                inner -> inner.replaceNotesIfCurrentAsync(seen, notes, overridesHold));
+    }
+
+    private static CompletableFuture<FileInfo> replaceAsync(
+            Bucket bucket,
+            FileInfo seen,
+            Notes notes,
+            boolean overridesHold,
+            Function<InnerBucket, CompletableFuture<FileInfo>> inOneStep) {
         Supplier<CompletableFuture<FileInfo>> byVersion = () -> replaceAndCheck(bucket, seen, notes, overridesHold);
         return innerFor(bucket, seen, notes)
                 .map(inner -> OldReleases.orElse(
-                        inner.replaceCurrentNotesAsync(seen, notes, overridesHold),
-                        InvalidRequestException.class::isInstance,
-                        byVersion))
+                        inOneStep.apply(inner), InvalidRequestException.class::isInstance, byVersion))
                 .orElseGet(byVersion);
     }
 
@@ -141,7 +178,8 @@ public final class CurrentNotes {
                 .toList();
     }
 
-    private static PreconditionFailedException replaced(FileInfo seen) {
+    /** The refusal of a change whose version another write has replaced. */
+    public static PreconditionFailedException replaced(FileInfo seen) {
         return new PreconditionFailedException("version " + seen.version() + " is no longer the current one");
     }
 

@@ -59,6 +59,9 @@ public interface InnerBucket extends Bucket {
      */
     CompletableFuture<FileInfo> replaceCurrentNotesAsync(FileInfo seen, Notes notes, boolean overridesHold);
 
+    /** As {@link #replaceCurrentNotesAsync}, but it also fails if the version that was seen is no longer the current one. */
+    CompletableFuture<FileInfo> replaceNotesIfCurrentAsync(FileInfo seen, Notes notes, boolean overridesHold);
+
     /**
      * Lets the node move, delete or describe the current version of a file, in turn with its appends. The node checks what a file system
      * would check. It happens at most once for each id.

@@ -22,6 +22,9 @@ record GatewayRequest(String what, Request http, Optional<VersionId> write, bool
     /** Header of a write that was never sent before. The nodes then need not check whether it has happened already. */
     static final String FIRST_ATTEMPT = "X-Kepler-First-Attempt";
 
+    /** Header with the cluster's time of a first attempt whose id may be older, or 0 if the client does not know that time. */
+    static final String SENT_AT = "X-Kepler-Sent-At";
+
     /** Header with the time that the gateway has for the request. */
     static final String TIMEOUT = "X-Kepler-Timeout-Millis";
 

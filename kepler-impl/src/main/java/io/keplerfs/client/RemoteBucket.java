@@ -357,6 +357,11 @@ final class RemoteBucket extends OwnHandle implements Bucket, InnerBucket, Waiti
     }
 
     @Override
+    public CompletableFuture<FileInfo> replaceNotesIfCurrentAsync(FileInfo seen, Notes notes, boolean overridesHold) {
+        return new RemoteVersions(name, requests, client).replaceNotesIfCurrent(seen, notes, overridesHold);
+    }
+
+    @Override
     public Versions versions() {
         return new RemoteVersions(name, requests, client.ordinary());
     }

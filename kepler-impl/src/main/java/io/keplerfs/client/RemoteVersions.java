@@ -96,6 +96,20 @@ record RemoteVersions(String bucket, RequestFactory requests, GatewayClient clie
                 as(UNFILTERED.file()));
     }
 
+    /** A node of an older release refuses the parameter as invalid. */
+    CompletableFuture<FileInfo> replaceNotesIfCurrent(FileInfo seen, Notes notes, boolean overrideHold) {
+        return client.write(
+                () -> requests.replace(
+                        "change the notes of " + bucket + "/" + seen.key(),
+                        () -> url(ApiUrls.notes(bucket, seen.key()), seen.version(), overrideHold)
+                                .newBuilder()
+                                .addQueryParameter("ifCurrent", "true")
+                                .build(),
+                        NotesJson.etag(seen),
+                        NotesJson.of(notes)),
+                as(UNFILTERED.file()));
+    }
+
     private static HttpUrl url(HttpUrl file, VersionId version, boolean overrideHold) {
         HttpUrl url = ApiUrls.withVersion(file, version);
         return overrideHold

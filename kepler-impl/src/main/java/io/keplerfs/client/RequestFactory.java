@@ -349,6 +349,9 @@ final class RequestFactory {
         VersionId version = options.version().orElseGet(this::newVersion);
         return checked(name + " v" + version, what -> {
             Headers.Builder headers = headers(options.timeout(), version, options.isRetry());
+            if (options.version().isPresent() && !options.isRetry()) {
+                headers.add(GatewayRequest.SENT_AT, Long.toString(clock.millis().orElse(0)));
+            }
             if (options.contentType().isEmpty()) {
                 // A gateway would take it for the unknown type of a browser, while a node refuses it.
                 throw new IllegalArgumentException("the content type is empty. Leave it out if the type is unknown");

@@ -51,6 +51,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -117,22 +118,38 @@ final class EmbeddedBucket extends OwnHandle
     @Override
     public FileInfo append(String key, InputStream content, PutOptions options) throws IOException {
         CallerThread caller = new CallerThread();
-        return caller.waitFor(append(async.direct(), key, new PutContent.Stream(content, caller), options, Guard.OPEN));
+        // No proxy can repeat this call, so it never counts as late.
+        return caller.waitFor(append(
+                async.direct(), key, new PutContent.Stream(content, caller), options, Guard.OPEN, OptionalLong.of(0)));
     }
 
     @Override
     public CompletableFuture<FileInfo> appendAsync(String key, InputStream content, PutOptions options, Guard guard) {
-        return append(async, key, new PutContent.Stream(content, null), options, guard);
+        return appendAsync(key, content, options, guard, OptionalLong.empty());
+    }
+
+    @Override
+    public CompletableFuture<FileInfo> appendAsync(
+            String key, InputStream content, PutOptions options, Guard guard, OptionalLong sentAtMillis) {
+        return append(async, key, new PutContent.Stream(content, null), options, guard, sentAtMillis);
     }
 
     private CompletableFuture<FileInfo> append(
-            AsyncCalls calls, String key, PutContent content, PutOptions options, Guard guard) {
+            AsyncCalls calls,
+            String key,
+            PutContent content,
+            PutOptions options,
+            Guard guard,
+            OptionalLong sentAtMillis) {
         Demand demand = Demand.of(Demand.Kind.STREAM, options).named("put", name, key);
         return calls.put(
                 demand,
                 content,
                 call -> services.rightOfWay.afterPause(
-                        call, options, true, () -> services.appender.run(name, key, content, options, guard, call)));
+                        call,
+                        options,
+                        true,
+                        () -> services.appender.run(name, key, content, options, guard, sentAtMillis, call)));
     }
 
     @Override
@@ -254,6 +271,11 @@ final class EmbeddedBucket extends OwnHandle
     @Override
     public CompletableFuture<FileInfo> replaceCurrentNotesAsync(FileInfo seen, Notes notes, boolean overridesHold) {
         return new EmbeddedVersions(name, services, async).replaceCurrentNotes(seen, notes, overridesHold);
+    }
+
+    @Override
+    public CompletableFuture<FileInfo> replaceNotesIfCurrentAsync(FileInfo seen, Notes notes, boolean overridesHold) {
+        return new EmbeddedVersions(name, services, async).replaceNotesIfCurrent(seen, notes, overridesHold);
     }
 
     @Override

@@ -142,6 +142,19 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
                 seen, notes, new FileChange.NewNotes(Optional.empty(), edit, overridesHold, false), changed -> changed);
     }
 
+    CompletableFuture<FileInfo> replaceNotesIfCurrent(FileInfo seen, Notes notes, boolean overridesHold) {
+        FileChange.NotesEdit edit = present -> {
+            if (!present.version().equals(seen.version())) {
+                throw CurrentNotes.replaced(seen);
+            }
+            return ifUnchanged(present, seen.notes(), notes);
+        };
+        CompletableFuture<FileInfo> changed = change(
+                seen, notes, new FileChange.NewNotes(Optional.empty(), edit, overridesHold, false), file -> file);
+        services.rightOfWay.watchCurrentNotes(bucket, seen, changed);
+        return changed;
+    }
+
     /** Stores the same data key under another wrapping key. */
     CompletableFuture<FileInfo> rewrap(FileInfo seen, FileKey key) {
         return replaceNotes(seen, key.addTo(seen.notes()), false, true);

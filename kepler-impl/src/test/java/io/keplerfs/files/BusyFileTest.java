@@ -100,6 +100,25 @@ class BusyFileTest {
         assertThat(content(KEY)).matches("\\.+");
     }
 
+    @ParameterizedTest
+    @CsvSource({"OFF", "ON"})
+    void aNoteThatWaitsDoesNotReachAReplacement(BucketSettings.Versioning versioning) {
+        setVersioning(versioning);
+        cluster.network.courier((from, to, kind) -> 2);
+        for (int millis = 0; millis < 12; millis++) {
+            cluster.put(1, KEY, new byte[1]);
+            AtomicInteger runs = new AtomicInteger();
+            CompletableFuture<FileInfo> noted = bucket(2)
+                    .annotateAsync(KEY, Optional.empty(), notes -> notes.with("run", "" + runs.incrementAndGet()));
+            cluster.until(() -> runs.get() > 0);
+            cluster.pass(Duration.ofMillis(millis));
+            cluster.put(1, KEY, new byte[2]);
+            cluster.until(noted::isDone);
+
+            assertThat(head().notes().pairs()).doesNotContainEntry("run", "1");
+        }
+    }
+
     /** Has only the public calls, as an application's wrapper does. */
     private static Bucket wrapped(Bucket bucket) {
         return Reflection.newProxy(

@@ -27,6 +27,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -187,6 +188,31 @@ class RepeatedRequestsTest {
         cluster.await(append(2, "paid;", options));
 
         assertThat(content()).isEqualTo("start;" + ".".repeat(MANY) + "paid;");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 3})
+    void aStoredIdIsJudgedByTheTimeOfSending(int secondsOnTheWay) {
+        PutOptions options = firstAttempt();
+        appendOthers(MANY);
+        restart(1, 2, 3);
+        OptionalLong sentAt = OptionalLong.of(cluster.millis());
+        Supplier<CompletableFuture<FileInfo>> request =
+                () -> ((AsyncAppends) cluster.node(1).bucket())
+                        .appendAsync(
+                                KEY,
+                                new ByteArrayInputStream("paid;".getBytes(UTF_8)),
+                                options,
+                                AsyncAppends.Guard.OPEN,
+                                sentAt);
+        cluster.pass(Duration.ofSeconds(secondsOnTheWay));
+
+        cluster.await(request.get());
+        appendOthers(MANY);
+        restart(1, 2, 3);
+        assertDoneOrInDoubt(request.get());
+
+        assertThat(content()).isEqualTo(".".repeat(MANY) + "paid;" + ".".repeat(MANY));
     }
 
     /** One word fits into a manifest. */

@@ -57,8 +57,27 @@ class ChangesBesideAppendsTest {
     void notesReachTheVersionOfAnAppendThatCameBetween(Instances.Setup setup) throws IOException {
         INSTANCES.begin(setup);
 
-        assertThat(attemptsBesideAnAppend(INSTANCES.bucket, "a")).isEqualTo(1);
+        assertThat(attemptsBesideAnAppend(INSTANCES.bucket, "a")).isEqualTo(2);
         assertThat(attemptsBesideAnAppend(ofApplication(INSTANCES.bucket), "b")).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aReplacementDoesNotGetTheVerdictOnTheOldContent(Instances.Setup setup) throws IOException {
+        INSTANCES.begin(setup);
+        Bucket bucket = INSTANCES.bucket;
+        bucket.put("cv", new byte[1]);
+        AtomicInteger attempts = new AtomicInteger();
+
+        bucket.annotate("cv", Optional.empty(), notes -> {
+            if (attempts.incrementAndGet() > 1) {
+                return notes.with("scan", "rejected");
+            }
+            assertThatCode(() -> bucket.put("cv", new byte[2])).doesNotThrowAnyException();
+            return notes.with("scan", "clean");
+        });
+
+        assertThat(bucket.find("cv").orElseThrow().notes().pairs()).containsEntry("scan", "rejected");
     }
 
     private static int attemptsBesideAnAppend(Bucket bucket, String key) throws IOException {

@@ -129,6 +129,11 @@ public final class RightOfWay {
         var unused = watch(new Name(bucket, seen.key()), seen.version(), isOfMover(seen.version(), notes), change);
     }
 
+    /** As {@link #watchNotes}, for a change that succeeds only on the current version. Its success therefore needs no lookup. */
+    public void watchCurrentNotes(String bucket, FileInfo seen, CompletableFuture<FileInfo> change) {
+        var unused = watch(new Name(bucket, seen.key()), seen.version(), false, change.thenApply(changed -> true));
+    }
+
     private static boolean isOfMover(VersionId seen, Notes notes) {
         return MoveClaim.in(notes).map(MoveClaim::source).equals(Optional.of(seen));
     }

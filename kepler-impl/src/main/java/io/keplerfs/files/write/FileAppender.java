@@ -14,6 +14,7 @@ import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.context.UploadSource;
 import io.keplerfs.spi.RegisterKey;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -26,7 +27,13 @@ public record FileAppender(FilePut put, FileJoiner joiner, FileQueues queues, Mo
     }
 
     public CompletableFuture<FileInfo> run(
-            String bucket, String key, PutContent content, PutOptions asked, AsyncAppends.Guard guard, CallContext call)
+            String bucket,
+            String key,
+            PutContent content,
+            PutOptions asked,
+            AsyncAppends.Guard guard,
+            OptionalLong sentAtMillis,
+            CallContext call)
             throws InvalidRequestException {
         if (asked.durability() == Durability.FAST) {
             throw new InvalidRequestException(
@@ -39,7 +46,7 @@ public record FileAppender(FilePut put, FileJoiner joiner, FileQueues queues, Mo
         FilePut.check(bucket, key, asked);
         UploadSource source = new UploadSource(content, asked, call, put.node().workers());
         RepetitionCheck repetitions =
-                new RepetitionCheck(put.node(), asked.version(), asked.ifMatch(), call.deadline.age());
+                new RepetitionCheck(put.node(), asked.version(), asked.ifMatch(), call.deadline.age(), sentAtMillis);
         CompletableFuture<Boolean> onArrival = repetitions.isUrgent() && !asked.isRetry()
                 ? lookOnArrival(bucket, key, asked, call, repetitions)
                 : completedFuture(false);

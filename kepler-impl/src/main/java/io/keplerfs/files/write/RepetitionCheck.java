@@ -11,6 +11,7 @@ import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -28,6 +29,12 @@ final class RepetitionCheck {
     /** The etag of the only version that the append may follow. No earlier write can be the append, so none is a reason for doubt. */
     private final Optional<String> follows;
 
+    /** When the request has left its sender, or 0 if it cannot count as late. No copy of the request is older. */
+    private final long sentAtMillis;
+
+    /** Whether the sender has named a time of sending that is later than the id. */
+    private final boolean hasStoredId;
+
     private boolean doubtsForgottenWrites;
 
     /** The newest value of the file that is known not to have the append. */
@@ -35,12 +42,20 @@ final class RepetitionCheck {
 
     /** @param waited how long ago the request has arrived */
     RepetitionCheck(NodeContext node, Optional<VersionId> id, Optional<String> follows, Duration waited) {
+        this(node, id, follows, waited, OptionalLong.empty());
+    }
+
+    /** @param sentAt in milliseconds of the cluster's time. If it is empty, the request counts as sent when its id was made */
+    RepetitionCheck(
+            NodeContext node, Optional<VersionId> id, Optional<String> follows, Duration waited, OptionalLong sentAt) {
         this.node = node;
         this.id = id;
         this.follows = follows;
         long madeMillis = id.map(chosen -> chosen.notBeforeMillis().orElse(0)).orElse(0L);
         long arrivedMillis = node.loop().time().millis() - waited.toMillis();
-        this.doubtsForgottenWrites = madeMillis > 0 && arrivedMillis - madeMillis > Registers.NEW.toMillis();
+        this.sentAtMillis = madeMillis > 0 ? sentAt.orElse(madeMillis) : 0;
+        this.hasStoredId = sentAtMillis > madeMillis;
+        this.doubtsForgottenWrites = sentAtMillis > 0 && arrivedMillis - sentAtMillis > Registers.NEW.toMillis();
     }
 
     /** Whether the request has arrived late and has had no look. The longer that look waits, the more the owners forget. */
@@ -68,12 +83,22 @@ final class RepetitionCheck {
                     boolean inDoubt = found == Recollection.REMEMBERED
                             || (found == Recollection.FORGOTTEN
                                     && doubtsForgottenWrites
+                                    && !namesAllSinceSending(current)
                                     && !follows.equals(Optional.of(current.id().toString())));
                     if (!inDoubt) {
                         notIn(current);
                     }
                     return inDoubt;
                 });
+    }
+
+    /** The writes that a file has got while the id was stored cannot be a copy of this request. */
+    private boolean namesAllSinceSending(RegisterValue current) {
+        return hasStoredId
+                && current.asProofAt(node.views().level())
+                        .rulesOut(
+                                VersionId.notBefore(sentAtMillis, 0),
+                                node.loop().time().millis());
     }
 
     /** Notes that the append is not among the writes that have led to this value. */

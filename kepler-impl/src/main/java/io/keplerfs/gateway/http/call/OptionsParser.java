@@ -21,6 +21,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
@@ -33,6 +34,8 @@ public final class OptionsParser {
     public static final String VERSION_HEADER = "X-Kepler-Version-Id";
     /** Marks the version id as new. Nodes that do not know this header treat the write as a retry, which is safe. */
     static final String FIRST_ATTEMPT_HEADER = "X-Kepler-First-Attempt";
+
+    private static final String SENT_AT_HEADER = "X-Kepler-Sent-At";
 
     static final String FENCING_HEADER = "X-Kepler-Fencing-Token";
     static final String TIMEOUT_HEADER = "X-Kepler-Timeout-Millis";
@@ -151,6 +154,16 @@ public final class OptionsParser {
 
     public static boolean isFirstAttempt(HttpHeaders headers) throws RefusedRequestException {
         return single(headers, FIRST_ATTEMPT_HEADER, Words::truth).orElse(false);
+    }
+
+    /** When the client has sent its request, in milliseconds of the cluster's time. */
+    public static OptionalLong sentAtMillis(HttpHeaders headers) throws RefusedRequestException {
+        Optional<String> text = single(headers, SENT_AT_HEADER, String::strip);
+        if (text.isPresent() && !text.get().matches("[0-9]{1,14}")) {
+            throw RefusedRequestException.invalid(
+                    SENT_AT_HEADER + " must be milliseconds since 1970, not " + RequestText.printable(text.get()));
+        }
+        return text.stream().mapToLong(Long::parseLong).findFirst();
     }
 
     /** Options of a listing, without its delimiter and consistency. */

@@ -11,6 +11,7 @@ import io.keplerfs.gateway.http.call.RequestTarget;
 import io.keplerfs.gateway.web.message.BodyPipe;
 import io.keplerfs.gateway.web.message.BodyReceiver;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
+import java.util.OptionalLong;
 
 /**
  * Serves {@code POST /v1/appends}: adds the body to the end of a file. Thread-safe, and never blocks.
@@ -40,13 +41,14 @@ final class AppendRoute {
                 throw new ForbiddenException(String.valueOf(refused.getMessage()), refused);
             }
         };
+        OptionalLong sentAtMillis = OptionsParser.sentAtMillis(exchange.headers());
         BodyPipe pipe = exchange.newPipe();
-        return NotesAfterContent.ifAskedFor(
+        return NotesAfterContent.ofAppend(
                 exchange,
                 pipe,
                 options,
                 noted -> exchange.then(
-                        bucket.appendAsync(target.key(), pipe, noted, guard),
+                        bucket.appendAsync(target.key(), pipe, noted, guard, sentAtMillis),
                         written -> exchange.answer(FileUpload.reply(exchange, written, options))));
     }
 }

@@ -86,6 +86,19 @@ final class NotesAfterContent implements BodyReceiver {
         return body;
     }
 
+    /** As {@link #ifAskedFor}. No client has ever appended stored bytes without saying so, so the body is content by default. */
+    static BodyReceiver ofAppend(Exchange exchange, BodyPipe pipe, PutOptions options, Consumer<PutOptions> append)
+            throws RefusedRequestException {
+        if (!isAskedFor(exchange.target.query())) {
+            append.accept(options);
+            return pipe;
+        }
+        NotesAfterContent body = new NotesAfterContent(exchange, pipe);
+        BodyMeaning meaning = BodyMeaning.of(exchange.headers());
+        append.accept(options.withNotesAtEnd(() -> body.checkedNotes(meaning, options)));
+        return body;
+    }
+
     private Notes checkedNotes(BodyMeaning meaning, PutOptions options) {
         meaning.checkNotes(options, notes);
         return notes;

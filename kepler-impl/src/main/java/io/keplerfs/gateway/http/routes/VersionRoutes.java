@@ -1,6 +1,7 @@
 package io.keplerfs.gateway.http.routes;
 
 import com.google.gson.JsonObject;
+import io.keplerfs.Bucket;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
@@ -28,6 +29,7 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** Lists and removes versions, and serves their notes. Thread-safe, and never blocks. */
@@ -100,8 +102,10 @@ record VersionRoutes(Admission admission) {
 
     void replaceNotes(Exchange exchange, RequestTarget target, JsonObject body) throws RefusedRequestException {
         admission.require(exchange, Right.READ, target.bucket(), target.key());
-        target.query().allowOnly("version", "current", OVERRIDE_HOLD);
-        boolean ofCurrent = target.query().value("current", false, Words::truth)
+        target.query().allowOnly("version", "current", "ifCurrent", OVERRIDE_HOLD);
+        boolean ifCurrent = target.query().value("ifCurrent", false, Words::truth);
+        boolean ofCurrent = !ifCurrent
+                && target.query().value("current", false, Words::truth)
                 && version(target.query()).isEmpty();
         Function<FileInfo, String> etag = ofCurrent ? NotesJson::etagOfAnyVersion : NotesJson::etag;
         boolean overridesHold = overridesHold(exchange);
@@ -118,14 +122,18 @@ record VersionRoutes(Admission admission) {
                     .orElseThrow(() -> new PreconditionFailedException("this version of " + target.bucket() + "/"
                             + target.key() + " has other notes by now, or is gone"));
             Notes allowed = rights.checkChange(present.notes(), notes);
+            Bucket bucket = exchange.cluster().bucket(target.bucket());
+            CompletableFuture<FileInfo> changed;
+            if (ifCurrent) {
+                changed = CurrentNotes.replaceIfCurrentAsync(bucket, present, allowed, overridesHold);
+            } else if (ofCurrent) {
+                changed = CurrentNotes.replaceAsync(
+                        bucket, present, CurrentNotes.withKeyOf(present, allowed), overridesHold);
+            } else {
+                changed = bucket.versions().replaceNotesAsync(present, allowed, overridesHold);
+            }
             exchange.then(
-                    ofCurrent
-                            ? CurrentNotes.replaceAsync(
-                                    exchange.cluster().bucket(target.bucket()),
-                                    present,
-                                    CurrentNotes.withKeyOf(present, allowed),
-                                    overridesHold)
-                            : versions(exchange, target).replaceNotesAsync(present, allowed, overridesHold),
+                    changed,
                     file -> exchange.answer(withEtag(exchange, exchange.describe(HttpResponseStatus.OK, file), file)));
         });
     }

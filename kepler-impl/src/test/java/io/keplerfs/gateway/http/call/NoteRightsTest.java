@@ -244,4 +244,22 @@ class NoteRightsTest {
                 .isEqualTo(200);
         assertThat(embedded.get("framed")).asString(UTF_8).isEqualTo("xyz");
     }
+
+    @Test
+    void anAppendTakesNotesAfterItsContent() throws Exception {
+        String url = gateways.url(0) + "/v1/appends/held/noted?notes=after-content";
+
+        for (String note : List.of("a", "b")) {
+            assertThat(gateways.send(
+                                    "POST",
+                                    url,
+                                    RealGateways.ROOT,
+                                    "\0\0\0\1x\0\0\0\0{\"pairs\":{\"" + note + "\":\"yes\"}}")
+                            .status())
+                    .isEqualTo(200);
+        }
+
+        assertThat(embedded.get("noted")).asString(UTF_8).isEqualTo("xx");
+        assertThat(embedded.find("noted").orElseThrow().notes().pairs()).containsKeys("a", "b");
+    }
 }
