@@ -222,18 +222,21 @@ class GrowingCopyTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"100000, 5", "1100000, 2"})
-    void aLargeLogBeginsToWaitAfterFewerCopies(int sizeBytes, int growths) throws IOException {
-        MirrorDelivery mirror = two.begin(1);
+    @CsvSource({"s3, 1100000, true", "s3, 5300000, true", "s3, 100000, false", "kepler, 1100000, false"})
+    void onlyALargeLogWithWholeCopiesWaits(String kind, int sizeBytes, boolean waits) throws IOException {
+        if (kind.equals("s3")) {
+            useS3();
+        }
+        MirrorDelivery mirror = two.begin(two.source, MirrorOptions.defaults(), site, 1);
         Change change = new Change("log", VersionId.NONE, false, "");
         two.source.append("log", bytes(sizeBytes));
-        for (int copy = 0; copy <= growths; copy++) {
+        for (int copy = 0; copy <= Pacing.GROWTHS_OF_A_LOG; copy++) {
             assertThat(mirror.delayOf(change)).isZero();
             deliver(mirror, "log");
             two.source.append("log", bytes(100));
         }
 
-        assertThat(mirror.delayOf(change)).isPositive();
+        assertThat(mirror.delayOf(change).isZero()).isEqualTo(!waits);
     }
 
     @Test
