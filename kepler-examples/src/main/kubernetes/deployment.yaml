@@ -68,11 +68,11 @@ spec:
             - { name: KEPLER_BIND_HOST, value: 0.0.0.0 }
             - { name: KEPLER_SEEDS, value: "album-nodes:4000" }
             - { name: KEPLER_EXPECTED_NODES, value: "3" }
+            - { name: KEPLER_AUTOPILOT, value: "true" }
             - { name: KEPLER_CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: album, key: cluster-secret } } }
             - { name: KEPLER_DATA_DIRECTORY, value: /data/kepler }
-            - { name: KEPLER_ON_SHUTDOWN, value: drain }
+            - { name: KEPLER_ON_SHUTDOWN, value: drain } # A deleted pod waits for its replacement.
             - { name: KEPLER_DRAIN_TIMEOUT, value: 100s } # Within the grace period.
-            - { name: KEPLER_EVICT_AFTER, value: 1m } # A killed pod never comes back.
           ports:
             - { name: http, containerPort: 8080 }
             - { name: gossip-udp, containerPort: 4000, protocol: UDP }

@@ -3,6 +3,7 @@ kepler:
   discovery: jdbc
   discovery-create-table: true
   expected-nodes: 3
+  autopilot: true
   gossip-port: 0
   transfer-port: 0
   # For several machines, replace these two lines with bind-host and cluster-secret.
