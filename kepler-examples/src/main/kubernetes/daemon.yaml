@@ -9,6 +9,14 @@ spec:
   maxUnavailable: 1
   selector: { matchLabels: { app: kepler } }
 ---
+# This value is outside the pod template, so that a change of the number of nodes restarts no pod.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: kepler-founding
+data:
+  expected-nodes: "3" # At least a majority, so that only one cluster can form.
+---
 # For clients. It leaves out pods that start, stop or cannot serve.
 apiVersion: v1
 kind: Service
@@ -45,18 +53,20 @@ spec:
   selector: { matchLabels: { app: kepler } }
   template:
     metadata:
-      labels: { app: kepler }
+      labels:
+        app: kepler
     spec:
       terminationGracePeriodSeconds: 600
       enableServiceLinks: false
       automountServiceAccountToken: false
       securityContext:
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 10001
         runAsNonRoot: true
         runAsUser: 10001
-        runAsGroup: 10001
-        fsGroup: 10001
-        fsGroupChangePolicy: OnRootMismatch # Otherwise every start waits for a walk over all files.
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
       topologySpreadConstraints: # Two pods on one machine fail together.
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -70,7 +80,7 @@ spec:
             - { name: ADVERTISE_HOST, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
             - { name: BIND_HOST, value: 0.0.0.0 }
             - { name: SEEDS, value: "kepler:4000" }
-            - { name: EXPECTED_NODES, value: "3" } # At least a majority, so that only one cluster can form.
+            - { name: EXPECTED_NODES, valueFrom: { configMapKeyRef: { name: kepler-founding, key: expected-nodes } } }
             - { name: CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: "kepler", key: "secret" } } }
             - { name: DATA_DIR, value: /data/kepler }
             - { name: STOP_DELAY_S, value: "5" }
@@ -112,7 +122,9 @@ spec:
       volumes:
         - { name: tmp, emptyDir: {} }
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
         accessModes: [ ReadWriteOnce ]

@@ -55,6 +55,19 @@ monitoring:
   tlsConfig: {} # With TLS: the serverName of the certificate, and the ca if it is private.
   rules: "" # Alert rules, as in: --set-file monitoring.rules=alerts.yaml
 
+# Pods run with the user, group and fsGroup 10001. On OpenShift, let the platform choose these ids.
+platformAssignsUser: false
+podSecurityContext: {} # Fields that replace or add to those of the chart, such as runAsUser.
+
+zones:
+  spread: false # Whether the pods must be spread evenly over the zones. Set it before the volumes exist.
+  # A label that your platform gives each pod before it starts, such as topology.kubernetes.io/zone.
+  # It becomes the ZONE of the node, so that the replicas of a file are in different zones.
+  podLabel: ""
+
+priorityClassName: ""
+serviceAccountName: "" # An existing account. The nodes do not call Kubernetes, and need no rights.
+podLabels: {}
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []

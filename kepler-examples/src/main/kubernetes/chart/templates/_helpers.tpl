@@ -3,6 +3,13 @@
 {{ .Release.Name }}{{ if not (contains .Chart.Name .Release.Name) }}-{{ .Chart.Name }}{{ end }}
 {{- end }}
 
+{{/* The namespace of an object. Output that was rendered without a namespace can be applied to any. */}}
+{{- define "kepler.namespace" -}}
+{{ if ne .Release.Namespace "default" }}
+  namespace: {{ quote .Release.Namespace }}
+{{- end }}
+{{- end }}
+
 {{/* A value as text. Helm would print the number 1000000 as 1e+06. */}}
 {{- define "kepler.text" -}}
 {{ if kindIs "string" . }}{{ . }}{{ else }}{{ toJson . }}{{ end }}

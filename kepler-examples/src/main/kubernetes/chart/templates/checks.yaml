@@ -34,6 +34,17 @@
   {{- end }}
   {{- $seen = append $seen $variable }}
 {{- end }}
+{{- range keys .Values.secretFiles }}
+  {{- if regexMatch "^(INITIAL_KEY_(ID|SECRET)|KEPLER_KEY|AWS_(ACCESS_KEY_ID|SECRET_ACCESS_KEY|SESSION_TOKEN))$" . }}
+    {{- fail (printf "%s names no file, so secretFiles would make a path its value. Move it to secretSettings. If a key was created with this value, remove that key" .) }}
+  {{- end }}
+{{- end }}
+{{- if and (.Values.zones).podLabel (has "ZONE" $seen) }}
+  {{- fail "both ZONE and zones.podLabel are set. Keep one" }}
+{{- end }}
+{{- if hasKey (.Values.podLabels | default dict) "app" }}
+  {{- fail "the chart finds its pods by the label app. Remove it from podLabels" }}
+{{- end }}
 {{- if ne (has "INITIAL_KEY_ID" $seen) (has "INITIAL_KEY_SECRET" $seen) }}
   {{- fail "only one of INITIAL_KEY_ID and INITIAL_KEY_SECRET is set. Set both" }}
 {{- end }}

@@ -10,6 +10,7 @@ apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
   name: {{ $name }}
+  {{- include "kepler.namespace" $ }}
   annotations: {{- toYaml $annotations | nindent 4 }}
 spec:
   {{- with .className }}

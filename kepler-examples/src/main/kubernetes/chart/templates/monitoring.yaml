@@ -6,6 +6,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: {{ $name }}
+  {{- include "kepler.namespace" $ }}
   labels: {{ toJson .labels }}
 spec:
   selector: { matchLabels: { app: {{ $name }} } }
@@ -27,6 +28,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: {{ $name }}
+  {{- include "kepler.namespace" $ }}
   labels: {{ toJson .labels }}
 spec: {{- fromYaml .rules | toYaml | nindent 2 }}
 {{- end }}

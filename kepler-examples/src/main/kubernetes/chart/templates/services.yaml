@@ -5,6 +5,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}-clients
+  {{- include "kepler.namespace" $ }}
 spec:
   selector: { app: {{ $name }} }
   ports:
@@ -18,6 +19,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}
+  {{- include "kepler.namespace" $ }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true

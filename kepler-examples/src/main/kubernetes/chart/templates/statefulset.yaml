@@ -1,10 +1,20 @@
 {{- $name := include "kepler.name" . }}
 {{- $tls := .Values.tls.secretName }}
 {{- $scheme := empty $tls | ternary "" ", scheme: HTTPS" }}
+# This value is outside the pod template, so that a change of the number of nodes restarts no pod.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-founding
+  {{- include "kepler.namespace" $ }}
+data:
+  expected-nodes: "{{ div .Values.nodes 2 | add1 | max 3 }}" # At least a majority, so that only one cluster can form.
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ $name }}
+  {{- include "kepler.namespace" $ }}
 spec:
   maxUnavailable: 1
   selector: { matchLabels: { app: {{ $name }} } }
@@ -13,6 +23,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
+  {{- include "kepler.namespace" $ }}
 spec:
   replicas: {{ .Values.nodes }}
   serviceName: {{ $name }}
@@ -21,7 +32,7 @@ spec:
   selector: { matchLabels: { app: {{ $name }} } }
   template:
     metadata:
-      labels: { app: {{ $name }} }
+      labels: {{- merge (dict "app" $name) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
       {{- with .Values.podAnnotations }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -29,6 +40,11 @@ spec:
       {{- range $field, $value := pick .Values "nodeSelector" "tolerations" "affinity" }}
       {{- if $value }}
       {{ $field }}: {{- toYaml $value | nindent 8 }}
+      {{- end }}
+      {{- end }}
+      {{- range $field, $value := pick .Values "priorityClassName" "serviceAccountName" }}
+      {{- if $value }}
+      {{ $field }}: {{ quote $value }}
       {{- end }}
       {{- end }}
       {{- with .Values.image.pullSecrets }}
@@ -40,18 +56,26 @@ spec:
       terminationGracePeriodSeconds: 600
       enableServiceLinks: false
       automountServiceAccountToken: false
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
-        fsGroup: 10001
-        fsGroupChangePolicy: OnRootMismatch # Otherwise every start waits for a walk over all files.
-        seccompProfile: { type: RuntimeDefault }
+      {{- /* Without OnRootMismatch, every start waits for a walk over all files. */}}
+      {{- $security := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+      {{- if not .Values.platformAssignsUser }}
+        {{- $security = merge $security (dict "runAsUser" 10001 "runAsGroup" 10001 "fsGroup" 10001) }}
+      {{- end }}
+      {{- range $field, $value := .Values.podSecurityContext }}
+        {{- $security = set $security $field $value }}
+      {{- end }}
+      securityContext: {{- toYaml $security | nindent 8 }}
       topologySpreadConstraints: # Two pods on one machine fail together.
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
           labelSelector: { matchLabels: { app: {{ $name }} } }
+        {{- if (.Values.zones).spread }}
+        - maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector: { matchLabels: { app: {{ $name }} } }
+        {{- end }}
       containers:
         - name: kepler
           image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
@@ -60,7 +84,10 @@ spec:
             - { name: ADVERTISE_HOST, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
             - { name: BIND_HOST, value: 0.0.0.0 }
             - { name: SEEDS, value: "{{ $name }}:4000" }
-            - { name: EXPECTED_NODES, value: "{{ div .Values.nodes 2 | add1 | max 3 }}" } # At least a majority, so that only one cluster can form.
+            - { name: EXPECTED_NODES, valueFrom: { configMapKeyRef: { name: {{ $name }}-founding, key: expected-nodes } } }
+            {{- with (.Values.zones).podLabel }}
+            - { name: ZONE, valueFrom: { fieldRef: { fieldPath: "metadata.labels['{{ . }}']" } } }
+            {{- end }}
             - { name: CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: {{ .Values.clusterSecret.name | default $name | quote }}, key: {{ quote .Values.clusterSecret.key }} } } }
             - { name: DATA_DIR, value: /data/kepler }
             - { name: STOP_DELAY_S, value: "5" }
@@ -129,7 +156,9 @@ spec:
         - { name: {{ include "kepler.volume" $variable }}, secret: { secretName: {{ quote $secret.name }}, defaultMode: 288 } }
         {{- end }}
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
         accessModes: [ ReadWriteOnce ]

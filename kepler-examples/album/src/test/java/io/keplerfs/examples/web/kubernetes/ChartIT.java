@@ -41,6 +41,9 @@ class ChartIT {
             settings.REPLICATION_FACTOR=2                     | Set 3 to 7
             settings.REPLICATION_FACTOR=5                     | no more than nodes
             secretSettings.A.name=a                           | key
+            secretFiles.INITIAL_KEY_SECRET.name=a,secretFiles.INITIAL_KEY_SECRET.key=a | Move it to secretSettings
+            podLabels.app=a                                   | Remove it from podLabels
+            zones.podLabel=a,settings.ZONE=a                  | Keep one
             s3.port=5000                                      | Choose another port
             ingress.s3Host=a                                  | Set s3.enabled
             ingress.s3Host=a,ingress.host=a,s3.enabled=true   | its own host
@@ -83,10 +86,44 @@ class ChartIT {
     @ParameterizedTest
     @CsvSource({"3, 3", "5, 3", "6, 4", "9, 5"})
     void twoHalvesOfTheNodesCannotBothBootstrap(int nodes, String expected) throws Exception {
-        assertThat(variable(render("nodes=" + nodes), "EXPECTED_NODES")
-                        .at("value")
+        Manifest objects = render("nodes=" + nodes);
+        Manifest source = variable(objects, "EXPECTED_NODES").at("valueFrom.configMapKeyRef");
+        assertThat(objects.item("metadata.name", source.at("name").text())
+                        .at("data")
+                        .field(source.at("key").text())
                         .text())
                 .isEqualTo(expected);
+    }
+
+    @Test
+    void moreNodesRestartNoPod() throws Exception {
+        assertThat(render("nodes=6").item("kind", "StatefulSet").at("spec.template"))
+                .isEqualTo(render("nodes=5").item("kind", "StatefulSet").at("spec.template"));
+    }
+
+    @Test
+    void valuesFitThePodsToAManagedCluster() throws Exception {
+        Manifest objects = render(
+                "podLabels.team=shop,priorityClassName=high,serviceAccountName=files,zones.spread=true,zones.podLabel=zone,ingress.host=a,"
+                        + MONITORED + " --set-json podSecurityContext.runAsUser=1000680000 --namespace shop");
+        Manifest set = objects.item("kind", "StatefulSet");
+
+        assertThat(objects.items())
+                .allMatch(object -> object.at("metadata.namespace").text().equals("shop"));
+        assertThat(set.at("spec.template.metadata.labels").value()).isEqualTo(Map.of("app", "kepler", "team", "shop"));
+        assertThat(first(set.at("spec.volumeClaimTemplates")).at("kind").text()).isEqualTo("PersistentVolumeClaim");
+        assertThat(pod(objects).at("securityContext.runAsUser").text()).isEqualTo("1000680000");
+        assertThat(pod(objects).at("priorityClassName").text()).isEqualTo("high");
+        assertThat(pod(objects).at("serviceAccountName").text()).isEqualTo("files");
+        assertThat(pod(objects)
+                        .at("topologySpreadConstraints")
+                        .item("topologyKey", "topology.kubernetes.io/zone")
+                        .exists())
+                .isTrue();
+        assertThat(variable(objects, "ZONE").at("valueFrom.fieldRef.fieldPath").text())
+                .isEqualTo("metadata.labels['zone']");
+        assertThat(pod(render("platformAssignsUser=true")).at("securityContext").keys())
+                .containsExactlyInAnyOrder("runAsNonRoot", "fsGroupChangePolicy", "seccompProfile");
     }
 
     /** https://github.com/helm/charts/issues/10566 */

@@ -110,7 +110,13 @@ final class Kubelet implements AutoCloseable {
         if (claims.isEmpty() || !bind(object, path)) {
             return;
         }
-        Pod pod = new Pod(object, network.add(), claims.get(), secrets(), home);
+        Pod pod = new Pod(
+                object,
+                network.add(),
+                claims.get(),
+                secrets(),
+                plane.get(path("configmaps")).at("items"),
+                home);
         podsByUid.put(object.at("metadata.uid").text(), pod);
         report("starts", pod);
     }

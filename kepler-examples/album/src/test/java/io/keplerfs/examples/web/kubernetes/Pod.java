@@ -41,6 +41,7 @@ final class Pod {
     private final Manifest container;
     private final Map<String, Path> claims;
     private final Secrets secrets;
+    private final Manifest configMaps;
     private final Path home;
     private final Path root;
     private final Probe startup;
@@ -55,7 +56,9 @@ final class Pod {
      * @param claims the folder of each volume that outlasts the pod
      * @param home folder for the files and logs of all pods
      */
-    Pod(Manifest object, Namespace namespace, Map<String, Path> claims, Secrets secrets, Path home) throws IOException {
+    Pod(Manifest object, Namespace namespace, Map<String, Path> claims, Secrets secrets, Manifest configMaps, Path home)
+            throws IOException {
+        this.configMaps = configMaps;
         this.namespace = namespace;
         this.claims = claims;
         this.secrets = secrets;
@@ -146,8 +149,15 @@ final class Pod {
 
     private String value(Manifest variable) {
         Manifest secret = variable.at("valueFrom.secretKeyRef");
+        Manifest config = variable.at("valueFrom.configMapKeyRef");
         if (variable.at("value").exists()) {
             return onThisMachine(variable.at("value").text());
+        } else if (config.exists()) {
+            return configMaps
+                    .item("metadata.name", config.at("name").text())
+                    .at("data")
+                    .field(config.at("key").text())
+                    .text();
         } else if (secret.exists()) {
             return secrets.entries(secret.at("name").text())
                     .get(secret.at("key").text());
