@@ -7,11 +7,11 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Keeps the versions of a bucket's files that lost a conflict. A version loses if a concurrent write replaces it, and
- * neither writer knew of the other. This happens only with {@link Durability#FAST}. A handle. Threads and failures are
+ * neither writer knew of the other. This happens with {@link Durability#FAST}, and when two clusters merge. A handle. Threads and failures are
  * as in {@link Bucket}.
  *
  * <p>Losing versions are stored as durably as files. Each is deleted when it is {@linkplain #drop dropped}, or after
- * {@link KeplerOptions#conflictRetention()}.
+ * {@link KeplerOptions#conflictRetention()}. A version that has lost in a merge does not expire.
  */
 public interface Conflicts {
     /** The bucket that has the files. */

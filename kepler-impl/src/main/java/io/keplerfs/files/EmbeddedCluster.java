@@ -225,6 +225,16 @@ public final class EmbeddedCluster
         }
     }
 
+    /** Starts to count the versions that have lost in a merge. Called once, on the loop. */
+    public void countMergeConflicts() {
+        services.mergeConflicts.start();
+    }
+
+    /** Tells of the versions that have lost in a merge, and wait for a decision. */
+    public Optional<String> mergeConflicts() {
+        return services.mergeConflicts.report();
+    }
+
     /** Is told that a member has joined, restarted or changed its state. */
     public void memberChanged(NodeId member) {
         services.keyComparison.memberChanged(member);

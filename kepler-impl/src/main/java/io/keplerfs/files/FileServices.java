@@ -34,6 +34,7 @@ import io.keplerfs.files.fast.FastWrites;
 import io.keplerfs.files.fast.FormerBuckets;
 import io.keplerfs.files.fast.FormerClusterFiles;
 import io.keplerfs.files.fast.HistoryDelivery;
+import io.keplerfs.files.fast.MergeConflicts;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.lookup.ChangeFeed;
@@ -85,6 +86,7 @@ public final class FileServices {
     public final BucketCatalog buckets;
     final ManifestCommitter committer;
     final ConflictStore conflicts;
+    final MergeConflicts mergeConflicts;
     public final FastWrites fastWrites;
     final RunningUploads uploads;
     final HistoryReader historyReader;
@@ -152,7 +154,8 @@ public final class FileServices {
         bucketChanges = new BucketChanges(node, clock, buckets, bucketCopies, committer, otherNodes);
 
         bucketRemoval = new BucketRemoval(node, buckets, bucketChanges, committer, versions);
-        conflicts = new ConflictStore(node, registerReader, versions, committer, events);
+        mergeConflicts = new MergeConflicts(node);
+        conflicts = new ConflictStore(node, registerReader, versions, buckets, committer, events);
         HistoryDelivery histories = new HistoryDelivery(registerReader, buckets, bucketChanges, historyWriter);
         FormerBuckets formerBuckets = new FormerBuckets(node, buckets, bucketChanges, committer);
         fastWrites = new FastWrites(

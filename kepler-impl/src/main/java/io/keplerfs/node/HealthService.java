@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Reports the health of this node. Thread-safe. */
 record HealthService(
@@ -45,6 +46,7 @@ record HealthService(
         Provisioning provisioning,
         Supplier<String> keyProblem,
         Supplier<String> otherClusters,
+        Supplier<Optional<String>> mergeConflicts,
         LongSupplier ownMissingFiles)
         implements HealthCheck {
     /** A loop that stands still for so long is unlikely to go on. */
@@ -217,7 +219,8 @@ record HealthService(
 
     /** The node stays ready and redundant, because no wait brings these files back. */
     private NodeHealth withLosses(NodeHealth own) {
-        return views.forcedLoss()
+        return Stream.concat(views.forcedLoss().stream(), mergeConflicts.get().stream())
+                .reduce((one, other) -> one + "; " + other)
                 .map(loss -> new NodeHealth(
                         own.live(), own.ready(), own.writableShare(), own.redundant(), own.reason() + "; " + loss))
                 .orElse(own);

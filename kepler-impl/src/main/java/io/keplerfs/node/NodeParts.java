@@ -424,6 +424,7 @@ public final class NodeParts {
                 new Provisioning(),
                 () -> cluster().keyProblem(),
                 () -> memory.map(ClusterMemory::warning).orElse(""),
+                () -> cluster().mergeConflicts(),
                 () -> repair().missingFiles().count());
     }
 
@@ -669,9 +670,10 @@ public final class NodeParts {
         return rpc;
     }
 
-    /** Returns the cluster for the application, whose first calls wait for the members, and begins to log outages. Call once. Thread-safe. */
+    /** Returns the cluster for the application, whose first calls wait for the members, and begins to report outages and conflicts. Call once. Thread-safe. */
     public EmbeddedCluster openToApplication() {
         startup.start();
+        loop.execute(cluster::countMergeConflicts);
         new OutageLog(loop, health).start();
         return cluster.with(startup);
     }

@@ -319,9 +319,12 @@ public final class BucketChanges {
             if (own.isEmpty()) {
                 return begin(theirs, current, former.ancestors());
             }
-            BucketRecord merged = own.get().createdMillis() == standInMillis
+            BucketRecord united = own.get().createdMillis() == standInMillis
                     ? own.get().completedBy(theirs)
                     : own.get().mergedWith(theirs, former.isLaterThan(current));
+            // Of two records of the same bucket, the later one may have ended a protection on purpose.
+            BucketRecord merged =
+                    own.get().createdMillis() == theirs.createdMillis() ? united : Protections.added(theirs, united);
             return own.get().equals(merged) ? new Keep() : new Write(merged.toBytes(), false, 0, former.ancestors());
         };
         return commit(name, () -> committer.repeat(BucketRecord.registerOf(name), former.id(), merge, TIMEOUT))

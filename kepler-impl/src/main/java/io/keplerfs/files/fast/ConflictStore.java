@@ -11,6 +11,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.async.Times;
+import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.ChangeFunction;
@@ -21,6 +22,7 @@ import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.context.RegisterReader;
 import io.keplerfs.files.format.ConflictRecord;
 import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.lookup.CurrentVersionReader;
 import io.keplerfs.files.lookup.Lister;
 import io.keplerfs.files.lookup.ListingPageBuilder;
@@ -31,9 +33,11 @@ import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -41,7 +45,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stores the losing versions of conflicts, each in a register of its own ({@link ConflictRecord}), and drops them after their
- * retention. Thread-safe.
+ * retention. Those of a merge stay until somebody drops them. Thread-safe.
  *
  * <p>A bucket is named by its {@linkplain BucketNames space} here.
  *
@@ -53,6 +57,7 @@ public record ConflictStore(
         NodeContext node,
         RegisterReader reader,
         CurrentVersionReader versions,
+        BucketCatalog buckets,
         ManifestCommitter committer,
         Consumer<KeplerEvent> events) {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -69,12 +74,15 @@ public record ConflictStore(
     }
 
     private CompletableFuture<Void> sweep() {
-        return node.disk().forEachPage(CONFLICTS, rows -> Futures.all(rows, this::dropIfExpired));
+        Map<String, CompletableFuture<Boolean>> endedSpaces = new ConcurrentHashMap<>();
+        return node.disk().forEachPage(CONFLICTS, rows -> Futures.all(rows, row -> dropIfExpired(row, endedSpaces)));
     }
 
     /** Makes the loser of a conflict durable on a majority. Does nothing if the conflict is stored already, or was dropped. */
-    CompletableFuture<Void> keep(RegisterKey file, RegisterValue loser, VersionId winner) {
-        ConflictRecord record = new ConflictRecord(winner, node.loop().wallMillis(), loser);
+    CompletableFuture<Void> keep(RegisterKey file, RegisterValue loser, VersionId winner, boolean isOfMerge) {
+        // Nobody reviews the leases and cursors of mirrors.
+        boolean stays = isOfMerge && !BucketNames.bucketOf(file.bucket()).equals(ReservedNotes.SYSTEM_BUCKET);
+        ConflictRecord record = new ConflictRecord(winner, node.loop().wallMillis(), loser, stays);
         ChangeFunction change = current ->
                 current.isNone() ? new ChangeFunction.Write(record.toBytes(), false) : new ChangeFunction.Keep();
         RegisterKey register = ConflictRecord.registerOf(file, record.loser().id());
@@ -206,7 +214,7 @@ public record ConflictStore(
      * <p>A node that is no longer an owner may still have a row from before. It would retry for ever. Every retry makes the
      * owners promise a new ballot, and the tombstone would never be old enough to be removed.
      */
-    private CompletableFuture<?> dropIfExpired(RegisterRow row) {
+    private CompletableFuture<?> dropIfExpired(RegisterRow row, Map<String, CompletableFuture<Boolean>> endedSpaces) {
         RegisterValue value = RegisterValue.decode(row.value());
         long ageMillis = node.nowMillis() - value.millis();
         Set<NodeId> owners = node.views().ownersOf(row.key()).owners();
@@ -215,10 +223,16 @@ public record ConflictStore(
             return CompletableFuture.completedFuture(false);
         }
         RegisterKey file = ConflictRecord.fileOf(row.key().key());
-        VersionId loser = ConflictRecord.fromBytes(value.payload()).loser().id();
-        return drop(file.bucket(), file.key(), loser).exceptionally(failure -> {
-            log.debug("conflict {} is over and cannot be ended yet: {}", row.key(), failure.toString());
-            return false;
-        });
+        ConflictRecord record = ConflictRecord.fromBytes(value.payload());
+        CompletableFuture<Boolean> mayGo = record.isOfMerge()
+                ? endedSpaces.computeIfAbsent(file.bucket(), space -> buckets.hasEnded(space, TIMEOUT))
+                : CompletableFuture.completedFuture(true);
+        return mayGo.thenCompose(goes -> goes
+                        ? drop(file.bucket(), file.key(), record.loser().id())
+                        : CompletableFuture.completedFuture(false))
+                .exceptionally(failure -> {
+                    log.debug("conflict {} is over and cannot be ended yet: {}", row.key(), failure.toString());
+                    return false;
+                });
     }
 }

@@ -581,7 +581,8 @@ public final class FastWrites {
             if (!refused.forNow()) {
                 return dropped.thenApply(ended -> outcome);
             }
-            return dropped.thenCompose(ended -> conflicts.keep(key, current, attempt.value.id()))
+            return dropped.thenCompose(ended -> conflicts.keep(
+                            key, current, attempt.value.id(), attempt.former().isPresent()))
                     .thenCompose(durable ->
                             deliver(attempt, Set.copyOf(Sets.union(kept, Set.of(StoredVersion.idOf(current))))));
         });
@@ -697,7 +698,8 @@ public final class FastWrites {
         return node.store()
                 .read(tables -> CurrentVersionReader.pendingWrite(tables, pending.key(), pending.id())
                         .filter(stored -> successorsOf(tables, stored).stream().noneMatch(repetitions::isNew)))
-                .thenCompose(Futures.ifPresent(stored -> conflicts.keep(pending.key(), loser, winner.id())));
+                .thenCompose(Futures.ifPresent(stored -> conflicts.keep(
+                        pending.key(), loser, winner.id(), attempt.former().isPresent())));
     }
 
     private CompletableFuture<Void> remove(PendingWriteRow pending) {

@@ -213,7 +213,8 @@ public record BucketRecord(
     /**
      * The record after a former cluster has brought its own. The bucket keeps versions and allows holds if either did. If both
      * clusters had made the bucket, the notes of this one stay in force, because notes say who may do what. The others remain under
-     * names that begin with {@code former/}. Only their mirrors and webhooks are added, so that no backup ends unseen.
+     * names that begin with {@code former/}. Only their mirrors and webhooks are added, so that no backup ends unseen. A merge then adds
+     * their protections, see {@code Protections}.
      *
      * @param isLater whether the other record was written later. It counts if both are of the same bucket
      */

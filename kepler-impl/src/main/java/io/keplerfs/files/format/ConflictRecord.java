@@ -20,14 +20,18 @@ import java.util.Optional;
  * u8 format = 1 | uuid winner | long detected, ms since 1970 | rest: register value of the loser, without ancestors
  * </pre>
  *
+ * <p>A value without ancestors has no use for {@code forgottenUpTo}. That field is 1 if the version has lost in a merge. Releases up to
+ * 8795f032 ignore it.
+ *
  * <p>The value has the id of its version, also after a change of notes. A fast delete is stored as an empty version
  * with the content type {@code application/x-keplerfs-delete}.
  *
  * @param winner the version that was visible instead
  * @param detectedMillis time of detection by the clock of the node that found the conflict, in milliseconds since 1970
  * @param loser a version with content, no tombstone
+ * @param isOfMerge whether it has lost when two clusters merged. Its writer has accepted no such risk, so it does not expire
  */
-public record ConflictRecord(VersionId winner, long detectedMillis, RegisterValue loser) {
+public record ConflictRecord(VersionId winner, long detectedMillis, RegisterValue loser, boolean isOfMerge) {
     public static final String CONFLICTS = "$conflicts";
 
     private static final int FORMAT = 1;
@@ -37,7 +41,12 @@ public record ConflictRecord(VersionId winner, long detectedMillis, RegisterValu
     public ConflictRecord {
         // Releases ask for a conflict by the id of the version, also if its notes have changed since.
         loser = new RegisterValue(
-                StoredVersion.idOf(loser), loser.time(), List.of(), 0, loser.absent(), loser.payload());
+                StoredVersion.idOf(loser), loser.time(), List.of(), isOfMerge ? 1 : 0, loser.absent(), loser.payload());
+    }
+
+    /** For the conflict of a fast write. */
+    public ConflictRecord(VersionId winner, long detectedMillis, RegisterValue loser) {
+        this(winner, detectedMillis, loser, false);
     }
 
     /** The register for a conflict about this version of the file, whether there is one or not. */
@@ -81,7 +90,10 @@ public record ConflictRecord(VersionId winner, long detectedMillis, RegisterValu
 
     public static ConflictRecord fromBytes(byte[] bytes) {
         WireReader in = new WireReader(bytes).format("conflict record", FORMAT);
-        return new ConflictRecord(in.version(), in.int64(), RegisterValue.decode(in.raw(in.remaining())));
+        VersionId winner = in.version();
+        long detectedMillis = in.int64();
+        RegisterValue loser = RegisterValue.decode(in.raw(in.remaining()));
+        return new ConflictRecord(winner, detectedMillis, loser, loser.forgottenUpTo() == 1);
     }
 
     public Manifest manifest() {
