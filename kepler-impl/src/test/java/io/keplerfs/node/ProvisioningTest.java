@@ -54,6 +54,15 @@ class ProvisioningTest {
     }
 
     @Test
+    void aPutRightAfterTheStartWaitsForItsBucket() throws Exception {
+        List<String> buckets = List.of("one", "two", "three", "four", "five", "last");
+        KeplerNode node = start(node(1).buckets(buckets));
+
+        assertThat(node.cluster().bucket("last").put("file", new byte[1]).sizeBytes())
+                .isOne();
+    }
+
+    @Test
     void threeNodesThatStartAtOnceCreateEverythingOnce() throws Exception {
         for (int number = 1; number <= 3; number++) {
             start(node(number)

@@ -40,6 +40,7 @@ class KeplerEndpointTest {
             assertAnswer(endpoint.change("repair", "throttle", "a", null, 5_000_000_000L, null), 200, "=5000000000");
             assertAnswer(endpoint.change("repair", "pause", null, "scrub", null, null), 200, "=paused");
             assertAnswer(endpoint.show("repair"), 200, "=paused");
+            assertAnswer(endpoint.change("repair", "missing", null, null, null, null), 200, "files=[]");
             assertAnswer(endpoint.change("upgrade", "hold", null, null, null, null), 200, "held=true");
             assertAnswer(endpoint.show("upgrade"), 200, "held=true", ReleaseName.read());
         });
