@@ -20,7 +20,8 @@ import java.util.stream.Stream;
  *
  * <p>The copy of a rebuilt or restored version has the date of the original, but never an earlier one than the copy
  * that it replaces. If that copy is at least five seconds newer than the original, the date is that of the rebuild or
- * restore. One leading zero of the step marks a MAC, and two mark a checksum.
+ * restore. That is also the date of a restore to a time if the bucket or the site may have had a later state.
+ * One leading zero of the step marks a MAC, and two mark a checksum.
  *
  * @param fingerprint see {@link Fingerprint}
  * @param sha256 of all bytes of the file
