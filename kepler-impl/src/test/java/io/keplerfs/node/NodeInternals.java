@@ -1,5 +1,6 @@
 package io.keplerfs.node;
 
+import io.keplerfs.NodeHealth;
 import io.keplerfs.cluster.monitor.ClusterMonitor;
 import io.keplerfs.cluster.register.TombstoneRemovalRpc;
 import io.keplerfs.cluster.repair.audit.ManifestAudit;
@@ -9,6 +10,9 @@ import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.view.ViewAdmin;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.spi.Membership;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 
 /** Opens the parts of a node to the tests of other packages. */
@@ -44,6 +48,19 @@ public record NodeInternals(NodeParts parts) {
 
     public void wrapServers(BiFunction<Integer, Rpc.Server, Rpc.Server> wrapper) {
         parts.rpc().wrapServers(wrapper);
+    }
+
+    public CompletableFuture<NodeHealth> health(boolean withRedundant) {
+        return parts.health().health(withRedundant);
+    }
+
+    public CompletableFuture<Optional<String>> unfinishedWork() {
+        return parts.health().unfinishedWork();
+    }
+
+    public void startWithProvider(int replication, Membership.Local local) {
+
+        parts.start(local.self(), replication, List.of("the seed provider"), local);
     }
 
     /** Starts a node that has a view, without the jobs that gossip, compare and check by the clock. Call it on the loop. */

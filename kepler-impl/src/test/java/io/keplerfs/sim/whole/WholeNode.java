@@ -115,7 +115,7 @@ public class WholeNode {
         this(world, number, new NodeId(new UUID(0, number + 1)), founds);
     }
 
-    private WholeNode(World world, int number, NodeId id, boolean founds) {
+    protected WholeNode(World world, int number, NodeId id, boolean founds) {
         this.world = world;
         this.number = number;
         this.id = id;
@@ -217,8 +217,8 @@ public class WholeNode {
     }
 
     private void run(SimProcess loop, SimDisk store, HybridClock clock, Run run, long incarnation) {
-        Transport transport = world.network().of(machine(), loop);
-        Membership membership = world.membership().of(loop);
+        Transport transport = transport(loop);
+        Membership membership = membership(loop);
         NodeContext.Workers workers =
                 new NodeContext.Workers(loop::execute, read -> loop.schedule(readDelay, read), loop::execute);
         NodeContext.Limits limits = limits();
@@ -240,15 +240,7 @@ public class WholeNode {
                         SignedLink.Signer.NONE,
                         Runnable::run,
                         keys(loop)),
-                new NodeParts.Policy(
-                        new ViewPolicy(world.evictAfter, true, OptionalInt.empty(), autopilot),
-                        rebalanceBytesPerSecond,
-                        retention,
-                        0,
-                        Duration.ofSeconds(30),
-                        true,
-                        ownsData,
-                        compressesChunks),
+                policy(),
                 release);
         built(built);
         MemberInfo self = info(incarnation);
@@ -273,6 +265,26 @@ public class WholeNode {
                 }
             }
         });
+    }
+
+    protected Transport transport(SimProcess loop) {
+        return world.network().of(machine(), loop);
+    }
+
+    protected Membership membership(SimProcess loop) {
+        return world.membership().of(loop);
+    }
+
+    protected NodeParts.Policy policy() {
+        return new NodeParts.Policy(
+                new ViewPolicy(world.evictAfter, true, OptionalInt.empty(), autopilot),
+                rebalanceBytesPerSecond,
+                retention,
+                0,
+                Duration.ofSeconds(30),
+                true,
+                ownsData,
+                compressesChunks);
     }
 
     protected MemberInfo info(long incarnation) {

@@ -1,0 +1,321 @@
+package io.keplerfs.sim.platform;
+
+import com.google.common.base.Throwables;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.NodeHealth;
+import io.keplerfs.backend.swim.SimSeeds;
+import io.keplerfs.backend.swim.VirtualGossip;
+import io.keplerfs.cluster.autopilot.Departure;
+import io.keplerfs.cluster.repair.context.RetentionTimes;
+import io.keplerfs.cluster.replication.Bandwidth;
+import io.keplerfs.cluster.view.ViewPolicy;
+import io.keplerfs.cluster.view.policy.Autopilot;
+import io.keplerfs.jdbc.JdbcSeeds;
+import io.keplerfs.jdbc.VirtualSeeds;
+import io.keplerfs.node.NodeInternals;
+import io.keplerfs.node.NodeParts;
+import io.keplerfs.sim.SimProcess;
+import io.keplerfs.sim.whole.WholeNode;
+import io.keplerfs.sim.whole.World;
+import io.keplerfs.spi.Membership;
+import io.keplerfs.spi.Transport;
+import io.keplerfs.values.NodeId;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** One process of the application, from its start to its end. It treats its node as Spring or a plain Java program does. */
+final class Instance extends WholeNode {
+
+    private static final Duration PROBE_UNREADY = Duration.ofSeconds(1);
+    private static final Duration PROBE_READY = Duration.ofSeconds(10);
+    private static final Duration LEAVE_TIMEOUT = Duration.ofMillis(500);
+    /** A closing node waits so long for its calls. */
+    private static final Duration REQUESTS_END_WITHIN = Duration.ofSeconds(5);
+
+    final int addressNumber;
+    /** Whether the startup code reads a file as soon as it has a node. */
+    boolean readsAtStart;
+
+    private final PlatformRun run;
+    private final World world;
+    private final KeplerOptions options;
+    private final SimSeeds seeds;
+    private final String secret;
+    private final long launchedNanos;
+    private final CompletableFuture<Boolean> hasNode = new CompletableFuture<>();
+    private final Set<CompletableFuture<?>> requests = new LinkedHashSet<>();
+
+    private @Nullable Sockets sockets;
+    private @Nullable VirtualGossip gossip;
+    private @Nullable NodeInternals node;
+    private @Nullable KeplerCluster application;
+    private boolean works;
+    private boolean hasBucket;
+    private boolean isNodeReady;
+    private boolean isStopping;
+    private Optional<String> obstacle = Optional.of("starting");
+    private OptionalLong startedNanos = OptionalLong.empty();
+    private long closingNanos = Long.MAX_VALUE;
+
+    Instance(PlatformRun run, int addressNumber, NodeId id, SeedDatabase database) {
+        super(run.world, addressNumber, id, true);
+        this.run = run;
+        this.addressNumber = addressNumber;
+        world = run.world;
+        launchedNanos = world.loop.nowNanos();
+        secret = database == run.platform.database ? "production" : "staging";
+        options = KeplerOptions.builder()
+                .label(name())
+                .seedProvider(List::of)
+                .expectedNodes(run.plan.expectedNodes)
+                .autopilot(run.plan.autopilot)
+                .build();
+        JdbcSeeds provider = VirtualSeeds.of(database.newPool(), "shop", world.loop::nowNanos);
+        provider.nodeStarts(options, gossipAddress());
+        seeds = new SimSeeds(provider);
+        retention = RetentionTimes.of(options.collectAfter(), options.trashRetention());
+    }
+
+    void mount(Instance predecessor) {
+        diskContent.restore(predecessor.diskContent);
+        diskContent.formatLevel = predecessor.diskContent.formatLevel;
+    }
+
+    void launch(boolean finishesItsStart) {
+        works = finishesItsStart;
+        world.note(works ? "start" : "broken start", this + " at " + host());
+        awaitsSeeds = true;
+        start();
+    }
+
+    @Override
+    protected Transport transport(SimProcess loop) {
+        sockets = new Sockets(run.platform, loop, super.transport(loop));
+        return sockets;
+    }
+
+    @Override
+    protected Membership membership(SimProcess loop) {
+        gossip = new VirtualGossip(world.loop, loop, run.platform, seeds, secret);
+        return gossip;
+    }
+
+    /** The files are so small that only the lowest bandwidth lets a move take any time. */
+    @Override
+    protected NodeParts.Policy policy() {
+        ViewPolicy views = new ViewPolicy(
+                options.evictAfter(),
+                options.replaceSameLabel(),
+                options.minimumOwners(),
+                options.autopilot() ? Autopilot.keeping(options.expectedNodes()) : Autopilot.OFF);
+        return new NodeParts.Policy(
+                views, Bandwidth.LEAST, retention, options.expectedNodes(), options.foundAfter(), true, true, false);
+    }
+
+    @Override
+    protected void built(NodeParts built) {
+        node = new NodeInternals(built);
+        if (run.plan.isSpring) {
+            built.views().candidacy().awaitHost();
+        }
+    }
+
+    @Override
+    protected void startJobs(NodeParts built, Membership.Local local) {
+
+        built.views().onChange(ownership -> run.judge.learned(this, ownership));
+        built.useRegistry(seeds.history(), seeds::problem, options.autopilot());
+        node().startWithProvider(replication, local);
+        application = built.openToApplication();
+        run.judge.nodeStarted(this, Duration.ofNanos(world.loop.nowNanos() - launchedNanos));
+        if (!run.plan.isSpring) {
+            startedNanos = OptionalLong.of(launchedNanos);
+        }
+        life().execute(this::startApplication);
+    }
+
+    private void startApplication() {
+        if (readsAtStart) {
+            run.traffic.readAny(this);
+        }
+        provideBucket();
+        probe();
+        if (works && run.plan.isSpring) {
+            life().schedule(world.upTo(4_000), this::finishStart);
+        }
+        if (run.plan.isSpring && (works || (run.plan.autopilot && world.oneIn(2)))) {
+            // A broken start then fails in a runner.
+            node().parts().views().candidacy().hostRunsTasks();
+        }
+        hasNode.complete(true);
+    }
+
+    private void finishStart() {
+        if (!isStopping) {
+            startedNanos = OptionalLong.of(world.loop.nowNanos());
+            node().parts().views().candidacy().hostIsReady();
+        }
+    }
+
+    /** Does what {@code kepler.buckets} does. */
+    private void provideBucket() {
+        life().when(
+                        cluster()
+                                .bucketInfoAsync(World.BUCKET)
+                                .thenApply(exists -> true)
+                                .exceptionallyCompose(unknown -> cluster()
+                                        .createBucketAsync(World.BUCKET)
+                                        .thenApply(created -> true)),
+                        (exists, failure) -> {
+                            hasBucket = failure == null;
+                            if (!hasBucket) {
+                                life().schedule(Duration.ofSeconds(1), this::provideBucket);
+                            }
+                        });
+    }
+
+    /** An instance is ready if its node is, and its rollout gate is open. */
+    private void probe() {
+        boolean tookCalls = takesCalls();
+        CompletableFuture<Optional<String>> answer = node().health(false).thenCompose(health -> {
+            isNodeReady = health.ready() && hasBucket;
+            if (!health.ready()) {
+                return CompletableFuture.completedFuture(Optional.of(health.reason()));
+            }
+            return works && hasBucket && startedNanos.isPresent()
+                    ? node().parts().rolloutObstacle()
+                    : CompletableFuture.completedFuture(Optional.of("starting"));
+        });
+        world.when(answer, (now, failure) -> {
+            if (failure != null) {
+                world.violation("a probe has failed: " + Throwables.getStackTraceAsString(failure));
+            } else if (isUp() && !isStopping) {
+                if (!now.equals(obstacle)) {
+                    world.note(now.isEmpty() ? "ready" : "unready", this + " " + now.orElse(""));
+                }
+                obstacle = now;
+                if (!tookCalls) {
+                    run.traffic.burst(this);
+                }
+                life().schedule(isReady() ? PROBE_READY : PROBE_UNREADY, this::probe);
+            }
+        });
+    }
+
+    <T> CompletableFuture<T> serve(Function<KeplerCluster, CompletableFuture<T>> call) {
+        CompletableFuture<T> request = world.call(this, inner -> call.apply(Objects.requireNonNull(application)));
+        requests.add(request);
+        return request.whenComplete((result, failure) -> requests.remove(request));
+    }
+
+    /** Handles SIGTERM: the node hands over, lets its calls end, gives up its row, and leaves. */
+    void terminate(Runnable exit) {
+        isStopping = true;
+        CompletableFuture<?> closed = hasNode.thenCompose(started -> handOver())
+                .thenCompose(handedOver -> CompletableFuture.anyOf(
+                        CompletableFuture.allOf(requests.toArray(CompletableFuture<?>[]::new))
+                                .exceptionally(failed -> null),
+                        life().elapsed(REQUESTS_END_WITHIN)))
+                .thenComposeAsync(idle -> leave(), life()::execute);
+        life().when(closed, (done, failure) -> {
+            if (failure != null) {
+                world.violation("a stop has failed: " + Throwables.getStackTraceAsString(failure));
+            }
+            exit.run();
+        });
+    }
+
+    private CompletableFuture<?> handOver() {
+        closingNanos = world.loop.nowNanos();
+        return node().parts().handOver(Departure.DEFAULT_TIMEOUT);
+    }
+
+    private CompletableFuture<?> leave() {
+        seeds.close();
+        VirtualGossip membership = gossip().orElseThrow();
+        membership.leave(LEAVE_TIMEOUT);
+        return membership.departure();
+    }
+
+    /** Ends the process on a machine that stays. */
+    void exit() {
+        closingNanos = Math.min(closingNanos, world.loop.nowNanos());
+        crash();
+        Optional.ofNullable(sockets).ifPresent(Sockets::close);
+    }
+
+    /** The time from the end of the application's start until now, or until its node began to close. Empty if it has not started. */
+    Optional<Duration> timeInService() {
+        return startedNanos.stream()
+                .mapToObj(since -> Duration.ofNanos(Math.min(closingNanos, world.loop.nowNanos()) - since))
+                .findAny();
+    }
+
+    /** Lets time pass. */
+    NodeHealth askForHealth() {
+        return await(node().health(true));
+    }
+
+    /** Lets time pass. */
+    Optional<String> askForUnfinishedWork() {
+        return await(node().unfinishedWork());
+    }
+
+    private <T> T await(CompletableFuture<T> answer) {
+        world.failureOf(answer);
+        return answer.join();
+    }
+
+    /** The result of the last probe. */
+    boolean isReady() {
+        return obstacle.isEmpty() && !isStopping;
+    }
+
+    /** Code that has waited for its node makes calls even before the balancer sends requests. */
+    boolean takesCalls() {
+        return isUp() && isNodeReady && !isStopping;
+    }
+
+    boolean isStopping() {
+        return isStopping;
+    }
+
+    String host() {
+        return "host" + addressNumber;
+    }
+
+    String gossipAddress() {
+        return host() + ":1";
+    }
+
+    Sockets sockets() {
+        return Objects.requireNonNull(sockets);
+    }
+
+    Optional<VirtualGossip> gossip() {
+        return Optional.ofNullable(gossip);
+    }
+
+    private NodeInternals node() {
+        return Objects.requireNonNull(node);
+    }
+
+    /** Lets time pass. */
+    String describe() {
+        return this + (isReady() ? " is ready, " + askForHealth().reason() : " " + obstacle.orElse("stops"));
+    }
+
+    @Override
+    public String toString() {
+        return name();
+    }
+}

@@ -1,0 +1,325 @@
+package io.keplerfs.sim.platform;
+
+import com.google.common.collect.Sets;
+import io.keplerfs.CorruptFileException;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.NodeHealth;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.cluster.view.Ownership;
+import io.keplerfs.cluster.view.View;
+import io.keplerfs.sim.whole.World;
+import io.keplerfs.values.NodeId;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Checks each {@link Law}. Unlike the platform, it sees the views and the disks. */
+final class Judge {
+
+    /** With autopilot, a node joins this long after its application has started. */
+    private static final Duration STABLE_AFTER = Duration.ofSeconds(10);
+
+    /** One try of the old address and one of the members take a second each. */
+    private static final Duration RESTART_WITHIN = Duration.ofMillis(2_500);
+
+    /** The members know of a death within this time. */
+    private static final Duration NOTICED_WITHIN = Duration.ofSeconds(30);
+
+    private static final Duration REST_WITHIN = Duration.ofMinutes(5);
+
+    private static final Pattern NAMES_LOSS = Pattern.compile("unavailable|lost|missing|only replicas");
+
+    /** The law that the present scene puts to the test. */
+    Law law = Law.ONE_CLUSTER;
+
+    /** Whether the present scene must log no warning. */
+    boolean demandsSilence;
+
+    /** Whether the table has lost its rows so recently that new instances cannot know of the cluster. */
+    boolean isTableBlank;
+
+    private final PlatformRun run;
+    private final World world;
+    private final Platform platform;
+    private final Set<UUID> clusters = new LinkedHashSet<>();
+    private final Set<NodeId> joined = new HashSet<>();
+    /** The instances that have run while a cluster was founded, and so may have voted. */
+    private final Set<Instance> voters = new HashSet<>();
+
+    /** The stages since the cluster was last at rest. The owners of any of them may have the only replicas of a file. */
+    private final Map<Long, Ownership> stages = new TreeMap<>();
+
+    private final Set<NodeId> killed = new HashSet<>();
+    private final List<String> warnings = new ArrayList<>();
+    private long lastKillNanos;
+    private long outageEndNanos = -1;
+    private long splitEndNanos = -1;
+
+    Judge(PlatformRun run) {
+        this.run = run;
+        world = run.world;
+        platform = run.platform;
+    }
+
+    void broken(String what) {
+        broken(law, what);
+    }
+
+    void broken(Law which, String what) {
+        world.violation(which + ": " + what);
+    }
+
+    /** Lets time pass until the condition holds. */
+    void require(BooleanSupplier condition, Duration limit, String otherwise) {
+        if (!world.becomesTrue(condition, limit)) {
+            broken(otherwise + ": "
+                    + platform.running().stream().map(Instance::describe).toList());
+            world.pass(Duration.ZERO);
+        }
+    }
+
+    /** Is told of each change of ownership that an instance learns. */
+    void learned(Instance instance, Ownership ownership) {
+        if (!platform.instances.contains(instance)) {
+            if (run.plan.autopilot) {
+                broken(Law.MEMORY, instance + " has a cluster, although its copy of the table remembers another one");
+            }
+            return;
+        }
+        if (clusters.add(ownership.current().clusterId())) {
+            founded(instance);
+        }
+        if (stages.put(ownership.stage(), ownership) == null) {
+            world.note(ownership.next().isPresent() ? "move to" : "settled", describe(ownership.newest()));
+        }
+        for (NodeId member : ownership.newest().ids()) {
+            if (joined.add(member)) {
+                admitted(member);
+            }
+        }
+    }
+
+    private static String describe(View view) {
+        return view.epoch() + " "
+                + view.members().stream()
+                        .map(member -> member.label() + (member.draining() ? " draining" : ""))
+                        .sorted()
+                        .toList();
+    }
+
+    private void founded(Instance founder) {
+        world.note("founding", founder);
+        voters.addAll(platform.running());
+        if (clusters.size() == 1) {
+            return;
+        }
+        splitEndNanos = Long.MAX_VALUE;
+        world.count("second cluster");
+        if (isTableBlank) {
+            return;
+        }
+        platform.wanted().stream()
+                .filter(member ->
+                        hasJoined(member) && member.isServing() && platform.database.lists(member.gossipAddress()))
+                .findFirst()
+                .ifPresent(member ->
+                        broken(Law.ONE_CLUSTER, founder + " founds a cluster, although " + member + " answers"));
+        if (run.plan.autopilot) {
+            broken(Law.MEMORY, founder + " founds a cluster, although the database has seen one with files");
+        }
+    }
+
+    private void admitted(NodeId member) {
+        List<Instance> lives = platform.instances.stream()
+                .filter(life -> life.id().equals(member))
+                .toList();
+        if (lives.stream().anyMatch(voters::contains)) {
+            return;
+        }
+        Optional<Duration> stable =
+                lives.stream().flatMap(life -> life.timeInService().stream()).max(Comparator.naturalOrder());
+        if (stable.isEmpty()) {
+            broken(Law.FAILED_START, lives + " joins, although its application has not started");
+        } else if (run.plan.autopilot && stable.get().compareTo(STABLE_AFTER) < 0) {
+            broken(
+                    Law.SHORT_LIFE,
+                    lives + " joins, although it has run for only "
+                            + stable.get().toMillis() + " ms");
+        }
+    }
+
+    boolean hasJoined(Instance instance) {
+        return joined.contains(instance.id());
+    }
+
+    /** Is told when the node of an instance has started. The members take a killed process for alive at first. */
+    void nodeStarted(Instance instance, Duration after) {
+        if (after.compareTo(RESTART_WITHIN) > 0 && !killed.contains(instance.id())) {
+            broken(Law.QUIET_RESTART, "the start of " + instance + " takes " + after.toMillis() + " ms");
+        }
+    }
+
+    void warned(String line) {
+        warnings.add(line);
+        if (demandsSilence && killed.isEmpty()) {
+            broken(Law.QUIET_RESTART, "a deploy or a change of scale logs: " + line);
+        }
+    }
+
+    void outlastsGrace(Instance instance) {
+        if (!isMajorityKilled()) {
+            broken(Law.CLEAN_STOP, instance + " does not stop within the grace period");
+        }
+    }
+
+    void killed(Instance instance) {
+        killed.add(instance.id());
+        lastKillNanos = world.loop.nowNanos();
+        world.loop.after(0, () -> run.traffic.excuseFastWritesOf(instance));
+    }
+
+    boolean wasKilled(Instance instance) {
+        return killed.contains(instance.id());
+    }
+
+    boolean hasSeenKills() {
+        return !killed.isEmpty();
+    }
+
+    /** Lets calls be unavailable from now on, because the platform takes a majority away. */
+    void beginOutage() {
+        outageEndNanos = Long.MAX_VALUE;
+    }
+
+    boolean isInOutage() {
+        return outageEndNanos == Long.MAX_VALUE;
+    }
+
+    void endOutage() {
+        outageEndNanos = Math.min(outageEndNanos, world.loop.nowNanos());
+    }
+
+    void callFailed(String call, long beganNanos, Throwable failure) {
+        boolean isUnavailable = failure instanceof UnavailableException || failure instanceof IndeterminateException;
+        boolean isExcused = (isUnavailable && beganNanos <= outageEndNanos)
+                || ((isUnavailable || failure instanceof NotFoundException) && beganNanos <= splitEndNanos)
+                || ((isUnavailable || failure instanceof CorruptFileException) && isMajorityKilled());
+        if (isExcused) {
+            world.count("excused call");
+        } else {
+            broken("%s of %.3f s fails: %s".formatted(call, beganNanos / 1e9, failure));
+        }
+    }
+
+    private boolean isMajorityKilled() {
+        return !killed.isEmpty()
+                && stages.values().stream()
+                        .anyMatch(stage -> stage.lacksMajority(Sets.difference(stage.allMembers(), killed)));
+    }
+
+    /** Whether a majority of some file's owners was killed, and the running instances really lack a majority or a chunk. No policy helps then. */
+    boolean isBeyondLimit() {
+        if (world.loop.nowNanos() - lastKillNanos < NOTICED_WITHIN.toNanos() || !isMajorityKilled()) {
+            return false;
+        }
+        Set<NodeId> running = idsOf(platform.running());
+        return newest().map(stage -> stage.lacksMajority(running)).orElse(true)
+                || run.traffic.lacksChunks(platform.running());
+    }
+
+    private Optional<Ownership> newest() {
+        return platform.running().stream()
+                .flatMap(instance -> instance.lastOwnership().stream())
+                .max(Comparator.comparing(Ownership::stage));
+    }
+
+    private static Set<NodeId> idsOf(List<Instance> instances) {
+        return instances.stream().map(Instance::id).collect(Collectors.toSet());
+    }
+
+    boolean isSplit() {
+        return splitEndNanos == Long.MAX_VALUE;
+    }
+
+    /** Whether the running instances are exactly the owners of one cluster, and have nothing left to do. */
+    boolean isAtRest() {
+        List<Instance> running = platform.running();
+        Set<NodeId> ids = idsOf(running);
+        return running.stream().allMatch(instance -> {
+                    Ownership known = instance.ownership();
+                    return instance.isReady()
+                            && known != null
+                            && known.next().isEmpty()
+                            && known.allMembers().equals(ids);
+                })
+                && (running.size() < World.REPLICATION
+                        ? running.get(0).askForUnfinishedWork().isEmpty()
+                        : running.get(0).askForHealth().redundant());
+    }
+
+    /** Lets time pass until the cluster is at rest, and returns false if it is beyond the limit instead. */
+    boolean awaitRest() {
+        require(() -> isBeyondLimit() || isAtRest(), REST_WITHIN, "the cluster does not come to rest");
+        if (isMajorityKilled() && (isBeyondLimit() || run.traffic.lacksChunks(platform.running()))) {
+            return false;
+        } else if (isMajorityKilled()) {
+            outageEndNanos = world.loop.nowNanos();
+        }
+        killed.clear();
+        warnings.clear();
+        stages.clear();
+        newest().ifPresent(stage -> stages.put(stage.stage(), stage));
+        splitEndNanos = Math.min(splitEndNanos, world.loop.nowNanos());
+        return true;
+    }
+
+    /** Checks a cluster that is beyond the limit. It lets time pass. */
+    void checkLossIsReported() {
+        law = Law.HONEST_HEALTH;
+        world.pass(NOTICED_WITHIN);
+        for (Instance member :
+                platform.wanted().stream().filter(this::hasJoined).toList()) {
+            NodeHealth health = member.askForHealth();
+            if (health.redundant() || !NAMES_LOSS.matcher(health.reason()).find()) {
+                broken("files are unavailable, but " + member + " says: " + health.reason());
+            } else if (warnings.stream().noneMatch(NAMES_LOSS.asPredicate())) {
+                broken("files are unavailable, but the log has only: " + warnings);
+            }
+        }
+    }
+
+    /** Checks instances that have started with empty disks while all members are down. */
+    void checkFormerClusterIsNamed(List<Instance> empty) {
+        Predicate<String> namesIt = text -> clusters.stream().anyMatch(id -> text.contains(id.toString()));
+        for (Instance instance : empty) {
+            NodeHealth health = instance.askForHealth();
+            if ((run.plan.autopilot || health.ready()) && !namesIt.test(health.reason())) {
+                broken(Law.MEMORY, instance + " does not name the former cluster: " + health.reason());
+            } else if (health.ready()
+                    && warnings.stream().filter(namesIt).noneMatch(line -> line.startsWith("ERROR"))) {
+                broken(Law.MEMORY, "no error names the former cluster: " + warnings);
+            }
+        }
+    }
+
+    /** Checks an instance that runs on a copy of the database. With the same secret it would join the original cluster. */
+    void checkStranger(Instance stranger) {
+        String reason = stranger.askForHealth().reason();
+        if (reason.contains("same CLUSTER_SECRET")) {
+            broken(Law.MEMORY, "an instance on a cloned database is advised to share the secret: " + reason);
+        }
+    }
+}

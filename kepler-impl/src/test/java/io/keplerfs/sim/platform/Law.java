@@ -1,0 +1,28 @@
+package io.keplerfs.sim.platform;
+
+/** What a cluster promises to a platform. Messages count the laws from 1. */
+enum Law {
+    /** A Spring application whose start fails never becomes an owner, and no node joins once it is closing. */
+    FAILED_START,
+    /** With autopilot, a process that ends within seconds never becomes an owner. */
+    SHORT_LIFE,
+    /** With autopilot, clean stops lose nothing and need no command, if the expected instances keep running. */
+    CLEAN_STOP,
+    /** With autopilot, a replacement restores the cluster, and never makes it weaker. */
+    REPLACEMENT,
+    /** All instances can stop and return with their disks, even if a drain was cut off. */
+    RETURN,
+    /** No cluster is founded while a member answers at any address in the table. */
+    ONE_CLUSTER,
+    /** Empty instances found no cluster if the database remembers one. Without autopilot, they report the former one. */
+    MEMORY,
+    /** A restart with the same disk is quick at any address, and logs no warning. */
+    QUIET_RESTART,
+    /** If files are unavailable or may be lost, health and log say so. */
+    HONEST_HEALTH;
+
+    @Override
+    public String toString() {
+        return "law " + (ordinal() + 1);
+    }
+}

@@ -1,0 +1,127 @@
+package io.keplerfs.sim.platform;
+
+import io.keplerfs.sim.whole.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+
+/** Says what one run contains: the configuration of the application, the kind of platform, and what happens. */
+final class PlatformPlan {
+
+    /** The time that Kubernetes and ECS grant. It is ample for the files of a run. */
+    static final Duration FULL_GRACE = Duration.ofSeconds(30);
+
+    /** What happens to the database just before a scene. */
+    enum Database {
+        FINE,
+        DOWN,
+        READ_ONLY,
+        EMPTIED,
+        /** The password changes, and only new instances know it. */
+        CLOSED_TO_OLD,
+        /** Instances with another secret start on a copy. */
+        CLONED
+    }
+
+    /**
+     * @param count how many instances come, go or fail at once, if the scene leaves that open
+     * @param grace time from the request to stop until the kill. A short one stands for more data than a drain can move
+     */
+    record Step(Scene scene, int count, boolean rollsBack, Duration grace, Database database) {
+
+        static Step of(Scene scene, int count) {
+            return new Step(scene, count, false, FULL_GRACE, Database.FINE);
+        }
+
+        Step with(Database other) {
+            return new Step(scene, count, rollsBack, grace, other);
+        }
+
+        @Override
+        public String toString() {
+            return scene + " x" + count + (rollsBack ? " with rollback" : "")
+                    + (grace.equals(FULL_GRACE) ? "" : " with a grace of " + grace.toMillis() + " ms")
+                    + (database == Database.FINE ? "" : " with database " + database);
+        }
+    }
+
+    final long seed;
+    final List<Step> steps = new ArrayList<>();
+    boolean autopilot = true;
+    /** Whether the host holds the join until it has started. Otherwise it is a plain Java program. */
+    boolean isSpring = true;
+
+    int expectedNodes = 3;
+    int instances = 3;
+    /** Whether a new instance gets the disk of one that has ended. */
+    boolean keepsDisks;
+    /** Whether a new instance gets the address of one that has ended. Otherwise that address swallows all packets. */
+    boolean keepsAddresses;
+    /** Whether a deploy goes on while the last instance is still stopping. */
+    boolean isHasty;
+
+    /** Three Spring instances with autopilot, whose disks and addresses end with them. */
+    PlatformPlan(long seed, Step... steps) {
+        this.seed = seed;
+        this.steps.addAll(List.of(steps));
+    }
+
+    static PlatformPlan draw(long seed) {
+        SplittableRandom random = new SplittableRandom(~seed);
+        PlatformPlan plan = new PlatformPlan(seed);
+        plan.autopilot = random.nextInt(6) > 0;
+        plan.isSpring = random.nextInt(3) > 0;
+        plan.expectedNodes = random.nextInt(4) > 0 ? 3 : random.nextInt(1, 5);
+        plan.instances = plan.expectedNodes + (random.nextInt(3) > 0 ? 0 : random.nextInt(1, 3));
+        plan.keepsDisks = random.nextBoolean() || !plan.autopilot;
+        plan.keepsAddresses = random.nextInt(3) == 0;
+        plan.isHasty = random.nextBoolean();
+        int length = random.nextInt(1, 4);
+        while (plan.steps.size() < length) {
+            plan.steps.add(plan.drawStep(random));
+        }
+        return plan;
+    }
+
+    private Step drawStep(SplittableRandom random) {
+        List<Scene> scenes = Stream.of(Scene.values()).filter(this::isPromised).toList();
+        Scene scene = scenes.get(random.nextInt(scenes.size()));
+        boolean isCutOff = random.nextInt(scene == Scene.FULL_STOP ? 2 : 5) == 0;
+        return new Step(
+                scene,
+                random.nextInt(1, 4),
+                scene.isDeploy() && random.nextInt(3) == 0,
+                isCutOff ? Duration.ofMillis(random.nextInt(4 << random.nextInt(11))) : FULL_GRACE,
+                random.nextBoolean() ? Database.FINE : Database.values()[random.nextInt(Database.values().length)]);
+    }
+
+    /** Whether the laws say how the scene ends with this configuration. */
+    private boolean isPromised(Scene scene) {
+        boolean replacesDisks = autopilot && expectedNodes >= World.REPLICATION;
+        return switch (scene) {
+            case SCALE_OUT, FULL_STOP, FORGOTTEN_VOLUME -> true;
+            case STOP_FIRST -> keepsDisks || replacesDisks;
+            case CRASH_LOOP -> autopilot || isSpring;
+            case START_FIRST, BLUE_GREEN, CANARY, SCALE_IN, SHORT_JOB -> autopilot;
+            case LOST_MACHINE, STOPPED_REPLACEMENT -> replacesDisks;
+            case LOST_MAJORITY -> expectedNodes >= World.REPLICATION && !steps.isEmpty();
+        };
+    }
+
+    @Override
+    public String toString() {
+        return "seed %d: %d %s instances, %d expected, %s autopilot, %s disks, %s addresses%s: %s"
+                .formatted(
+                        seed,
+                        instances,
+                        isSpring ? "Spring" : "plain",
+                        expectedNodes,
+                        autopilot ? "with" : "without",
+                        keepsDisks ? "kept" : "new",
+                        keepsAddresses ? "kept" : "new",
+                        isHasty ? ", hasty" : "",
+                        steps);
+    }
+}

@@ -1,0 +1,139 @@
+package io.keplerfs.sim.platform;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.sim.Seeds;
+import io.keplerfs.sim.platform.PlatformPlan.Database;
+import io.keplerfs.sim.platform.PlatformPlan.Step;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Proves that a cluster keeps each {@link Law} while a platform deploys, scales and breaks its application. */
+@Tag("long")
+@Tag("busy")
+class PlatformTest {
+
+    @Test
+    @Tag("seeds")
+    void drawnPlansKeepTheLaws() {
+        Seeds.each(Seeds.count(15), seed -> {
+            PlatformRun run = PlatformRun.check(PlatformPlan.draw(seed));
+            if (Seeds.isReplay()) {
+                System.out.println(run.story());
+            }
+        });
+    }
+
+    @Test
+    void aSeedGivesOneRun() {
+        PlatformPlan plan = new PlatformPlan(1, Step.of(Scene.BLUE_GREEN, 3));
+
+        assertThat(PlatformRun.check(plan).world.trace().sum())
+                .isEqualTo(PlatformRun.check(plan).world.trace().sum());
+    }
+
+    @Test
+    @Tag("gate")
+    void aBrokenReleaseAndABlueGreenDeployWithANewPasswordLoseNothing() {
+        PlatformRun run = PlatformRun.check(new PlatformPlan(
+                1, Step.of(Scene.CRASH_LOOP, 1), Step.of(Scene.BLUE_GREEN, 3).with(Database.CLOSED_TO_OLD)));
+
+        assertThat(run.world.counts)
+                .containsKey("fast put before the join")
+                .doesNotContainKeys("excused call", "beyond the limit");
+    }
+
+    @Test
+    @Tag("gate")
+    void theClusterReturnsAfterAForgottenVolumeAndALostMachine() {
+        PlatformRun run = PlatformRun.check(
+                new PlatformPlan(1, Step.of(Scene.FORGOTTEN_VOLUME, 3), Step.of(Scene.LOST_MACHINE, 1)));
+
+        assertThat(run.world.counts).containsEntry("founding", 1L).doesNotContainKey("beyond the limit");
+    }
+
+    /** In https://github.com/keycloak/keycloak/issues/41561, both sides of a split reach the database, and serve different data. */
+    @Test
+    void instancesThatReachOnlyTheDatabaseServeNothing() {
+        PlatformRun.check(new PlatformPlan(1), run -> {
+            run.world.pass(Duration.ofSeconds(5));
+            List<Instance> members = run.platform.wanted();
+            List<Instance> added = Stream.generate(run.platform::start).limit(3).toList();
+            List<Instance> cutOff =
+                    Stream.concat(Stream.of(members.get(0)), added.stream()).toList();
+            run.judge.beginOutage();
+            for (Instance one : cutOff) {
+                members.stream().filter(other -> other != one).forEach(other -> cut(run, one, other));
+            }
+
+            run.world.pass(Duration.ofSeconds(50));
+
+            assertThat(cutOff).noneMatch(Instance::isReady);
+            assertThat(members.subList(1, 3)).allMatch(Instance::isReady);
+            run.world.network().heal();
+            run.judge.awaitRest();
+            run.judge.endOutage();
+        });
+    }
+
+    private static void cut(PlatformRun run, Instance one, Instance other) {
+        run.world.network().cut(one.machine(), other.machine());
+        run.world.network().cut(other.machine(), one.machine());
+    }
+
+    /** https://github.com/hazelcast/hazelcast-kubernetes/pull/154 warns of a loss if more pods end at once than there are backups. */
+    @Test
+    void moreInstancesThanReplicasStopAtOnce() {
+        PlatformPlan plan = new PlatformPlan(1);
+        plan.instances = 7;
+
+        PlatformRun.check(plan, run -> run.platform.wanted().subList(0, 4).forEach(run.platform::stop));
+    }
+
+    /** In https://github.com/hazelcast/hazelcast/issues/14088, a rolling update fails once every member has a new address. */
+    @Test
+    void aRollingUpdateGivesEveryMemberANewAddress() {
+        PlatformPlan plan = new PlatformPlan(1, Step.of(Scene.STOP_FIRST, 1));
+        plan.autopilot = false;
+        plan.keepsDisks = true;
+
+        assertThat(PlatformRun.check(plan).platform.running())
+                .extracting(Instance::host)
+                .containsExactly("host3", "host4", "host5");
+    }
+
+    /** In https://github.com/brettwooldridge/HikariCP/issues/2081, a pooled connection keeps the schema that its last user has set. */
+    @Test
+    void theRowsDoNotFollowAPoolToTheSchemaOfATenant() {
+        PlatformRun.check(new PlatformPlan(1), run -> {
+            run.platform.database.serveTenant();
+            run.platform.database.empty();
+
+            run.world.pass(Duration.ofSeconds(35));
+
+            assertThat(run.platform.running()).allMatch(member -> run.platform.database.lists(member.gossipAddress()));
+            new Pipeline(run, Step.of(Scene.BLUE_GREEN, 3)).play();
+        });
+    }
+
+    /** https://github.com/etcd-io/etcd/issues/9161 led to learners, because a new member that fails beside a dead one costs the majority. */
+    @Test
+    void aNewInstanceThatDiesBesideADeadMemberCostsNoMajority() {
+        PlatformRun.check(new PlatformPlan(1), run -> {
+            run.judge.law = Law.REPLACEMENT;
+            run.platform.loseMachine(run.platform.wanted().get(0));
+            Instance replacement = run.platform.start();
+            run.world.pass(Duration.ofSeconds(40));
+
+            run.platform.loseMachine(replacement);
+            run.world.pass(Duration.ofSeconds(20));
+
+            assertThat(run.platform.running())
+                    .allMatch(member -> member.askForHealth().writableShare() == 1);
+            run.platform.start();
+        });
+    }
+}

@@ -1,0 +1,33 @@
+package io.keplerfs.sim.platform;
+
+/** One thing that a platform does to an application. {@link Pipeline} plays it. */
+enum Scene {
+    STOP_FIRST(Law.CLEAN_STOP),
+    START_FIRST(Law.CLEAN_STOP),
+    BLUE_GREEN(Law.CLEAN_STOP),
+    CANARY(Law.CLEAN_STOP),
+    SCALE_OUT(Law.CLEAN_STOP),
+    SCALE_IN(Law.CLEAN_STOP),
+    CRASH_LOOP(Law.FAILED_START),
+    SHORT_JOB(Law.SHORT_LIFE),
+    LOST_MACHINE(Law.REPLACEMENT),
+    STOPPED_REPLACEMENT(Law.REPLACEMENT),
+    LOST_MAJORITY(Law.HONEST_HEALTH),
+    FULL_STOP(Law.RETURN),
+    FORGOTTEN_VOLUME(Law.MEMORY);
+
+    /** The law that is broken if a call fails, a file is lost or the platform waits in vain during this scene. */
+    final Law law;
+
+    Scene(Law law) {
+        this.law = law;
+    }
+
+    boolean isDeploy() {
+        return compareTo(CANARY) <= 0;
+    }
+
+    boolean isAccident() {
+        return compareTo(CRASH_LOOP) >= 0;
+    }
+}

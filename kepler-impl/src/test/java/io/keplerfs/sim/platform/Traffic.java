@@ -1,0 +1,218 @@
+package io.keplerfs.sim.platform;
+
+import com.google.common.primitives.Ints;
+import io.keplerfs.Bucket;
+import io.keplerfs.Durability;
+import io.keplerfs.FileInfo;
+import io.keplerfs.ListOptions;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.history.FileHistory;
+import io.keplerfs.sim.plans.Losses;
+import io.keplerfs.sim.whole.ContentGenerator;
+import io.keplerfs.sim.whole.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * Plays the users behind the balancer, and the code that an instance runs before it gets requests. Most files are written once with bytes
+ * of their own, so that no put mends the loss of another one. A few keys have many writers, and must be linearizable.
+ */
+final class Traffic {
+
+    private static final int PAUSE_MILLIS = 2_500;
+    private static final int MOST_OPEN = 16;
+    /** The cost of the check doubles with each write whose outcome is unknown. */
+    private static final int CALLS_PER_SHARED_KEY = 16;
+
+    /** An acknowledged put. It may be on one disk alone if it was fast, and its instance had been a member. */
+    private record Stored(String key, byte[] content, boolean isFast, boolean mayBeLocal) {}
+
+    private final PlatformRun run;
+    private final World world;
+    private final ContentGenerator contents = new ContentGenerator();
+    private final List<Stored> stored = new ArrayList<>();
+    private final Map<String, FileHistory<Integer>> shared = new TreeMap<>();
+    private int puts;
+    private int sharedCalls;
+    private int open;
+    private boolean flows;
+
+    Traffic(PlatformRun run) {
+        this.run = run;
+        world = run.world;
+    }
+
+    /** Stores the first files, and starts the users. It lets time pass. */
+    void begin() {
+        for (int left = world.random.nextInt(10, 25); left > 0; left--) {
+            put(world.anyOf(run.platform.wanted()), false);
+        }
+        awaitCalls();
+        flows = true;
+        flow();
+    }
+
+    private void flow() {
+        List<Instance> serving =
+                run.platform.wanted().stream().filter(Instance::takesCalls).toList();
+        if (flows && !serving.isEmpty() && open < MOST_OPEN) {
+            Instance instance = world.anyOf(serving);
+            switch (world.random.nextInt(8)) {
+                case 0, 1 -> put(instance, world.oneIn(3));
+                case 2, 3, 4 -> share(instance);
+                default -> readAny(instance);
+            }
+        }
+        world.loop.after(world.upTo(PAUSE_MILLIS), this::flow);
+    }
+
+    /** Makes calls at a delicate moment of this instance, and through the others in the moments after it. */
+    void burst(Instance instance) {
+        if (!flows || !instance.takesCalls() || !run.platform.instances.contains(instance)) {
+            return;
+        }
+        put(instance, world.oneIn(2));
+        readAny(instance);
+        for (Instance other : run.platform.wanted()) {
+            world.loop.after(world.upTo(20L << world.random.nextInt(8)), () -> {
+                if (flows && other.takesCalls()) {
+                    share(other);
+                }
+            });
+        }
+    }
+
+    private void put(Instance instance, boolean isFast) {
+        String key = "once-" + puts++;
+        byte[] content = contents.unique(world.random);
+        PutOptions options = PutOptions.defaults().withDurability(isFast ? Durability.FAST : Durability.QUORUM);
+        call(instance, "put of " + key, bucket -> bucket.putAsync(key, content, options), receipt -> {
+            boolean hasJoined = run.judge.hasJoined(instance);
+            world.count((isFast ? "fast put" : "put") + (hasJoined ? "" : " before the join"));
+            stored.add(new Stored(key, content, isFast, isFast && hasJoined));
+        });
+    }
+
+    void readAny(Instance instance) {
+        List<Stored> visible = stored.stream().filter(file -> !file.isFast()).toList();
+        if (!visible.isEmpty()) {
+            read(instance, world.anyOf(visible));
+        }
+    }
+
+    private void read(Instance instance, Stored file) {
+        call(
+                instance,
+                "get of " + file.key() + (file.isFast() ? " (fast)" : ""),
+                bucket -> bucket.getAsync(file.key()),
+                bytes -> {
+                    if (!Arrays.equals(bytes, file.content())) {
+                        run.judge.broken("wrong bytes in " + file.key());
+                    }
+                });
+    }
+
+    private void share(Instance instance) {
+        if (run.judge.isSplit()) {
+            return;
+        }
+        String key = "shared-" + sharedCalls++ / CALLS_PER_SHARED_KEY;
+        FileHistory<Integer> history =
+                shared.computeIfAbsent(key, any -> new FileHistory<>(Optional.empty(), world.loop::nowNanos));
+        if (world.oneIn(2)) {
+            byte[] content = Ints.toByteArray(sharedCalls);
+            FileHistory<Integer>.Call write = history.put(sharedCalls);
+            call(
+                    instance,
+                    "put of " + key,
+                    bucket -> bucket.putAsync(key, content, PutOptions.defaults()),
+                    receipt -> write.done());
+        } else {
+            readShared(instance, key, history);
+        }
+    }
+
+    private void readShared(Instance instance, String key, FileHistory<Integer> history) {
+        call(
+                instance,
+                "get of " + key,
+                bucket -> bucket.getAsync(key)
+                        .thenApply(bytes -> Optional.of(Ints.fromByteArray(bytes)))
+                        .exceptionallyCompose(failure -> CompletionFailures.unwrap(failure) instanceof NotFoundException
+                                ? CompletableFuture.completedFuture(Optional.empty())
+                                : CompletableFuture.failedFuture(failure)),
+                history.read()::saw);
+    }
+
+    private <T> void call(
+            Instance instance, String what, Function<Bucket, CompletableFuture<T>> call, Consumer<T> done) {
+        long beganNanos = world.loop.nowNanos();
+        open++;
+        world.when(instance.serve(cluster -> call.apply(cluster.bucket(World.BUCKET))), (result, failure) -> {
+            open--;
+            if (failure == null) {
+                done.accept(result);
+            } else if (instance.isUp()) {
+                run.judge.callFailed("the " + what + " through " + instance, beganNanos, failure);
+            }
+        });
+    }
+
+    /** Gives up the fast writes that a killed member has not delivered, as their durability allows. */
+    void excuseFastWritesOf(Instance killed) {
+        Set<String> pending = Losses.pendingOf(killed).stream()
+                .map(write -> write.key().key())
+                .collect(Collectors.toSet());
+        stored.removeIf(file -> file.mayBeLocal() && pending.contains(file.key()));
+    }
+
+    /** Whether some chunk of an acknowledged file is on none of these disks. */
+    boolean lacksChunks(List<Instance> holders) {
+        return stored.stream()
+                .flatMap(file -> ContentGenerator.chunksOf(file.content()).stream())
+                .anyMatch(chunk -> holders.stream().noneMatch(holder -> holder.diskContent.files.containsKey(chunk)));
+    }
+
+    /** Stops the users, and waits for their calls. */
+    void pause() {
+        flows = false;
+        awaitCalls();
+    }
+
+    void resume() {
+        flows = true;
+    }
+
+    /** Requires that every file is listed and readable, and that each shared key is linearizable. It lets time pass. */
+    void check() {
+        Instance instance = world.anyOf(run.platform.wanted());
+        call(instance, "listing", bucket -> bucket.listPageAsync(ListOptions.prefix("once-")), page -> {
+            Set<String> listed = page.files().stream().map(FileInfo::key).collect(Collectors.toSet());
+            stored.stream()
+                    .filter(file -> !listed.contains(file.key()))
+                    .forEach(file -> run.judge.broken(
+                            "a file is lost: the listing lacks " + file.key() + (file.isFast() ? " (fast)" : "")));
+        });
+        shared.forEach((key, history) -> readShared(instance, key, history));
+        stored.forEach(file -> read(world.anyOf(run.platform.wanted()), file));
+        awaitCalls();
+        shared.forEach((key, history) ->
+                history.violation().ifPresent(calls -> run.judge.broken(key + " is not linearizable: " + calls)));
+    }
+
+    private void awaitCalls() {
+        run.judge.require(() -> open == 0, Duration.ofMinutes(5), "a call is never answered");
+    }
+}
