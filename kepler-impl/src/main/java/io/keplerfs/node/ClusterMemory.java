@@ -1,5 +1,6 @@
 package io.keplerfs.node;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.keplerfs.SeedProvider.History;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.net.SeedHistory;
@@ -14,7 +15,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -73,10 +76,11 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry 
 
     /** Looks for a file now. A disk that fails or hangs holds the caller for a second at most. Not on the loop. */
     void lookOnceMore() {
-        lookForFiles()
-                .exceptionally(failed -> false)
-                .completeOnTimeout(false, 1, TimeUnit.SECONDS)
-                .join();
+        try {
+            Uninterruptibles.getUninterruptibly(lookForFiles(), 1, TimeUnit.SECONDS);
+        } catch (ExecutionException | TimeoutException unknown) {
+            log.debug("the store has not told whether it has files", unknown);
+        }
     }
 
     /** Reads one page of registers, unless a file was found before. Empty buckets do not count, because each start creates them again. */

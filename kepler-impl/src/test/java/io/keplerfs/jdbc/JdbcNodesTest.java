@@ -157,7 +157,8 @@ class JdbcNodesTest {
     void afterAForgottenVolumeHealthNamesTheFormerClusterUntilBothHaveMerged() throws Exception {
         KeplerNode old = start(options("a", 1));
         assertThat(old.awaitReady(PATIENCE)).isTrue();
-        String former = "remembers the cluster " + old.cluster().status().clusterId();
+        String former =
+                "remembers the cluster " + old.cluster().status().clusterId().orElseThrow();
         old.cluster().createBucket("files").put("old", CONTENT);
         old.close();
 
