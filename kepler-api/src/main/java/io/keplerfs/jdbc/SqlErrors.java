@@ -14,8 +14,8 @@ final class SqlErrors {
                 || state.startsWith("42S0")
                 || state.equals("S0002")
                 || (state.equals("42000") && failure.getErrorCode() == 942)
-                // SQLite has one code for all errors in a statement.
-                || String.valueOf(failure.getMessage()).contains("no such table");
+                // SQLite has no states, and one code for all errors in a statement.
+                || (failure.getSQLState() == null && failure.getErrorCode() == 1);
     }
 
     /** Knows the errors of PostgreSQL, of H2, of MariaDB, MySQL and Oracle, and of SQL Server, in this order. */
