@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * 400.
  *
  * @param appends whether all nodes of the cluster have the route of appends
- * @param paths whether this node runs the changes of file systems, and the caller's key may both read and write
+ * @param paths whether all nodes run the changes of file systems, and the caller's key may both read and write
  */
 public record GatewayFeatures(boolean appends, boolean paths) {
     public static final String HEADER = "X-Kepler-Features";

@@ -182,6 +182,7 @@ final class NodeStartup {
                 version(),
                 time::millis,
                 () -> parts.views().level().has(FormatLevel.FIVE),
+                () -> parts.views().releases().allKnow(FormatLevel.SIX),
                 Optional.of(secrets),
                 backups::start,
                 access.forGateway(host, membership));

@@ -19,6 +19,7 @@ import io.keplerfs.admin.UpgradeStatus;
 import io.keplerfs.admin.ViewStatus;
 import io.keplerfs.values.RepairJob;
 import java.io.IOException;
+import java.net.URLConnection;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,6 +31,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -89,6 +91,31 @@ class UpgradeIT {
             System.out.println(nodes.logs());
             throw failure;
         }
+    }
+
+    /** A client could not repeat such a call at an old node after a lost answer. */
+    @Test
+    void theRoutesOfFileSystemsAreOfferedOnceAllNodesHaveThem() throws Exception {
+        try (Daemons mixed = Daemons.prepare(home, 3, Map.of("EXPECTED_NODES", "3"))) {
+            ReleasedJar old = ReleasedJar.of("161394af");
+            old.install(mixed.a()).start();
+            mixed.b().start();
+            mixed.c().start();
+            mixed.awaitRedundant();
+            assertThat(featuresOf(mixed.b())).isEqualTo("appends");
+
+            mixed.a().terminate();
+            ReleasedJar.uninstall(mixed.a());
+            mixed.a().start();
+
+            await().atMost(Daemons.PATIENCE).until(() -> featuresOf(mixed.b()).equals("appends paths"));
+        }
+    }
+
+    private static String featuresOf(Daemon node) throws IOException {
+        URLConnection request = node.uri("/v1/buckets").toURL().openConnection();
+        request.getInputStream().close();
+        return request.getHeaderField("X-Kepler-Features");
     }
 
     private UpgradeStatus update() throws Exception {

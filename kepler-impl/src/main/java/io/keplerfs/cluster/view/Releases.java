@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,7 +45,7 @@ public final class Releases {
     /** The level of the cluster of this node if its release does not know it, else 0. */
     private volatile int unknownLevel;
 
-    /** When {@link #allKnowSharedUploads} may next ask members. */
+    /** When {@link #allAnnounce} may next ask members. */
     private volatile OptionalLong nextAskNanos = OptionalLong.empty();
 
     /**
@@ -86,9 +87,15 @@ public final class Releases {
      * that have not been heard for a while, so that a later call knows more.
      */
     public boolean allKnowSharedUploads() {
-        if (views.level().has(FormatLevel.FIVE)) {
-            return true;
-        }
+        return views.level().has(FormatLevel.FIVE) || allAnnounce(Announcement::knowsSharedUploads);
+    }
+
+    /** Whether the release of every member knows a level, even if the cluster is still below it. It asks as {@link #allKnowSharedUploads} does. */
+    public boolean allKnow(FormatLevel level) {
+        return views.level().has(level) || allAnnounce(told -> told.release().knows(level.number()));
+    }
+
+    private boolean allAnnounce(Predicate<Announcement> wanted) {
         Set<NodeId> others = views.ownership()
                 .<Set<NodeId>>map(known -> Sets.difference(known.allMembers(), Set.of(rpc.self())))
                 .orElse(Set.of());
@@ -105,9 +112,7 @@ public final class Releases {
         return views.ownership().isPresent()
                 && own.equals(Release.THIS)
                 && others.stream()
-                        .allMatch(node -> announced(node)
-                                .filter(Announcement::knowsSharedUploads)
-                                .isPresent());
+                        .allMatch(node -> announced(node).filter(wanted).isPresent());
     }
 
     /** Whether an operator keeps the level from rising by itself. */

@@ -49,6 +49,19 @@ class LevelStoriesTest {
     }
 
     @Test
+    void aNodeLearnsThatAllKnowALevelBeforeItRises() {
+        Story story = new Story(new Release("161394af", 1, 5), 3);
+        for (int updated = 0; updated < 3; updated++) {
+            story.restart(NEW, updated);
+            story.apart.world.loop.runUntil(
+                    () -> story.node(0).releases().allKnow(FormatLevel.SIX), Duration.ofSeconds(40));
+
+            assertThat(story.node(0).releases().allKnow(FormatLevel.SIX)).isEqualTo(updated == 2);
+        }
+        story.assertLevel(FormatLevel.FIVE);
+    }
+
+    @Test
     void theNodesThatHoldTheLevelUpAreNamed() {
         Story story = new Story(OLD, 3);
         story.restart(NEW, 0, 1);

@@ -224,7 +224,9 @@ public final class Exchange extends WebExchange {
     @Override
     protected void addHeaders(HttpHeaders response) {
         response.set("X-Kepler-Time", Long.toString(gateway.clusterMillis()));
-        boolean mayChangePaths = hasAnywhere(Right.READ) && hasAnywhere(Right.WRITE);
+        boolean mayChangePaths = gateway.options.allNodesChangePaths().getAsBoolean()
+                && hasAnywhere(Right.READ)
+                && hasAnywhere(Right.WRITE);
         response.set(
                 GatewayFeatures.HEADER,
                 new GatewayFeatures(gateway.options.allNodesAppend().getAsBoolean(), mayChangePaths).asHeader());

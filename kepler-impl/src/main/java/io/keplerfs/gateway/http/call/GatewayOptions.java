@@ -15,6 +15,7 @@ import java.util.function.LongSupplier;
  * @param version version of the library, for the index page
  * @param clusterMillis time of the cluster, from which clients make version ids
  * @param allNodesAppend whether the format level proves that all nodes have the route of appends
+ * @param allNodesChangePaths whether all nodes have the routes of file systems, so that a client can repeat such a call at any
  * @param keys cluster secrets of the node, or empty if the gateway does not serve them
  * @param backups copies the metadata of the node to a file on its machine
  * @param access who may call
@@ -23,11 +24,23 @@ public record GatewayOptions(
         String version,
         LongSupplier clusterMillis,
         BooleanSupplier allNodesAppend,
+        BooleanSupplier allNodesChangePaths,
         Optional<ClusterKeys> keys,
         Function<Path, CompletableFuture<MetadataBackup>> backups,
         GatewayAccess access) {
 
-    /** For a gateway that does not know the format level. The fixture of the last release's tests calls this constructor. */
+    /** For a gateway without older nodes beside it. The fixture of the tests of 8795f032 calls this constructor. */
+    public GatewayOptions(
+            String version,
+            LongSupplier clusterMillis,
+            BooleanSupplier allNodesAppend,
+            Optional<ClusterKeys> keys,
+            Function<Path, CompletableFuture<MetadataBackup>> backups,
+            GatewayAccess access) {
+        this(version, clusterMillis, allNodesAppend, () -> true, keys, backups, access);
+    }
+
+    /** For a gateway that does not know the format level. The fixture of the tests of 161394af calls this constructor. */
     public GatewayOptions(
             String version,
             LongSupplier clusterMillis,
