@@ -16,7 +16,7 @@ import java.util.Map;
  *       multiple of 65,536 while it is held, and one more after its release. Older releases count in steps of 1
  *   <li>{@code .kepler-nio/reservations/<SHA-256 of the key, in hex>}: the lock file of a name that was opened with
  *       {@code CREATE_NEW}, with the token 0. {@code lease-owner} is {@code creator} if the holder creates the file at
- *       once, and otherwise {@code writer}
+ *       once, {@code process 0} for a copy that replaces, and otherwise {@code writer}
  *   <li>{@code .kepler-nio/drafts/<UUID>}: a large file that is not yet stored under its own name
  * </ul>
  */
