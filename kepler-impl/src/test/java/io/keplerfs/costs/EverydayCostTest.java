@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -51,6 +52,7 @@ class EverydayCostTest {
             find of a missing file                 |  1  2  0 |  1  2  0
             listPage                               |  1  1  0 |  1  1  0
             append                                 |  1  6  6 |  1  6  6
+            annotate                               |  2  4  4 |  2  5  4
             copy                                   |  1  4  4 |  1  4  4
             delete                                 |  1  2  4 |  1  2  4
             delete of a missing file               |  1  2  4 |  1  2  4
@@ -67,6 +69,7 @@ class EverydayCostTest {
             the same from a stream                 | 13 24 15 | 11 21 15
             Files.move                             |  1 11 11 |  2 11 11
             Files.delete                           |  1  6  4 |  2  6  4
+            Files.deleteIfExists                   |  1  6  4 |  2  7  4
             Files.deleteIfExists of a missing file |  5  8  0 |  3  4  0
             20 sizes and writes of a channel       | 12 17  6 | 12 17  6
             the same with APPEND                   | 13 19  9 | 13 19  9
@@ -156,6 +159,7 @@ class EverydayCostTest {
                 case "find of a missing file" -> bucket.find(key("new"));
                 case "listPage" -> bucket.listPage(ListOptions.prefix(key("")));
                 case "append" -> bucket.append(key("old"), SMALL);
+                case "annotate" -> bucket.annotate(key("old"), Optional.empty(), notes -> notes.with("a", "b"));
                 case "copy" -> bucket.copy(key("old"), key("new"), PUT);
                 case "delete" -> bucket.delete(key("old"));
                 case "delete of a missing file" -> bucket.delete(key("new"));
@@ -174,6 +178,7 @@ class EverydayCostTest {
                     Files.copy(new ByteArrayInputStream(SMALL), path("new"), REPLACE_EXISTING);
                 case "Files.move" -> Files.move(path("old"), path("new"), ATOMIC_MOVE);
                 case "Files.delete" -> Files.delete(path("old"));
+                case "Files.deleteIfExists" -> Files.deleteIfExists(path("old"));
                 case "Files.deleteIfExists of a missing file" -> Files.deleteIfExists(path("new"));
                 case "20 sizes and writes of a channel" -> writeRecords(WRITE);
                 case "the same with APPEND" -> writeRecords(APPEND);
