@@ -199,8 +199,8 @@ final class EmbeddedBucket extends OwnHandle
     }
 
     @Override
-    public void lostRace(String key, VersionId seen, Notes notes) {
-        services.rightOfWay.refused(name, key, seen, notes);
+    public void lostRace(String key, VersionId seen, Notes notes, boolean comesBack) {
+        services.rightOfWay.refused(name, key, seen, notes, comesBack);
     }
 
     @Override

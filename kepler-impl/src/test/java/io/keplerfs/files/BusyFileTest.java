@@ -119,6 +119,31 @@ class BusyFileTest {
         }
     }
 
+    /** A balancer sends each attempt to another node, which has forgotten the loss when its turn comes again. */
+    @ParameterizedTest
+    @CsvSource({"OFF", "ON"})
+    void aSlowChangeOfNotesGetsItsTurnThroughChangingNodes(BucketSettings.Versioning versioning) {
+        setVersioning(versioning);
+        cluster.await(append(KEY, "start;"));
+        CompletableFuture<FileInfo> line = completedFuture(head());
+        for (int node = 1; node <= 2; node++) {
+            FileInfo seen = head();
+            for (int second = 0; second < 4; second++) {
+                line = line.thenCompose(last -> append(KEY, "."));
+                cluster.pass(Duration.ofSeconds(1));
+            }
+            CompletableFuture<FileInfo> attempt = InnerBucket.of(bucket(node))
+                    .orElseThrow()
+                    .replaceNotesIfCurrentAsync(seen, counted(seen.notes()), false);
+            cluster.until(attempt::isDone);
+            cluster.pass(Duration.ofMillis(100));
+        }
+
+        assertThat(head().notes().pairs()).containsEntry("count", "I");
+        cluster.await(line);
+        assertThat(content(KEY)).isEqualTo("start;........");
+    }
+
     /** Has only the public calls, as an application's wrapper does. */
     private static Bucket wrapped(Bucket bucket) {
         return Reflection.newProxy(

@@ -129,9 +129,9 @@ public final class RightOfWay {
         var unused = watch(new Name(bucket, seen.key()), seen.version(), isOfMover(seen.version(), notes), change);
     }
 
-    /** As {@link #watchNotes}, for a change that succeeds only on the current version. Its success therefore needs no lookup. */
+    /** As {@link #watchNotes}, for a change that succeeds only on the current version. Its caller tries again, and its success needs no lookup. */
     public void watchCurrentNotes(String bucket, FileInfo seen, CompletableFuture<FileInfo> change) {
-        var unused = watch(new Name(bucket, seen.key()), seen.version(), false, change.thenApply(changed -> true));
+        var unused = watch(new Name(bucket, seen.key()), seen.version(), true, change.thenApply(changed -> true));
     }
 
     private static boolean isOfMover(VersionId seen, Notes notes) {
@@ -155,8 +155,8 @@ public final class RightOfWay {
     }
 
     /** Takes note that a change of this version was refused before its commit. */
-    public void refused(String bucket, String key, VersionId seen, Notes notes) {
-        look(new Name(bucket, key), seen, isOfMover(seen, notes));
+    public void refused(String bucket, String key, VersionId seen, Notes notes, boolean comesBack) {
+        look(new Name(bucket, key), seen, comesBack || isOfMover(seen, notes));
     }
 
     /** Looks in the background whether another version has replaced the one that a caller wanted to change. */

@@ -114,7 +114,7 @@ record VersionRoutes(Admission admission) {
         String seen = OptionsParser.requiredIfMatch(exchange.headers());
         exchange.then(versions(exchange, target).findAsync(target.key(), version(target.query())), found -> {
             if (found.isEmpty() && exchange.cluster().bucket(target.bucket()) instanceof LostRaces races) {
-                version(target.query()).ifPresent(gone -> races.lostRace(target.key(), gone, notes));
+                version(target.query()).ifPresent(gone -> races.lostRace(target.key(), gone, notes, ifCurrent));
             }
             FileInfo present = found.map(FileVersion::file)
                     .filter(file ->
