@@ -23,7 +23,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} cannot serve calls"
-          description: "Run 'kepler status' against this node. Its first line has the reason, and docs/operating/failures.md#messages the remedy."
+          description: "Run 'kepler status' against this node. Its first line has the reason, and docs/reference/messages.md the remedy."
       - alert: KeplerWritesRefused
         expr: kepler_writable_share < 1 and kepler_ready == 1
         for: 5m

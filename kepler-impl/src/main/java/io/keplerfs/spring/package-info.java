@@ -14,7 +14,7 @@
  * <p>These classes are compiled against Spring Boot 3.5, and may call only what 4.x has too. In particular, Spring's {@code
  * HttpHeaders} is no map there. kepler-examples/spring-start tests both versions.
  *
- * <p>Under Spring, a node that drains at shutdown does so when beans are destroyed, because Spring also stops contexts
+ * <p>Under Spring, a node that drains at shutdown does so when the context is closed, because Spring also stops contexts
  * that it will start again. {@code KeplerProperties} explains why there is no {@code @ConfigurationProperties} class.
  * The price is that {@code /actuator/configprops} lists nothing.
  *
@@ -32,8 +32,7 @@
  * keplerLiveness}. In client mode, the indicator {@code kepler} reports whether a gateway responds. KeplerFS then adds it to no
  * group, because an outage of the cluster would take all instances out of service together.
  *
- * <p><b>Drain on shutdown.</b> If all instances stop together, each waits for the whole drain timeout. If a node restarts with its
- * disk while its drain is unfinished, it finishes the drain and leaves the cluster. Restart it once more to make it rejoin.
+ * <p><b>Drain on shutdown.</b> With {@code on-shutdown: drain}, instances that all stop together each wait for the whole drain timeout.
  *
  * <p><b>Plug-in beans</b> apply only where properties and customizers have set nothing. So if you configure seeds or another
  * membership, the node ignores a {@code SeedProvider} bean, and logs a warning. If you have several beans of one type, mark one as
