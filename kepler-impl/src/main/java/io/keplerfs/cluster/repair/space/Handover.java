@@ -213,7 +213,11 @@ public final class Handover {
         return answer != null && !answer.chunks().contains(chunk);
     }
 
+    /** A node that is stopping does not rest, because its platform kills it within seconds. */
     private void restAfter(Collection<Lacking> answers) {
+        if (node.views().candidacy().isHandingOver()) {
+            return;
+        }
         long bytes = answers.stream().mapToLong(Lacking::hashedBytes).sum();
         hashedUntilNanos =
                 loop.nanoTime() + (long) (bytes * 1e9 / node.bandwidth().bytesPerSecond());

@@ -149,7 +149,12 @@ public final class Candidacy {
 
     /** Whether the disk of this node may end with its process, and nobody would wait for it. */
     public boolean mayAbandonDisk() {
-        return isCandidate() || (closing && autopilot.handsOver());
+        return isCandidate() || isHandingOver();
+    }
+
+    /** Whether this node is stopping, and its autopilot may drain it. */
+    public boolean isHandingOver() {
+        return closing && autopilot.handsOver();
     }
 
     public Autopilot autopilot() {
