@@ -213,7 +213,7 @@ class ClusterMemoryTest {
     @Test
     void aRegistryWithoutHistoryGivesSeedsAndAutopilotWarnsOfIt() throws IOException {
         SeedProvider inner = database.provider("shop", OPTIONS, "host:1");
-        SeedProvider wrapper = inner::seeds;
+        SeedProvider wrapper = () -> List.copyOf(inner.seeds());
         KeplerOptions autopilot = KeplerOptions.builder()
                 .expectedNodes(3)
                 .autopilot(true)
