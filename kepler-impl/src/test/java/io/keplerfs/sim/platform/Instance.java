@@ -93,7 +93,7 @@ final class Instance extends WholeNode {
     void launch(boolean finishesItsStart) {
         works = finishesItsStart;
         world.note(works ? "start" : "broken start", this + " at " + host());
-        awaitsSeeds = true;
+        awaitsSeeds = true; syncWithin(Duration.ofMillis(run.plan.latencyMillis));
         start();
     }
 
@@ -116,7 +116,7 @@ final class Instance extends WholeNode {
                 options.evictAfter(),
                 options.replaceSameLabel(),
                 options.minimumOwners(),
-                options.autopilot() ? Autopilot.keeping(options.expectedNodes()) : Autopilot.OFF);
+                options.autopilot() ? new Autopilot(options.expectedNodes(), !run.plan.onlyLeaves, !run.plan.onlyLeaves) : Autopilot.OFF);
         return new NodeParts.Policy(
                 views, Bandwidth.LEAST, retention, options.expectedNodes(), options.foundAfter(), true, true, false);
     }
@@ -221,7 +221,7 @@ final class Instance extends WholeNode {
     void terminate(Runnable exit) {
         isStopping = true;
         CompletableFuture<?> closed = hasNode.thenCompose(started -> handOver())
-                .thenCompose(handedOver -> CompletableFuture.anyOf(
+                .thenAcceptAsync(handedOver -> leaveIfJoining(), life()::execute).thenCompose(handedOver -> CompletableFuture.anyOf(
                         CompletableFuture.allOf(requests.toArray(CompletableFuture<?>[]::new))
                                 .exceptionally(failed -> null),
                         life().elapsed(REQUESTS_END_WITHIN)))
@@ -239,7 +239,9 @@ final class Instance extends WholeNode {
         return node().parts().handOver(Departure.DEFAULT_TIMEOUT);
     }
 
-    private CompletableFuture<?> leave() {
+    private void leaveIfJoining() { if (node().parts().views().candidacy().hasPromised()) { gossip().orElseThrow().leave(LEAVE_TIMEOUT); } }
+
+private CompletableFuture<?> leave() {
         seeds.close();
         VirtualGossip membership = gossip().orElseThrow();
         membership.leave(LEAVE_TIMEOUT);
@@ -260,7 +262,9 @@ final class Instance extends WholeNode {
                 .findAny();
     }
 
-    /** Lets time pass. */
+    boolean hasBeenClosingFor(Duration time) { return world.loop.nowNanos() - time.toNanos() > closingNanos; }
+
+/** Lets time pass. */
     NodeHealth askForHealth() {
         return await(node().health(true));
     }

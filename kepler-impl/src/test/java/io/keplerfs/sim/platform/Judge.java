@@ -35,7 +35,10 @@ final class Judge {
     /** One try of the old address and one of the members take a second each. */
     private static final Duration RESTART_WITHIN = Duration.ofMillis(2_500);
 
-    /** The members know of a death within this time. */
+    /** A view that was proposed when a node began to close is agreed within this time. */
+private static final Duration DECIDED_WITHIN = Duration.ofSeconds(5);
+
+/** The members know of a death within this time. */
     private static final Duration NOTICED_WITHIN = Duration.ofSeconds(30);
 
     private static final Duration REST_WITHIN = Duration.ofMinutes(5);
@@ -51,7 +54,10 @@ final class Judge {
     /** Whether the table has lost its rows so recently that new instances cannot know of the cluster. */
     boolean isTableBlank;
 
-    private final PlatformRun run;
+    /** Whether each instance that is killed now returns with its disk, so that not even a fast write may be lost. */
+boolean isEveryDiskReturning;
+
+private final PlatformRun run;
     private final World world;
     private final Platform platform;
     private final Set<UUID> clusters = new LinkedHashSet<>();
@@ -153,7 +159,7 @@ final class Judge {
                 lives.stream().flatMap(life -> life.timeInService().stream()).max(Comparator.naturalOrder());
         if (stable.isEmpty()) {
             broken(Law.FAILED_START, lives + " joins, although its application has not started");
-        } else if (run.plan.autopilot && stable.get().compareTo(STABLE_AFTER) < 0) {
+        } else if (lives.stream().allMatch(life -> life.hasBeenClosingFor(DECIDED_WITHIN)) && !killed.contains(member)) { broken(Law.FAILED_START, lives + " joins, although it is closing"); } else if (run.plan.autopilot && stable.get().compareTo(STABLE_AFTER) < 0) {
             broken(
                     Law.SHORT_LIFE,
                     lives + " joins, although it has run for only "
@@ -188,7 +194,7 @@ final class Judge {
     void killed(Instance instance) {
         killed.add(instance.id());
         lastKillNanos = world.loop.nowNanos();
-        world.loop.after(0, () -> run.traffic.excuseFastWritesOf(instance));
+        if (!isEveryDiskReturning) { world.loop.after(0, () -> run.traffic.excuseFastWritesOf(instance)); }
     }
 
     boolean wasKilled(Instance instance) {
@@ -265,7 +271,7 @@ final class Judge {
                             && known.next().isEmpty()
                             && known.allMembers().equals(ids);
                 })
-                && (running.size() < World.REPLICATION
+                && (running.size() < World.REPLICATION || run.traffic.hasTornFastPut()
                         ? running.get(0).askForUnfinishedWork().isEmpty()
                         : running.get(0).askForHealth().redundant());
     }

@@ -53,7 +53,10 @@ final class PlatformPlan {
     /** Whether the host holds the join until it has started. Otherwise it is a plain Java program. */
     boolean isSpring = true;
 
-    int expectedNodes = 3;
+    /** Whether the autopilot runs with {@code on-shutdown: leave}. */
+boolean onlyLeaves;
+
+int expectedNodes = 3;
     int instances = 3;
     /** Whether a new instance gets the disk of one that has ended. */
     boolean keepsDisks;
@@ -61,6 +64,8 @@ final class PlatformPlan {
     boolean keepsAddresses;
     /** Whether a deploy goes on while the last instance is still stopping. */
     boolean isHasty;
+/** The longest delay of a message and of a sync. Long ones stretch a move, so that stops and kills fall into it. */
+int latencyMillis = 1;
 
     /** Three Spring instances with autopilot, whose disks and addresses end with them. */
     PlatformPlan(long seed, Step... steps) {
@@ -78,7 +83,7 @@ final class PlatformPlan {
         plan.keepsDisks = random.nextBoolean() || !plan.autopilot;
         plan.keepsAddresses = random.nextInt(3) == 0;
         plan.isHasty = random.nextBoolean();
-        int length = random.nextInt(1, 4);
+        plan.latencyMillis = List.of(1, 1, 5, 25).get(random.nextInt(4)); plan.onlyLeaves = plan.autopilot && plan.isSpring && plan.keepsDisks && random.nextInt(6) == 0; int length = random.nextInt(1, 4);
         while (plan.steps.size() < length) {
             plan.steps.add(plan.drawStep(random));
         }
@@ -88,7 +93,9 @@ final class PlatformPlan {
     private Step drawStep(SplittableRandom random) {
         List<Scene> scenes = Stream.of(Scene.values()).filter(this::isPromised).toList();
         Scene scene = scenes.get(random.nextInt(scenes.size()));
-        boolean isCutOff = random.nextInt(scene == Scene.FULL_STOP ? 2 : 5) == 0;
+        if (scene == Scene.SCALE_OUT && !autopilot && random.nextBoolean()) {
+// Only here does nothing but the sixth law prevent a second cluster.
+return Step.of(scene, expectedNodes).with(Database.CLOSED_TO_OLD); } boolean isCutOff = random.nextInt(scene == Scene.FULL_STOP ? 2 : 5) == 0;
         return new Step(
                 scene,
                 random.nextInt(1, 4),
@@ -99,12 +106,12 @@ final class PlatformPlan {
 
     /** Whether the laws say how the scene ends with this configuration. */
     private boolean isPromised(Scene scene) {
-        boolean replacesDisks = autopilot && expectedNodes >= World.REPLICATION;
+        boolean replacesDisks = autopilot && !onlyLeaves && expectedNodes >= World.REPLICATION;
         return switch (scene) {
             case SCALE_OUT, FULL_STOP, FORGOTTEN_VOLUME -> true;
             case STOP_FIRST -> keepsDisks || replacesDisks;
             case CRASH_LOOP -> autopilot || isSpring;
-            case START_FIRST, BLUE_GREEN, CANARY, SCALE_IN, SHORT_JOB -> autopilot;
+            case START_FIRST, BLUE_GREEN, CANARY, SCALE_IN-> autopilot && !onlyLeaves; case SHORT_JOB -> autopilot;
             case LOST_MACHINE, STOPPED_REPLACEMENT -> replacesDisks;
             case LOST_MAJORITY -> expectedNodes >= World.REPLICATION && !steps.isEmpty();
         };
@@ -112,16 +119,16 @@ final class PlatformPlan {
 
     @Override
     public String toString() {
-        return "seed %d: %d %s instances, %d expected, %s autopilot, %s disks, %s addresses%s: %s"
+        return "seed %d: %d %s instances, %d expected, %s autopilot%s, %s disks, %s addresses%s, %d ms: %s"
                 .formatted(
                         seed,
                         instances,
                         isSpring ? "Spring" : "plain",
                         expectedNodes,
-                        autopilot ? "with" : "without",
+                        autopilot ? "with" : "without", onlyLeaves ? " that only leaves" : "",
                         keepsDisks ? "kept" : "new",
                         keepsAddresses ? "kept" : "new",
-                        isHasty ? ", hasty" : "",
+                        isHasty ? ", hasty" : "", latencyMillis,
                         steps);
     }
 }

@@ -24,8 +24,7 @@ final class Sockets implements Transport {
     /** The transport gives up a connection attempt after this time. */
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
-    /** An answer that was sent before the end of its process arrives within this time. */
-    private static final Duration RESET_AFTER = Duration.ofMillis(3);
+    
 
     private final Platform platform;
     private final SimProcess life;
@@ -59,8 +58,9 @@ final class Sockets implements Transport {
             return refusal;
         }
         CompletableFuture<Message> answer = network.call(peer, lane, request, timeout);
-        Runnable reset = () -> life.schedule(
-                RESET_AFTER, () -> answer.completeExceptionally(TransportException.maybeDelivered("reset", null)));
+        // An answer that was sent before the end of its process arrives first.
+Runnable reset = () -> life.schedule(
+                Duration.ofMillis(platform.plan.latencyMillis + 1L), () -> answer.completeExceptionally(TransportException.maybeDelivered("reset", null)));
         callee.sockets().resets.add(reset);
         var unused =
                 answer.whenComplete((result, failure) -> callee.sockets().resets.remove(reset));

@@ -1,5 +1,10 @@
 package io.keplerfs.sim.platform;
 
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.Multimap;
+import io.keplerfs.sim.whole.WholeNode;
+import io.keplerfs.values.NodeId;
+import java.util.HashSet;
 import com.google.common.primitives.Ints;
 import io.keplerfs.Bucket;
 import io.keplerfs.Durability;
@@ -32,7 +37,10 @@ import java.util.stream.Collectors;
 final class Traffic {
 
     private static final int PAUSE_MILLIS = 2_500;
-    private static final int MOST_OPEN = 16;
+    /** The chunks of so large a fast put travel much longer than its manifest. */
+private static final int LARGE_BYTES = 16 * WholeNode.CHUNK;
+
+private static final int MOST_OPEN = 16;
     /** The cost of the check doubles with each write whose outcome is unknown. */
     private static final int CALLS_PER_SHARED_KEY = 16;
 
@@ -44,10 +52,13 @@ final class Traffic {
     private final ContentGenerator contents = new ContentGenerator();
     private final List<Stored> stored = new ArrayList<>();
     private final Map<String, FileHistory<Integer>> shared = new TreeMap<>();
-    private int puts;
+    /** The fast puts that each instance has begun. */
+private final Multimap<NodeId, Stored> fastPuts = ArrayListMultimap.create();
+
+private int puts;
     private int sharedCalls;
     private int open;
-    private boolean flows;
+    private boolean flows; private boolean hasTornFastPut;
 
     Traffic(PlatformRun run) {
         this.run = run;
@@ -96,7 +107,7 @@ final class Traffic {
 
     private void put(Instance instance, boolean isFast) {
         String key = "once-" + puts++;
-        byte[] content = contents.unique(world.random);
+        byte[] content = isFast && world.oneIn(6) ? large() : contents.unique(world.random); if (isFast) { fastPuts.put(instance.id(), new Stored(key, content, true, true)); }
         PutOptions options = PutOptions.defaults().withDurability(isFast ? Durability.FAST : Durability.QUORUM);
         call(instance, "put of " + key, bucket -> bucket.putAsync(key, content, options), receipt -> {
             boolean hasJoined = run.judge.hasJoined(instance);
@@ -105,7 +116,9 @@ final class Traffic {
         });
     }
 
-    void readAny(Instance instance) {
+    private byte[] large() { byte[] content = new byte[LARGE_BYTES]; world.random.nextBytes(content); return content; }
+
+void readAny(Instance instance) {
         List<Stored> visible = stored.stream().filter(file -> !file.isFast()).toList();
         if (!visible.isEmpty()) {
             read(instance, world.anyOf(visible));
@@ -174,16 +187,18 @@ final class Traffic {
     void excuseFastWritesOf(Instance killed) {
         Set<String> pending = Losses.pendingOf(killed).stream()
                 .map(write -> write.key().key())
-                .collect(Collectors.toSet());
-        stored.removeIf(file -> file.mayBeLocal() && pending.contains(file.key()));
+                .collect(Collectors.toCollection(HashSet::new));
+for (Stored file : fastPuts.get(killed.id())) { if (lacksChunks(file, run.platform.wanted())) { world.note("torn fast put", file.key()); hasTornFastPut = true; pending.add(file.key()); } }
+stored.removeIf(file -> file.mayBeLocal() && pending.contains(file.key()));
     }
 
-    /** Whether some chunk of an acknowledged file is on none of these disks. */
-    boolean lacksChunks(List<Instance> holders) {
-        return stored.stream()
-                .flatMap(file -> ContentGenerator.chunksOf(file.content()).stream())
-                .anyMatch(chunk -> holders.stream().noneMatch(holder -> holder.diskContent.files.containsKey(chunk)));
-    }
+    /** Whether the manifest of a fast put may have arrived without its chunks. Health then reports that file until it is deleted. */
+boolean hasTornFastPut() { return hasTornFastPut; }
+
+/** Whether some chunk of an acknowledged file is on none of these disks. */
+boolean lacksChunks(List<Instance> holders) { return stored.stream().anyMatch(file -> lacksChunks(file, holders)); }
+
+private static boolean lacksChunks(Stored file, List<Instance> holders) { return ContentGenerator.chunksOf(file.content()).stream().anyMatch(chunk -> holders.stream().noneMatch(holder -> holder.diskContent.hasGood(chunk))); }
 
     /** Stops the users, and waits for their calls. */
     void pause() {

@@ -1,0 +1,53 @@
+package io.keplerfs.sim.platform;
+
+import io.keplerfs.sim.PatchedCode;
+import io.keplerfs.sim.recorded.RecordedSeeds;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.api.Tag;
+import io.keplerfs.sim.Patch;
+
+/** Proves that drawn plans of the platform find a breach of each of the first seven laws. */
+@Tag("long")
+@Tag("busy")
+@Isolated
+class PlantedPlatformBugsTest {
+
+    private static final long MOST_SEEDS = 300;
+
+    /**
+     * The recorded seed breaks the law with the bug, and passes without it.
+     *
+     * @param needs what the text of a plan must contain for a search to run it
+     */
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            JOINS_BEFORE_THE_APPLICATION_STARTS, FAILED_START, Spring.*CRASH_LOOP
+            JOINS_WITHOUT_BEING_STABLE,          SHORT_LIFE,   with autopilot
+            STOP_DOES_NOT_AWAIT_ITS_DRAIN,       CLEAN_STOP,   BLUE_GREEN|SCALE_IN
+            REPLACEMENT_JOINS_BESIDE_THE_DEAD,   REPLACEMENT,  STOPPED_REPLACEMENT
+            DRAIN_OF_A_STOP_IS_FORGOTTEN,        RETURN,       with autopilot.*(FULL_STOP|VOLUME) x. with a grace
+            OUTDATED_ADDRESSES_ARE_NOT_TRIED,    ONE_CLUSTER,  without autopilot.*CLOSED_TO_OLD
+            REMEMBERED_CLUSTER_HAS_NO_VETO,      MEMORY,       FORGOTTEN_VOLUME|CLONED
+            """)
+    @Tag("recorded")
+    void aDrawnPlanFindsTheBug(String bug, Law law, String needs) {
+        RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
+        PatchedCode planted = Patch.named(bug).plant().inPlace();
+        Predicate<String> isPromising = Pattern.compile(needs).asPredicate();
+
+        seeds.hunt(MOST_SEEDS, seed -> isPromising.test(PlatformPlan.draw(seed).toString()), seed -> {
+            List<String> found = planted.call(() -> new PlatformRun(PlatformPlan.draw(seed)).run()).stream()
+                    .filter(violation -> violation.startsWith(law + ":"))
+                    .toList();
+            if (!found.isEmpty()) {
+                PlatformRun.check(PlatformPlan.draw(seed));
+            }
+            return found;
+        });
+    }
+}
