@@ -11,9 +11,11 @@ import io.keplerfs.cluster.view.ViewAdmin;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * lacks a living majority                      nothing, because all nodes are probably stopping
  * owns data, and enough owners remain          its drain is agreed
  * owns data, and new nodes would be enough     they have joined, for a minute at most
- * owns data, and too few remain                its fast writes are delivered, for five seconds at most
+ * owns data, and too few remain                its fast writes and their chunks are delivered, for five seconds at most
  * drains                                       it has left the view, or only dead owners hold that up
  * </pre>
  */
@@ -89,12 +91,11 @@ public final class Departure {
     }
 
     private void look(Duration timeout) {
-        loop.when(unique.held(), (held, failure) -> {
-            if (held == null) {
+        loop.when(hasUndeliveredWrites(), (hasWrites, failure) -> {
+            if (hasWrites == null) {
                 log.warn("this node hands nothing over, because it cannot read its store: {}", String.valueOf(failure));
                 ended.complete(null);
-            } else if (mayStop(held.contains(UniqueData.Kind.PENDING_WRITES)
-                    || held.contains(UniqueData.Kind.FORMER_CLUSTER_ROWS))) {
+            } else if (mayStop(hasWrites)) {
                 ended.complete(null);
             } else if (hasWaited(timeout)) {
                 log.warn(
@@ -105,6 +106,14 @@ public final class Departure {
                 loop.schedule(LOOK_EVERY, () -> look(timeout));
             }
         });
+    }
+
+    private CompletableFuture<Boolean> hasUndeliveredWrites() {
+        Set<NodeId> receivers = views.ownership().stream()
+                .flatMap(now -> now.newest().owners().stream())
+                .filter(owner -> !owner.equals(self) && admin.rpc().reachable(owner))
+                .collect(Collectors.toSet());
+        return unique.hasUndeliveredWrites(receivers);
     }
 
     private boolean mayStop(boolean hasUndeliveredWrites) {
@@ -127,9 +136,12 @@ public final class Departure {
         boolean awaitsNewNodes = !lacksRoom
                 && admin.leavesEnoughOwners(now.newest(), /* withNewNodes= */ true)
                 && !hasWaited(NEW_NODES_WITHIN);
-        return !awaitsNewNodes
-                && (!hasUndeliveredWrites || hasWaited(DELIVERY_WITHIN))
-                && stops("it keeps its data, because the cluster needs this owner");
+        if (awaitsNewNodes || (hasUndeliveredWrites && !hasWaited(DELIVERY_WITHIN))) {
+            return false;
+        } else if (hasUndeliveredWrites) {
+            log.warn("this node stops with data that other owners lack, such as fast writes. Keep its disk if you can");
+        }
+        return stops("it keeps its data, because the cluster needs this owner");
     }
 
     /** The next look sees the outcome, and asks again if that is still right. */

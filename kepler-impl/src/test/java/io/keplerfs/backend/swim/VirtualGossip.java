@@ -39,7 +39,8 @@ public final class VirtualGossip implements Membership {
     private final SimSeeds registry;
     private final String secret;
     private final CompletableFuture<Boolean> departure = new CompletableFuture<>();
-    private @Nullable Runner runner; private boolean leaves;
+    private @Nullable Runner runner;
+    private boolean leaves;
 
     /** @param secret nodes with different ones refuse each other */
     public VirtualGossip(SimLoop world, SimProcess life, Routes routes, SimSeeds registry, String secret) {
@@ -95,7 +96,11 @@ public final class VirtualGossip implements Membership {
 
     /** Returns at once, and completes {@link #departure} where a real membership would return. */
     @Override
-    public void leave(Duration timeout) { if (leaves) { return; } leaves = true;
+    public void leave(Duration timeout) {
+        if (leaves) {
+            return;
+        }
+        leaves = true;
         Optional.ofNullable(runner).ifPresent(running -> running.perform(running.protocol.leave(life.nanoTime())));
         life.schedule(timeout, () -> departure.complete(false));
     }

@@ -93,7 +93,8 @@ final class Instance extends WholeNode {
     void launch(boolean finishesItsStart) {
         works = finishesItsStart;
         world.note(works ? "start" : "broken start", this + " at " + host());
-        awaitsSeeds = true; syncWithin(Duration.ofMillis(run.plan.latencyMillis));
+        awaitsSeeds = true;
+        syncWithin(Duration.ofMillis(run.plan.latencyMillis));
         start();
     }
 
@@ -116,7 +117,9 @@ final class Instance extends WholeNode {
                 options.evictAfter(),
                 options.replaceSameLabel(),
                 options.minimumOwners(),
-                options.autopilot() ? new Autopilot(options.expectedNodes(), !run.plan.onlyLeaves, !run.plan.onlyLeaves) : Autopilot.OFF);
+                options.autopilot()
+                        ? new Autopilot(options.expectedNodes(), !run.plan.onlyLeaves, !run.plan.onlyLeaves)
+                        : Autopilot.OFF);
         return new NodeParts.Policy(
                 views, Bandwidth.LEAST, retention, options.expectedNodes(), options.foundAfter(), true, true, false);
     }
@@ -221,7 +224,8 @@ final class Instance extends WholeNode {
     void terminate(Runnable exit) {
         isStopping = true;
         CompletableFuture<?> closed = hasNode.thenCompose(started -> handOver())
-                .thenAcceptAsync(handedOver -> leaveIfJoining(), life()::execute).thenCompose(handedOver -> CompletableFuture.anyOf(
+                .thenAcceptAsync(handedOver -> leaveIfJoining(), life()::execute)
+                .thenCompose(handedOver -> CompletableFuture.anyOf(
                         CompletableFuture.allOf(requests.toArray(CompletableFuture<?>[]::new))
                                 .exceptionally(failed -> null),
                         life().elapsed(REQUESTS_END_WITHIN)))
@@ -239,9 +243,13 @@ final class Instance extends WholeNode {
         return node().parts().handOver(Departure.DEFAULT_TIMEOUT);
     }
 
-    private void leaveIfJoining() { if (node().parts().views().candidacy().hasPromised()) { gossip().orElseThrow().leave(LEAVE_TIMEOUT); } }
+    private void leaveIfJoining() {
+        if (node().parts().views().candidacy().hasPromised()) {
+            gossip().orElseThrow().leave(LEAVE_TIMEOUT);
+        }
+    }
 
-private CompletableFuture<?> leave() {
+    private CompletableFuture<?> leave() {
         seeds.close();
         VirtualGossip membership = gossip().orElseThrow();
         membership.leave(LEAVE_TIMEOUT);
@@ -262,9 +270,11 @@ private CompletableFuture<?> leave() {
                 .findAny();
     }
 
-    boolean hasBeenClosingFor(Duration time) { return world.loop.nowNanos() - time.toNanos() > closingNanos; }
+    boolean hasBeenClosingFor(Duration time) {
+        return world.loop.nowNanos() - time.toNanos() > closingNanos;
+    }
 
-/** Lets time pass. */
+    /** Lets time pass. */
     NodeHealth askForHealth() {
         return await(node().health(true));
     }

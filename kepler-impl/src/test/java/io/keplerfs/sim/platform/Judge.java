@@ -36,9 +36,9 @@ final class Judge {
     private static final Duration RESTART_WITHIN = Duration.ofMillis(2_500);
 
     /** A view that was proposed when a node began to close is agreed within this time. */
-private static final Duration DECIDED_WITHIN = Duration.ofSeconds(5);
+    private static final Duration DECIDED_WITHIN = Duration.ofSeconds(5);
 
-/** The members know of a death within this time. */
+    /** The members know of a death within this time. */
     private static final Duration NOTICED_WITHIN = Duration.ofSeconds(30);
 
     private static final Duration REST_WITHIN = Duration.ofMinutes(5);
@@ -55,9 +55,9 @@ private static final Duration DECIDED_WITHIN = Duration.ofSeconds(5);
     boolean isTableBlank;
 
     /** Whether each instance that is killed now returns with its disk, so that not even a fast write may be lost. */
-boolean isEveryDiskReturning;
+    boolean isEveryDiskReturning;
 
-private final PlatformRun run;
+    private final PlatformRun run;
     private final World world;
     private final Platform platform;
     private final Set<UUID> clusters = new LinkedHashSet<>();
@@ -159,7 +159,10 @@ private final PlatformRun run;
                 lives.stream().flatMap(life -> life.timeInService().stream()).max(Comparator.naturalOrder());
         if (stable.isEmpty()) {
             broken(Law.FAILED_START, lives + " joins, although its application has not started");
-        } else if (lives.stream().allMatch(life -> life.hasBeenClosingFor(DECIDED_WITHIN)) && !killed.contains(member)) { broken(Law.FAILED_START, lives + " joins, although it is closing"); } else if (run.plan.autopilot && stable.get().compareTo(STABLE_AFTER) < 0) {
+        } else if (lives.stream().allMatch(life -> life.hasBeenClosingFor(DECIDED_WITHIN))
+                && !killed.contains(member)) {
+            broken(Law.FAILED_START, lives + " joins, although it is closing");
+        } else if (run.plan.autopilot && stable.get().compareTo(STABLE_AFTER) < 0) {
             broken(
                     Law.SHORT_LIFE,
                     lives + " joins, although it has run for only "
@@ -194,7 +197,9 @@ private final PlatformRun run;
     void killed(Instance instance) {
         killed.add(instance.id());
         lastKillNanos = world.loop.nowNanos();
-        if (!isEveryDiskReturning) { world.loop.after(0, () -> run.traffic.excuseFastWritesOf(instance)); }
+        if (!isEveryDiskReturning) {
+            world.loop.after(0, () -> run.traffic.excuseFastWritesOf(instance));
+        }
     }
 
     boolean wasKilled(Instance instance) {

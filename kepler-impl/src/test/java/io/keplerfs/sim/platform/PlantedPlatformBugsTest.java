@@ -1,15 +1,15 @@
 package io.keplerfs.sim.platform;
 
+import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.PatchedCode;
 import io.keplerfs.sim.recorded.RecordedSeeds;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.api.Tag;
-import io.keplerfs.sim.Patch;
 
 /** Proves that drawn plans of the platform find a breach of each of the first seven laws. */
 @Tag("long")

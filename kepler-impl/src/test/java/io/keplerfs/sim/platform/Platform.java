@@ -38,7 +38,8 @@ final class Platform implements VirtualGossip.Routes {
         this.run = run;
         world = run.world;
         plan = run.plan;
-        database = new SeedDatabase(world); world.network().networkFaults.maxDelayMillis = plan.latencyMillis;
+        database = new SeedDatabase(world);
+        world.network().networkFaults.maxDelayMillis = plan.latencyMillis;
     }
 
     /** Starts an instance, on a free disk if there is one. */

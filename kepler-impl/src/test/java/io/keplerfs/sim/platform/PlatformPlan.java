@@ -54,9 +54,9 @@ final class PlatformPlan {
     boolean isSpring = true;
 
     /** Whether the autopilot runs with {@code on-shutdown: leave}. */
-boolean onlyLeaves;
+    boolean onlyLeaves;
 
-int expectedNodes = 3;
+    int expectedNodes = 3;
     int instances = 3;
     /** Whether a new instance gets the disk of one that has ended. */
     boolean keepsDisks;
@@ -64,8 +64,8 @@ int expectedNodes = 3;
     boolean keepsAddresses;
     /** Whether a deploy goes on while the last instance is still stopping. */
     boolean isHasty;
-/** The longest delay of a message and of a sync. Long ones stretch a move, so that stops and kills fall into it. */
-int latencyMillis = 1;
+    /** The longest delay of a message and of a sync. Long ones stretch a move, so that stops and kills fall into it. */
+    int latencyMillis = 1;
 
     /** Three Spring instances with autopilot, whose disks and addresses end with them. */
     PlatformPlan(long seed, Step... steps) {
@@ -83,7 +83,9 @@ int latencyMillis = 1;
         plan.keepsDisks = random.nextBoolean() || !plan.autopilot;
         plan.keepsAddresses = random.nextInt(3) == 0;
         plan.isHasty = random.nextBoolean();
-        plan.latencyMillis = List.of(1, 1, 5, 25).get(random.nextInt(4)); plan.onlyLeaves = plan.autopilot && plan.isSpring && plan.keepsDisks && random.nextInt(6) == 0; int length = random.nextInt(1, 4);
+        plan.latencyMillis = List.of(1, 1, 5, 25).get(random.nextInt(4));
+        plan.onlyLeaves = plan.autopilot && plan.isSpring && plan.keepsDisks && random.nextInt(6) == 0;
+        int length = random.nextInt(1, 4);
         while (plan.steps.size() < length) {
             plan.steps.add(plan.drawStep(random));
         }
@@ -94,8 +96,10 @@ int latencyMillis = 1;
         List<Scene> scenes = Stream.of(Scene.values()).filter(this::isPromised).toList();
         Scene scene = scenes.get(random.nextInt(scenes.size()));
         if (scene == Scene.SCALE_OUT && !autopilot && random.nextBoolean()) {
-// Only here does nothing but the sixth law prevent a second cluster.
-return Step.of(scene, expectedNodes).with(Database.CLOSED_TO_OLD); } boolean isCutOff = random.nextInt(scene == Scene.FULL_STOP ? 2 : 5) == 0;
+            // Only here does nothing but the sixth law prevent a second cluster.
+            return Step.of(scene, expectedNodes).with(Database.CLOSED_TO_OLD);
+        }
+        boolean isCutOff = random.nextInt(scene == Scene.FULL_STOP ? 2 : 5) == 0;
         return new Step(
                 scene,
                 random.nextInt(1, 4),
@@ -111,7 +115,8 @@ return Step.of(scene, expectedNodes).with(Database.CLOSED_TO_OLD); } boolean isC
             case SCALE_OUT, FULL_STOP, FORGOTTEN_VOLUME -> true;
             case STOP_FIRST -> keepsDisks || replacesDisks;
             case CRASH_LOOP -> autopilot || isSpring;
-            case START_FIRST, BLUE_GREEN, CANARY, SCALE_IN-> autopilot && !onlyLeaves; case SHORT_JOB -> autopilot;
+            case START_FIRST, BLUE_GREEN, CANARY, SCALE_IN -> autopilot && !onlyLeaves;
+            case SHORT_JOB -> autopilot;
             case LOST_MACHINE, STOPPED_REPLACEMENT -> replacesDisks;
             case LOST_MAJORITY -> expectedNodes >= World.REPLICATION && !steps.isEmpty();
         };
@@ -125,10 +130,12 @@ return Step.of(scene, expectedNodes).with(Database.CLOSED_TO_OLD); } boolean isC
                         instances,
                         isSpring ? "Spring" : "plain",
                         expectedNodes,
-                        autopilot ? "with" : "without", onlyLeaves ? " that only leaves" : "",
+                        autopilot ? "with" : "without",
+                        onlyLeaves ? " that only leaves" : "",
                         keepsDisks ? "kept" : "new",
                         keepsAddresses ? "kept" : "new",
-                        isHasty ? ", hasty" : "", latencyMillis,
+                        isHasty ? ", hasty" : "",
+                        latencyMillis,
                         steps);
     }
 }

@@ -92,7 +92,8 @@ final class PlatformRun {
         if (step.database() != Database.FINE || step.scene() == Scene.FORGOTTEN_VOLUME) {
             world.pass(ROWS_RETURN_WITHIN);
         }
-        judge.law = step.scene().law; judge.isEveryDiskReturning = step.scene() == Scene.FULL_STOP || step.scene() == Scene.FORGOTTEN_VOLUME;
+        judge.law = step.scene().law;
+        judge.isEveryDiskReturning = step.scene() == Scene.FULL_STOP || step.scene() == Scene.FORGOTTEN_VOLUME;
         judge.demandsSilence = step.database() == Database.FINE && !step.scene().isAccident();
         disturbDatabase(step);
         world.note(step.scene().name(), "begins: " + step);

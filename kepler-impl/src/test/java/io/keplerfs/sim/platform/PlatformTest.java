@@ -1,18 +1,18 @@
 package io.keplerfs.sim.platform;
 
-import io.keplerfs.Durability;
-import io.keplerfs.PutOptions;
-import io.keplerfs.sim.whole.WholeNode;
-import io.keplerfs.sim.whole.World;
-import java.util.Random;
-import java.util.concurrent.CompletableFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.Durability;
+import io.keplerfs.PutOptions;
 import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.platform.PlatformPlan.Database;
 import io.keplerfs.sim.platform.PlatformPlan.Step;
+import io.keplerfs.sim.whole.WholeNode;
+import io.keplerfs.sim.whole.World;
 import java.time.Duration;
 import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -62,25 +62,33 @@ class PlatformTest {
     }
 
     @Test
-void anOwnerThatCannotDrainSendsTheChunksOfItsFastPutsBeforeItStops() {
-PlatformPlan plan = new PlatformPlan(1); plan.latencyMillis = 5;
-byte[] content = new byte[100 * WholeNode.CHUNK]; new Random(1).nextBytes(content);
-PutOptions fast = PutOptions.defaults().withDurability(Durability.FAST);
+    void anOwnerThatCannotDrainSendsTheChunksOfItsFastPutsBeforeItStops() {
+        PlatformPlan plan = new PlatformPlan(1);
+        plan.latencyMillis = 5;
+        byte[] content = new byte[100 * WholeNode.CHUNK];
+        new Random(1).nextBytes(content);
+        PutOptions fast = PutOptions.defaults().withDurability(Durability.FAST);
 
-PlatformRun.check(plan, run -> {
-Instance writer = run.platform.wanted().get(0);
-assertThat(run.world.failureOf(writer.serve(cluster -> cluster.bucket(World.BUCKET).putAsync("fast", content, fast)))).isEmpty();
+        PlatformRun.check(plan, run -> {
+            Instance writer = run.platform.wanted().get(0);
+            assertThat(run.world.failureOf(
+                            writer.serve(cluster -> cluster.bucket(World.BUCKET).putAsync("fast", content, fast))))
+                    .isEmpty();
 
-run.platform.stop(writer);
-run.world.pass(Duration.ofSeconds(10));
+            run.platform.stop(writer);
+            run.world.pass(Duration.ofSeconds(10));
 
-CompletableFuture<byte[]> read = run.platform.wanted().get(0).serve(cluster -> cluster.bucket(World.BUCKET).getAsync("fast"));
-assertThat(run.world.failureOf(read)).isEmpty();
-assertThat(read.join()).isEqualTo(content);
-run.platform.start();
-}); }
+            CompletableFuture<byte[]> read = run.platform
+                    .wanted()
+                    .get(0)
+                    .serve(cluster -> cluster.bucket(World.BUCKET).getAsync("fast"));
+            assertThat(run.world.failureOf(read)).isEmpty();
+            assertThat(read.join()).isEqualTo(content);
+            run.platform.start();
+        });
+    }
 
-/** In https://github.com/keycloak/keycloak/issues/41561, both sides of a split reach the database, and serve different data. */
+    /** In https://github.com/keycloak/keycloak/issues/41561, both sides of a split reach the database, and serve different data. */
     @Test
     void instancesThatReachOnlyTheDatabaseServeNothing() {
         PlatformRun.check(new PlatformPlan(1), run -> {

@@ -24,8 +24,6 @@ final class Sockets implements Transport {
     /** The transport gives up a connection attempt after this time. */
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
-    
-
     private final Platform platform;
     private final SimProcess life;
     private final Transport network;
@@ -59,8 +57,9 @@ final class Sockets implements Transport {
         }
         CompletableFuture<Message> answer = network.call(peer, lane, request, timeout);
         // An answer that was sent before the end of its process arrives first.
-Runnable reset = () -> life.schedule(
-                Duration.ofMillis(platform.plan.latencyMillis + 1L), () -> answer.completeExceptionally(TransportException.maybeDelivered("reset", null)));
+        Runnable reset = () -> life.schedule(
+                Duration.ofMillis(platform.plan.latencyMillis + 1L),
+                () -> answer.completeExceptionally(TransportException.maybeDelivered("reset", null)));
         callee.sockets().resets.add(reset);
         var unused =
                 answer.whenComplete((result, failure) -> callee.sockets().resets.remove(reset));

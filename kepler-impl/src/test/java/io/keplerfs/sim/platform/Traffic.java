@@ -2,9 +2,6 @@ package io.keplerfs.sim.platform;
 
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.Multimap;
-import io.keplerfs.sim.whole.WholeNode;
-import io.keplerfs.values.NodeId;
-import java.util.HashSet;
 import com.google.common.primitives.Ints;
 import io.keplerfs.Bucket;
 import io.keplerfs.Durability;
@@ -16,10 +13,13 @@ import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.history.FileHistory;
 import io.keplerfs.sim.plans.Losses;
 import io.keplerfs.sim.whole.ContentGenerator;
+import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
+import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,9 +38,9 @@ final class Traffic {
 
     private static final int PAUSE_MILLIS = 2_500;
     /** The chunks of so large a fast put travel much longer than its manifest. */
-private static final int LARGE_BYTES = 16 * WholeNode.CHUNK;
+    private static final int LARGE_BYTES = 16 * WholeNode.CHUNK;
 
-private static final int MOST_OPEN = 16;
+    private static final int MOST_OPEN = 16;
     /** The cost of the check doubles with each write whose outcome is unknown. */
     private static final int CALLS_PER_SHARED_KEY = 16;
 
@@ -53,12 +53,13 @@ private static final int MOST_OPEN = 16;
     private final List<Stored> stored = new ArrayList<>();
     private final Map<String, FileHistory<Integer>> shared = new TreeMap<>();
     /** The fast puts that each instance has begun. */
-private final Multimap<NodeId, Stored> fastPuts = ArrayListMultimap.create();
+    private final Multimap<NodeId, Stored> fastPuts = ArrayListMultimap.create();
 
-private int puts;
+    private int puts;
     private int sharedCalls;
     private int open;
-    private boolean flows; private boolean hasTornFastPut;
+    private boolean flows;
+    private boolean hasTornFastPut;
 
     Traffic(PlatformRun run) {
         this.run = run;
@@ -107,7 +108,10 @@ private int puts;
 
     private void put(Instance instance, boolean isFast) {
         String key = "once-" + puts++;
-        byte[] content = isFast && world.oneIn(6) ? large() : contents.unique(world.random); if (isFast) { fastPuts.put(instance.id(), new Stored(key, content, true, true)); }
+        byte[] content = isFast && world.oneIn(6) ? large() : contents.unique(world.random);
+        if (isFast) {
+            fastPuts.put(instance.id(), new Stored(key, content, true, true));
+        }
         PutOptions options = PutOptions.defaults().withDurability(isFast ? Durability.FAST : Durability.QUORUM);
         call(instance, "put of " + key, bucket -> bucket.putAsync(key, content, options), receipt -> {
             boolean hasJoined = run.judge.hasJoined(instance);
@@ -116,9 +120,13 @@ private int puts;
         });
     }
 
-    private byte[] large() { byte[] content = new byte[LARGE_BYTES]; world.random.nextBytes(content); return content; }
+    private byte[] large() {
+        byte[] content = new byte[LARGE_BYTES];
+        world.random.nextBytes(content);
+        return content;
+    }
 
-void readAny(Instance instance) {
+    void readAny(Instance instance) {
         List<Stored> visible = stored.stream().filter(file -> !file.isFast()).toList();
         if (!visible.isEmpty()) {
             read(instance, world.anyOf(visible));
@@ -188,17 +196,30 @@ void readAny(Instance instance) {
         Set<String> pending = Losses.pendingOf(killed).stream()
                 .map(write -> write.key().key())
                 .collect(Collectors.toCollection(HashSet::new));
-for (Stored file : fastPuts.get(killed.id())) { if (lacksChunks(file, run.platform.wanted())) { world.note("torn fast put", file.key()); hasTornFastPut = true; pending.add(file.key()); } }
-stored.removeIf(file -> file.mayBeLocal() && pending.contains(file.key()));
+        for (Stored file : fastPuts.get(killed.id())) {
+            if (lacksChunks(file, run.platform.wanted())) {
+                world.note("torn fast put", file.key());
+                hasTornFastPut = true;
+                pending.add(file.key());
+            }
+        }
+        stored.removeIf(file -> file.mayBeLocal() && pending.contains(file.key()));
     }
 
     /** Whether the manifest of a fast put may have arrived without its chunks. Health then reports that file until it is deleted. */
-boolean hasTornFastPut() { return hasTornFastPut; }
+    boolean hasTornFastPut() {
+        return hasTornFastPut;
+    }
 
-/** Whether some chunk of an acknowledged file is on none of these disks. */
-boolean lacksChunks(List<Instance> holders) { return stored.stream().anyMatch(file -> lacksChunks(file, holders)); }
+    /** Whether some chunk of an acknowledged file is on none of these disks. */
+    boolean lacksChunks(List<Instance> holders) {
+        return stored.stream().anyMatch(file -> lacksChunks(file, holders));
+    }
 
-private static boolean lacksChunks(Stored file, List<Instance> holders) { return ContentGenerator.chunksOf(file.content()).stream().anyMatch(chunk -> holders.stream().noneMatch(holder -> holder.diskContent.hasGood(chunk))); }
+    private static boolean lacksChunks(Stored file, List<Instance> holders) {
+        return ContentGenerator.chunksOf(file.content()).stream()
+                .anyMatch(chunk -> holders.stream().noneMatch(holder -> holder.diskContent.hasGood(chunk)));
+    }
 
     /** Stops the users, and waits for their calls. */
     void pause() {

@@ -3,9 +3,11 @@ package io.keplerfs.cluster.repair.redundancy;
 import com.google.common.collect.ImmutableList;
 import io.keplerfs.cluster.view.SetAsideFiles;
 import io.keplerfs.spi.Store;
+import io.keplerfs.values.NodeId;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
@@ -72,6 +74,16 @@ public final class UniqueData {
     /** The kinds of which this node may have the only copy, in the order of {@link Kind}. Fails if the store cannot be read. */
     public CompletableFuture<List<Kind>> held() {
         return store.read(this::held);
+    }
+
+    /** Whether writes wait for their delivery, or chunks for one of these nodes. The manifest of a fast put arrives before its chunks. */
+    public CompletableFuture<Boolean> hasUndeliveredWrites(Set<NodeId> receivers) {
+        return store.read(tables -> {
+            List<Kind> kinds = held(tables);
+            return kinds.contains(Kind.PENDING_WRITES)
+                    || kinds.contains(Kind.FORMER_CLUSTER_ROWS)
+                    || (!receivers.isEmpty() && tables.copiesQueued(receivers, 1) > 0);
+        });
     }
 
     List<Kind> held(Store.Snapshot tables) {
