@@ -1,0 +1,229 @@
+"""The scenes, and their checks. The script "run" prepares what they need."""
+import os
+import sys
+import time
+from collections import namedtuple
+
+from cluster import Cluster
+from instances import GRACE_SECONDS, Stuck, wait_until
+
+# 200 MB in 2,000 files.
+SIZES = ([2_000] * 50 + [100_000] * 49 + [5_000_000]) * 20
+Scene = namedtuple("Scene", "play is_accident instances library more_files")
+SCENES = {}
+
+
+def scene(is_accident=False, instances=3, library="current", more_files=()):
+    """Only an accident may fail calls and log warnings. The other arguments describe the cluster that the scene begins with."""
+    def register(play):
+        SCENES[play.__name__.replace("_", "-")] = Scene(play, is_accident, instances, library, more_files)
+        return play
+    return register
+
+
+@scene()
+def start_first(cluster):
+    for old in cluster.running:
+        cluster.start().await_ready()
+        cluster.stop(old)
+
+
+@scene()
+def blue_green(cluster):
+    cluster.scale_to(6)
+    cluster.scale_to(3)
+
+
+@scene()
+def canary(cluster):
+    new = cluster.start()
+    new.await_ready()
+    time.sleep(3)
+    cluster.stop(new)
+
+
+@scene()
+def stop_first(cluster):
+    """One instance gets a new disk, and the others keep theirs."""
+    first, second, third = cluster.running
+    cluster.restart(first)
+    cluster.stop(second)
+    cluster.start().await_ready()
+    cluster.restart(third)
+
+
+@scene()
+def scale_out(cluster):
+    cluster.scale_to(6)
+
+
+@scene(instances=6)
+def scale_in_by_one(cluster):
+    cluster.scale_to(5)
+
+
+@scene(instances=5)
+def scale_in_by_several(cluster):
+    cluster.scale_to(3)
+
+
+def live_briefly(cluster, profile, exit_code):
+    epoch = cluster.view()["epoch"]
+    instance = cluster.start(f"--spring.profiles.active={profile}")
+    wait_until(lambda: instance.process.poll() is not None, lambda: f"{instance.name} still runs")
+    cluster.lose(instance)
+    cluster.traffic.expect(instance.name, instance.name.encode())
+    cluster.check(instance.process.returncode == exit_code, f"{instance.name} has ended with {instance.process.returncode}")
+    cluster.check(cluster.view()["epoch"] == epoch, f"{instance.name} has changed the owners")
+
+
+@scene(is_accident=True)
+def crash_loop(cluster):
+    for _ in range(3):
+        live_briefly(cluster, "broken", exit_code=1)
+
+
+@scene(is_accident=True)
+def short_job(cluster):
+    live_briefly(cluster, "job", exit_code=0)
+
+
+@scene(is_accident=True)
+def lost_machine(cluster):
+    cluster.lose(cluster.running[0])
+    lost = time.monotonic()
+    replacement = cluster.start()
+    cluster.await_member(replacement)
+    joined = time.monotonic()
+    replacement.await_ready()
+    cluster.notes.append(f"the copy began after {joined - lost:.0f} s, and the replacement was ready {time.monotonic() - joined:.0f} s later")
+    cluster.check(joined - lost <= 90, "the replacement has waited for more than 90 s")
+
+
+@scene(is_accident=True)
+def stopped_replacement(cluster):
+    """The first replacement is stopped while it waits, and the second as soon as it has joined."""
+    cluster.lose(cluster.running[0])
+    first = cluster.start()
+    time.sleep(30)
+    cluster.stop(first)
+    second = cluster.start()
+    cluster.await_member(second)
+    cluster.stop(second)
+    cluster.scale_to(3)
+
+
+def bring_back(cluster, stopped):
+    for instance in reversed(stopped):
+        cluster.start(disk=instance.disk)
+    cluster.await_ready()
+
+
+@scene(is_accident=True)
+def full_stop(cluster):
+    stopped = cluster.running
+    cluster.stop(*stopped, keep_disks=True)
+    bring_back(cluster, stopped)
+
+
+@scene(is_accident=True)
+def forgotten_volume(cluster):
+    stopped = cluster.running
+    cluster.stop(*stopped, keep_disks=True)
+    empty = [cluster.start() for _ in stopped]
+    for instance in empty:
+        wait_until(lambda: instance.was_ready or any("run: DELETE FROM" in line for line in instance.new_warnings()),
+                   lambda: f"{instance.name} has logged no remedy")
+        wait_until(lambda: instance.was_ready or "run: DELETE FROM" in instance.health.get("reason", ""),
+                   lambda: f"the health of {instance.name} has no remedy: {instance.health}")
+    cluster.stop(*empty)
+    cluster.check(not any(instance.was_ready for instance in empty), "an instance got ready without the files")
+    bring_back(cluster, stopped)
+
+
+@scene(more_files=[5_000_000] * 160)
+def hand_over(cluster):
+    """Measures a blue/green switch with 1 GB, and kills nobody."""
+    blue = cluster.running
+    cluster.scale_to(6)
+    seconds = cluster.stop(*blue, grace=600)
+    cluster.notes.append(f"in proportion, {GRACE_SECONDS} s suffice for {1000 * GRACE_SECONDS / seconds:.0f} MB")
+
+
+def change_library(cluster, library):
+    for instance in cluster.running:
+        if instance.library != library:
+            cluster.restart(instance, library)
+            # Members of 8795f032 do not tell a node that they have seen it leave, so it must suspect a clone at its former address.
+            cluster.problems += [line for line in cluster.new_warnings() if "cannot tell whether another process has its id" not in line]
+
+
+@scene(library="released")
+def update(cluster):
+    """A new cluster of 8795f032 gets the autopilot, and goes back."""
+    change_library(cluster, "current")
+    change_library(cluster, "released")
+
+
+def prepare(cluster, chosen):
+    change_library(cluster, chosen.library)
+    cluster.scale_to(chosen.instances, chosen.library)
+    cluster.await_redundant()
+    cluster.problems += cluster.traffic.fill([*([] if cluster.traffic.stock else SIZES), *chosen.more_files])
+    cluster.notes.clear()
+    if chosen.library == "released":
+        # That release starts before Flyway, and warns that the table is missing.
+        cluster.new_warnings()
+
+
+def perform(cluster, chosen):
+    traffic = cluster.traffic
+    began = time.monotonic()
+    try:
+        with traffic as tally:
+            chosen.play(cluster)
+            # The probes must have seen the last step.
+            time.sleep(2)
+            cluster.await_redundant()
+    finally:
+        warnings = cluster.new_warnings()
+        cluster.notes.insert(0, f"{time.monotonic() - began:.0f} s, {len(tally.seconds)} calls, {len(tally.failed)} failed, longest "
+                                f"{max(tally.seconds, default=0):.1f} s, {len(warnings)} warnings, load average {os.getloadavg()[0]:.1f}")
+        cluster.problems += tally.wrong
+        if not chosen.is_accident:
+            cluster.problems += tally.failed + warnings
+            cluster.check(not tally.without_instance, f"{tally.without_instance} calls found no ready instance")
+    cluster.problems += traffic.in_bulk(traffic.read, traffic.confirmed)
+
+
+def main(names):
+    failed = []
+    cluster = Cluster()
+    for name, following in zip(names, [*names[1:], None]):
+        chosen = SCENES[name]
+        ends_cluster = not following or SCENES[following].library == "released" or bool(chosen.more_files)
+        try:
+            prepare(cluster, chosen)
+            print(time.strftime("%T"), name, "begins with", *(instance.name for instance in cluster.running))
+            perform(cluster, chosen)
+        except Stuck as stuck:
+            cluster.problems.insert(0, str(stuck))
+            ends_cluster = True
+        print(time.strftime("%T"), name, "FAILED:" if cluster.problems else "passed:", "; ".join(cluster.notes))
+        if cluster.problems:
+            print(f"  {len(cluster.problems)} problems, beginning with:", *cluster.problems[:10], sep="\n  ")
+            failed.append(name)
+            cluster.problems.clear()
+        if ends_cluster:
+            for instance in cluster.running:
+                cluster.lose(instance)
+            cluster = Cluster()
+    return f"FAILED: {' '.join(failed)}" if failed else 0
+
+
+if __name__ == "__main__":
+    wanted = [argument for argument in sys.argv[1:] if argument != "--check-names"]
+    for unknown in set(wanted) - set(SCENES):
+        sys.exit(f"'{unknown}' is no scene. Choose some of: {' '.join(SCENES)}")
+    if "--check-names" not in sys.argv:
+        sys.exit(main(wanted or list(SCENES)))
