@@ -168,9 +168,10 @@ public final class Survivors {
                 + " still runs. This cluster was founded without them. Both merge by themselves if a majority of that one runs"
                 + (silent.isEmpty()
                         ? ""
-                        : ". If the disks of " + silent + " are lost for good, run on "
+                        : ". Otherwise that one needs a forced view" + Views.FORCE_WITHOUT_GATEWAY
+                                + ". If the disks of " + silent + " are lost for good, run on "
                                 + answering.split(",")[0] + ": kepler force-view --survivors " + answering
-                                + " --i-accept-data-loss" + Views.FORCE_WITHOUT_GATEWAY)
+                                + " --i-accept-data-loss")
                 + (areMajorityOf(theirs) ? adviceOnOwnMajority(met.ours()) : "")
                 + adviceOnLevels(met);
     }
