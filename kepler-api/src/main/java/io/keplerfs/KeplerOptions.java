@@ -455,7 +455,7 @@ public final class KeplerOptions {
 
         /**
          * With true, the cluster follows the deploys of its application without an operator. It needs {@link #expectedNodes}, and
-         * removes an owner only if so many others remain. Default false.
+         * removes an owner only if so many others remain. With 2 expected nodes, one other is enough for a hand-over. Default false.
          *
          * <ul>
          *   <li>A new node serves calls at once, and becomes an owner 10 s after its start. Make {@link

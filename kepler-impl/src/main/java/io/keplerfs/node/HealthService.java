@@ -185,7 +185,7 @@ record HealthService(
                         && !silent.isEmpty()
                         && !known.lacksMajority(answering(known))
                 ? completedFuture("this node serves calls, and joins the owners when " + silent
-                        + " has returned or has been dead for a minute")
+                        + " has returned or is evicted, which normally takes a minute")
                 : contact.reasonToBeOutside(Optional.of(known));
     }
 

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -87,7 +88,7 @@ final class NextView {
 
     /** Returns the members of the next view by id, or those of the current view if nothing changes. */
     List<ViewMember> after(View current, Map<NodeId, MemberInfo> members, long nowNanos) {
-        Map<NodeId, Eviction> fates = evictions(current, admissible(current, members), nowNanos);
+        Map<NodeId, Eviction> fates = new LinkedHashMap<>(evictions(current, admissible(current, members), nowNanos));
         Optional<NodeId> evicted = evictable(fates);
         List<ViewMember> next = new ArrayList<>();
         for (ViewMember member : current.members()) {
@@ -96,12 +97,18 @@ final class NextView {
                 next.add(info != null && canJoin(info) ? member.refreshed(info) : member);
             }
         }
-        boolean awaitsEviction = awaitsEviction(current, fates)
-                && evicted.filter(id -> !current.isDraining(id)).isEmpty();
-        newNodes(current, members).stream()
-                .filter(joining ->
-                        !awaitsEviction || !withLabelOf(joining, next).isEmpty())
-                .forEach(joining -> join(next, joining));
+        // While a dead owner remains, new nodes get only the place that this view frees.
+        int places = evicted.filter(id -> !current.isDraining(id)).isPresent() ? 1 : 0;
+        evicted.ifPresent(fates::remove);
+        boolean awaitsEviction = awaitsEviction(current, fates);
+        for (ViewMember joining : newNodes(current, members)) {
+            if (!awaitsEviction || !withLabelOf(joining, next).isEmpty()) {
+                join(next, joining);
+            } else if (places > 0) {
+                places--;
+                join(next, joining);
+            }
+        }
         next.sort(Comparator.comparing(ViewMember::id));
         return next;
     }
@@ -205,10 +212,11 @@ final class NextView {
             return due(id, Autopilot.waitForDraining(known, policy.evictAfter()), nowNanos);
         } else if (!policy.canSpareOwner(current, joining)) {
             return Eviction.Blocked.TOO_FEW_NODES;
+        } else if (ViewPolicy.hasLostZone(current, dead, joining)) {
+            // A platform may put the replacement into another zone, and never use the old one again.
+            return joining.isEmpty() ? Eviction.Blocked.WHOLE_ZONE : due(id, policy.evictAfter(), nowNanos);
         }
-        return ViewPolicy.hasLostZone(current, dead, joining)
-                ? Eviction.Blocked.WHOLE_ZONE
-                : due(id, Autopilot.early(policy.evictAfter()), nowNanos);
+        return due(id, Autopilot.early(policy.evictAfter()), nowNanos);
     }
 
     private Eviction due(NodeId id, Duration after, long nowNanos) {

@@ -35,12 +35,26 @@ public record ViewPolicy(
         return !owns || view.owners().size() > Math.min(view.replication(), minimumOwners.orElse(view.replication()));
     }
 
-    /** Whether an owner that stops leaves the living owners that the autopilot needs, if so many new nodes join. */
+    /**
+     * Whether an owner that stops leaves the owners that the autopilot needs, if so many new nodes join. Dead owners count while the others
+     * are a majority everywhere, because a second owner that stops without a drain would end that majority.
+     */
     boolean allowsDrainForStop(NodeId member, View view, Set<NodeId> dead, int joining) {
-        long others = view.owners().stream()
-                .filter(owner -> !owner.equals(member) && !dead.contains(owner))
-                .count();
-        return others + joining >= autopilot.floor();
+        List<NodeId> others =
+                view.owners().stream().filter(owner -> !owner.equals(member)).toList();
+        long living = others.stream().filter(owner -> !dead.contains(owner)).count();
+        if (joining > 0 || living == others.size()) {
+            return living + joining >= floorForStop();
+        }
+        List<ViewMember> drained = view.members().stream()
+                .map(each -> each.id().equals(member) ? each.withDraining(true) : each)
+                .toList();
+        return others.size() >= floorForStop() && hasMajorities(Ownership.settled(view.successor(drained)), dead);
+    }
+
+    /** One of two owners is no majority, so it could neither serve calls nor admit a replacement. */
+    private int floorForStop() {
+        return autopilot.floor() == 2 ? minimumOwners.orElse(1) : autopilot.floor();
     }
 
     /** Whether the floor of the autopilot holds without one dead owner. Further dead ones count, so that each new node takes one place. */

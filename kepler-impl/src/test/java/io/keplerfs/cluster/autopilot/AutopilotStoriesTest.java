@@ -34,6 +34,8 @@ class AutopilotStoriesTest {
     private final World world = new World(1);
     private Autopilot rules = Autopilot.keeping(3);
     private int files = 20;
+    /** The zones of the instances, in the order of their first starts. */
+    private List<String> zones = List.of("");
 
     private final class Instance extends WholeNode {
         NodeParts parts;
@@ -41,6 +43,7 @@ class AutopilotStoriesTest {
         Instance() {
             super(world, world.nodes.size(), world.nodes.isEmpty());
             autopilot = rules;
+            zone = zones.get(world.nodes.size() % zones.size());
             world.nodes.add(this);
             start();
         }
@@ -268,6 +271,136 @@ class AutopilotStoriesTest {
                         .mapToLong(chunk -> 3 - replicas(green, chunk))
                         .sum())
                 .isGreaterThan(lacking / 2);
+    }
+
+    @Test
+    void oneOfTwoOwnersHandsOverSoThatTheOtherKeepsAMajority() {
+        rules = Autopilot.keeping(2);
+        List<Instance> all = cluster(2);
+
+        await(all.get(0).stop());
+        assertFiles(all.get(1));
+        Instance next = new Instance();
+
+        next.awaitReady(ofSeconds(30));
+        assertFiles(next);
+    }
+
+    @Test
+    void twoOwnersStopTogetherAndReturn() {
+        rules = Autopilot.keeping(2);
+        List<Instance> all = cluster(2);
+
+        all.stream().map(Instance::stop).toList().forEach(this::await);
+        all.forEach(Instance::start);
+
+        all.forEach(node -> node.awaitReady(ofMinutes(1)));
+        world.require(() -> all.get(0).view().owners().size() == 2, ofSeconds(30), "a node stays drained");
+        assertFiles(all.get(0));
+    }
+
+    @Test
+    void anOwnerThatStopsBesideADeadOneLeavesAMajority() {
+        List<Instance> all = cluster(4);
+        world.wipe(all.get(3));
+        Instance next = new Instance();
+        world.pass(ofSeconds(15));
+
+        await(all.get(2).stop());
+
+        assertFiles(all.get(0));
+        next.awaitReady(ofMinutes(2));
+        assertFiles(next);
+    }
+
+    @Test
+    void aReplacementInAnotherZoneTakesThePlaceAfterTheUsualTime() {
+        world.evictAfter = ofMinutes(2);
+        zones = List.of("a", "b", "c");
+        List<Instance> all = cluster(3);
+        await(all.get(2).stop());
+        Instance next = new Instance();
+        world.pass(ofSeconds(100));
+        assertThat(all.get(0).view().has(all.get(2).id())).isTrue();
+
+        next.awaitReady(ofMinutes(1));
+        assertFiles(next);
+    }
+
+    @Test
+    void aLostZoneKeepsItsPlacesUntilNewNodesWaitForThem() {
+        world.evictAfter = ofSeconds(70);
+        zones = List.of("a", "b", "c");
+        List<Instance> all = cluster(6);
+        world.wipe(all.get(2));
+        world.wipe(all.get(5));
+        world.pass(ofSeconds(90));
+        assertThat(all.get(0).view().owners()).hasSize(6);
+
+        start(2).forEach(node -> node.awaitReady(ofMinutes(1)));
+
+        assertFiles(all.get(0));
+    }
+
+    @Test
+    void aRollbackToTheOldDisksKeepsTheNewFiles() {
+        List<Instance> blue = cluster(3);
+        List<Instance> green = start(3);
+        green.forEach(node -> node.awaitReady(ofMinutes(1)));
+        blue.stream().map(Instance::stop).toList().forEach(this::await);
+        put(green.get(0), files++, Durability.ALL);
+
+        blue.forEach(Instance::start);
+        blue.forEach(node -> node.awaitReady(ofMinutes(1)));
+        green.stream().map(Instance::stop).toList().forEach(this::await);
+
+        assertFiles(blue.get(0));
+    }
+
+    @Test
+    void aNodeReturnsSlowlyAfterItsDrainWasCutOff() {
+        List<Instance> all = cluster(4);
+        Instance slow = all.get(3);
+        var unused = slow.stop();
+        world.loop.runUntil(() -> slow.view().isDraining(slow.id()), ofSeconds(5));
+        slow.crash();
+        world.require(() -> !all.get(0).view().has(slow.id()), ofSeconds(90), "the dead node stays");
+
+        slow.start();
+
+        slow.awaitReady(ofMinutes(1));
+        assertThat(slow.view().owners()).hasSize(4);
+        assertFiles(slow);
+    }
+
+    /** By default, a Deployment of four has one pod more and one ready pod less during an update. */
+    @Test
+    void fourExpectedNodesAreReplacedTwoAtATime() {
+        rules = Autopilot.keeping(4);
+        List<Instance> old = cluster(4);
+
+        await(old.get(0).stop());
+        start(2).forEach(node -> node.awaitReady(ofMinutes(2)));
+        old.subList(1, 3).stream().map(Instance::stop).toList().forEach(this::await);
+        List<Instance> last = start(2);
+        last.forEach(node -> node.awaitReady(ofMinutes(2)));
+        await(old.get(3).stop());
+
+        assertFiles(last.get(0));
+    }
+
+    @Test
+    void anOwnerDoesNotDrainIntoAViewWithoutAMajority() {
+        rules = Autopilot.keeping(1);
+        List<Instance> all = cluster(3);
+        world.wipe(all.get(2));
+        world.pass(ofSeconds(15));
+
+        await(all.get(1).stop());
+        all.get(1).start();
+
+        all.get(1).awaitReady(ofMinutes(1));
+        assertFiles(all.get(1));
     }
 
     private static long replicas(List<Instance> nodes, ChunkId chunk) {

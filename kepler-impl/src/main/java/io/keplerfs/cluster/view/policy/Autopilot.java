@@ -7,7 +7,7 @@ import java.time.Duration;
  * is dead. {@code ViewPolicy} applies these limits to a view, and {@link Candidacy} delays the join. See
  * docs/internals/protocol.md#autopilot.
  *
- * @param floor the living owners that must remain. 0 if the autopilot is off
+ * @param floor the owners that must remain. 0 if the autopilot is off
  * @param handsOver whether an owner drains when it is closed
  * @param evictsEarly whether dead members go before the usual time
  */
