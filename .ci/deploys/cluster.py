@@ -48,7 +48,6 @@ class Cluster:
         if not keep_disks:
             for instance in instances:
                 shutil.rmtree(instance.disk)
-        return seconds
 
     def restart(self, instance, library="current"):
         self.stop(instance, keep_disks=True)

@@ -5,7 +5,7 @@ import time
 from collections import namedtuple
 
 from cluster import Cluster
-from instances import GRACE_SECONDS, Stuck, wait_until
+from instances import Stuck, wait_until
 
 # 200 MB in 2,000 files.
 SIZES = ([2_000] * 50 + [100_000] * 49 + [5_000_000]) * 20
@@ -143,11 +143,10 @@ def forgotten_volume(cluster):
 
 @scene(more_files=[5_000_000] * 160)
 def hand_over(cluster):
-    """Measures a blue/green switch with 1 GB, and kills nobody."""
+    """Measures a blue/green switch with 1 GB, and kills nobody. The new instances log "queue: finished" when they have all replicas."""
     blue = cluster.running
     cluster.scale_to(6)
-    seconds = cluster.stop(*blue, grace=600)
-    cluster.notes.append(f"in proportion, {GRACE_SECONDS} s suffice for {1000 * GRACE_SECONDS / seconds:.0f} MB")
+    cluster.stop(*blue, grace=600)
 
 
 def change_library(cluster, library):
