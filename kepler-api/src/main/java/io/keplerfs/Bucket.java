@@ -175,7 +175,7 @@ public interface Bucket {
      * neither the tag, nor the hold, nor a checksum. A condition is about the version that the bytes would follow. For example, {@link
      * PutOptions#withIfPresent()} creates no file. An empty stream makes a new version too.
      *
-     * <p>A node runs the call, and neither reads nor copies the old bytes (docs/reference/nio.md#cost). For a node that lacks the call, the
+     * <p>A node runs the call, and neither reads nor copies the old bytes (docs/java/nio.md#cost). For a node that lacks the call, the
      * client {@linkplain #join joins} the version and the bytes.
      *
      * @return the new version. If a {@linkplain PutOptions#retryOf repetition} finds that version replaced, only the id is its own

@@ -3,29 +3,71 @@ package io.keplerfs.nio;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.nio.content.Draft;
+import io.keplerfs.nio.content.OwnLog;
+import io.keplerfs.nio.protocol.FileLocks;
 import io.keplerfs.work.Interrupts;
 import io.keplerfs.work.Interrupts.Step;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
  * A file that was opened with {@code APPEND}. Its draft has only the bytes that it has yet to add, and a store adds them to whichever
  * version the file has by then. Thread-safe.
+ *
+ * <p>The node gathers up to 15 KiB of appends in the manifest, and writes a file of up to 64 KiB anew. The first append after a
+ * put, a copy or a patch, and the one after about 200 new chunks, writes a record for each chunk. An append encrypts the whole
+ * file anew if a single put has encrypted it, if it has 8,000 parts, or if only its bucket is encrypted. In a versioned bucket,
+ * the older versions of a log add two to three times its size plus about 2 MB, and their chunks are freed in groups of about 200.
  */
 final class AppendingFile extends OpenFile {
     /** The size to which the file was truncated after its deletion. It takes the place of the size of the stored version. */
     private Optional<Long> unlinkedBytes = Optional.empty();
 
-    AppendingFile(OpenRequest request, Optional<FileInfo> found, PutOptions description) {
+    private OwnLog log;
+    private volatile boolean isOneRecord;
+
+    private AppendingFile(OpenRequest request, FileInfo found, PutOptions description) {
         super(
                 request,
-                found,
+                Optional.of(found),
                 description,
-                found.isEmpty() ? OpenFileState.EDITED : OpenFileState.CLEAN,
+                OpenFileState.CLEAN,
                 emptyDraft(request.path(), Draft.Parts.HELD, description));
+        log = new OwnLog(found);
+    }
+
+    static AppendingFile open(OpenRequest request, FileInfo found, PutOptions description) {
+        AppendingFile file = new AppendingFile(request, found, description);
+        file.noteCreationTime();
+        return file;
+    }
+
+    private synchronized void noteCreationTime() {
+        if (request().mayTruncateLog() && state().isLinked()) {
+            log.noteCreationTime(bucket());
+        }
+    }
+
+    /** A lock counts as a new open. */
+    @Override
+    synchronized void hold(FileLocks.Region region) throws IOException {
+        super.hold(region);
+        FileInfo locked = seen().orElseThrow();
+        if (!state().hasChanges() && !log.mayCut(locked, 0)) {
+            log = new OwnLog(locked);
+        }
+    }
+
+    @Override
+    synchronized void keepAttributes(Map<String, String> notes) {
+        super.keepAttributes(notes);
+        log.described(notes);
     }
 
     @Override
@@ -38,7 +80,7 @@ final class AppendingFile extends OpenFile {
         requireOpen();
         return sizeWith(
                 state().isLinked()
-                        ? storedSize().answer(draft().sizeBytes(), () -> storedBytes(tryFindCurrent()))
+                        ? storedSize().answer(draft().sizeBytes() > 0, () -> storedBytes(tryFindCurrent()))
                         : storedBytes(Optional.empty()));
     }
 
@@ -88,50 +130,75 @@ final class AppendingFile extends OpenFile {
     void cut(long newSize) throws IOException {
         requireOpen();
         translated(state(), () -> {
-            long storedBytes = storedBytes(findCurrent());
-            if (state().isLinked() && !mayCut(newSize, storedBytes)) {
-                return;
-            }
-            long keptOfDraft = newSize - storedBytes;
-            if (keptOfDraft < 0) {
-                cutStored(newSize);
-            } else if (keptOfDraft < draft().sizeBytes()) {
-                change(keptOfDraft, () -> draft().truncate(keptOfDraft));
-                force();
+            Optional<FileInfo> current = findCurrent();
+            long storedBytes = storedBytes(current);
+            if (!state().isLinked()) {
+                // Nobody can read the bytes any more, so only their number matters.
+                unlinkedBytes = Optional.of(Math.min(newSize, storedBytes));
+                cutDraft(Math.max(0, newSize - storedBytes));
+            } else if (mayCut(newSize, storedBytes)) {
+                cutLinked(current, storedBytes, newSize);
             }
         });
     }
 
-    private void cutStored(long newSize) throws IOException {
-        if (!state().isLinked()) {
-            // Nobody can read the bytes any more, so only their number matters.
-            unlinkedBytes = Optional.of(newSize);
-            if (draft().sizeBytes() > 0) {
-                draft().truncate(0);
+    private void cutLinked(Optional<FileInfo> current, long storedBytes, long newSize) throws IOException {
+        if (current.isEmpty()) {
+            // The draft begins the next log. A size beyond the end of the old log could mean either of the two.
+            if (!wouldCreate() || (storedBytes > 0 && newSize >= storedBytes)) {
+                throw refusedTruncation();
             }
-            return;
-        }
-        // A store adopts whichever file has the name, because nothing tells a log that has grown from the next one.
-        boolean stores = state().hasChanges();
-        if (isReplaced() || (!stores && newSize >= storedBytes(seen()))) {
+            cutDraft(newSize);
+        } else if (newSize >= storedBytes) {
+            cutDraft(newSize - storedBytes);
+        } else if (log.mayCut(current.get(), newSize)) {
+            FileInfo shorter =
+                    nextVersion(state()).tryCut(current.get(), newSize).orElseThrow(this::refusedTruncation);
+            log.truncated(shorter);
+            goOnFrom(shorter);
+        } else {
             throw refusedTruncation();
         }
-        if (stores) {
-            force();
+    }
+
+    private void cutDraft(long keptBytes) throws IOException {
+        if (keptBytes < draft().sizeBytes()) {
+            change(keptBytes, () -> draft().truncate(keptBytes));
         }
-        if (newSize < storedBytes(seen())) {
-            try (Draft shorter = Draft.of(bucket(), repeats(), seen().orElseThrow())) {
-                shorter.truncate(newSize);
-                goOnFrom(nextVersion(state()).storeIfSeen(FileTree.findFileToChange(path()), shorter));
-            }
-        }
+        force();
     }
 
     @Override
     FileInfo storeDraft(OpenFileState changes) throws IOException {
         FileInfo longer = nextVersion(changes).append(draft());
-        storedSize().found(longer.sizeBytes() - draft().sizeBytes());
+        long offset = longer.sizeBytes() - draft().sizeBytes();
+        storedSize().found(offset);
+        log.appended(longer, offset);
+        noteCreationTime();
         return longer;
+    }
+
+    /** Tells that one call writes all bytes and closes the file. A reader must not store half of them. */
+    void keepTogether() {
+        isOneRecord = true;
+    }
+
+    /** Stores the draft for a reader of the file. That reader fails only if the cluster is unavailable, which leaves the draft as it is. */
+    synchronized void storeForReader() throws UnavailableException {
+        try {
+            // A scratch file must not adopt the file of somebody else, because its close would delete that.
+            if (!isOneRecord
+                    && (!request().deletesOnClose()
+                            || findCurrent().filter(file -> log.mayCut(file, 0)).isPresent())) {
+                translated(state(), this::store);
+            }
+        } catch (NoSuchFileException missing) {
+            // The reader finds no file either, and the next log may still take the bytes.
+        } catch (UnavailableException notStored) {
+            throw notStored;
+        } catch (IOException reportedByChannel) {
+            discard(reportedByChannel);
+        }
     }
 
     /** A log is often flushed and then dropped. Its file system keeps it until its bytes are stored. */

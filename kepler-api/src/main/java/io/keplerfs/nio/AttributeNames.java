@@ -12,6 +12,7 @@ import java.nio.file.attribute.GroupPrincipal;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipal;
+import java.security.Principal;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -19,6 +20,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Names attributes as {@link java.nio.file.Files} does: {@code size}, {@code basic:*} or {@code kepler:etag,meta:author}. */
 record AttributeNames(String view, List<String> names) {
@@ -47,8 +49,40 @@ record AttributeNames(String view, List<String> names) {
         return new AttributeNames(view, List.of(text.substring(colon + 1).split(",", -1)));
     }
 
-    /** Adds an attribute of a new file to the options of its put. */
-    static PutOptions add(PutOptions options, FileAttribute<?> attribute) {
+    /** The options for the put of a new file with these attributes. */
+    static PutOptions ofNewFile(FileAttribute<?>... attributes) {
+        boolean announcesSize =
+                Stream.of(attributes).anyMatch(attribute -> attribute.name().equals("size"));
+        PutOptions options = PutOptions.defaults();
+        for (FileAttribute<?> attribute : attributes) {
+            options = announcesSize && !attribute.name().contains(":")
+                    ? options.withNotes(withAnnounced(options.notes(), attribute.name(), attribute.value()))
+                    : add(options, attribute);
+        }
+        return options;
+    }
+
+    /**
+     * Apache MINA SSHD passes on what an SFTP client announces, under names without a view. After a refusal it sets each attribute by
+     * itself, but for the size it needs a {@code SecureDirectoryStream}. The size is only a hint, and a bucket has no place for numeric
+     * ids or ACLs.
+     */
+    private static Notes withAnnounced(Notes notes, String name, Object value) {
+        return switch (name) {
+            case PERMISSIONS -> notes.with(FileNotes.PERMISSIONS, PosixFilePermissions.toString(permissions(value)));
+            case OWNER -> notes.with(FileNotes.OWNER, ((Principal) value).getName());
+            case GROUP -> notes.with(FileNotes.GROUP, ((Principal) value).getName());
+            case MODIFIED ->
+                notes.with(FileNotes.MODIFIED_AT, ((FileTime) value).toInstant().toString());
+            case ACCESSED ->
+                notes.with(FileNotes.ACCESSED_AT, ((FileTime) value).toInstant().toString());
+            case CREATED ->
+                notes.with(FileNotes.CREATED_AT, ((FileTime) value).toInstant().toString());
+            default -> notes;
+        };
+    }
+
+    private static PutOptions add(PutOptions options, FileAttribute<?> attribute) {
         String name = attribute.name();
         String meta = KEPLER + ":" + META;
         if (name.equals(KEPLER + ":" + CONTENT_TYPE)) {

@@ -102,20 +102,18 @@ record AttributeView(BucketPath path, String name) implements PosixFileAttribute
 
     /** A file that a writer of this file system has yet to store counts as existing. */
     private void set(Map<String, String> notes) throws IOException {
-        BucketFileSystem files = path.getFileSystem();
-        List<OpenFile> writers = files.writersOf(path);
-        // The writers learn only of attributes that the node has taken, or their store would be refused too.
-        if (!store(notes) && writers.isEmpty()) {
-            if (NewFile.isCalledByImport()) {
-                return; // After a failure, the JDK would delete the file of the copy that is replacing this one.
+        List<OpenFile> open = path.getFileSystem().writersOf(path);
+        OpenFile.whilePaused(open, () -> {
+            List<OpenFile> writers =
+                    open.stream().filter(writer -> writer.isWriterOf(path)).toList();
+            // The writers learn only of attributes that the node has taken, or their store would be refused too.
+            if (store(notes) || writers.stream().anyMatch(OpenFile::wouldCreate)) {
+                writers.forEach(writer -> writer.keepAttributes(notes));
+            } else if (!NewFile.isCalledByImport()) {
+                // After a failed import, the JDK would delete the file of the copy that is replacing it.
+                throw new NoSuchFileException(path.toString());
             }
-            throw new NoSuchFileException(path.toString());
-        }
-        writers.forEach(writer -> writer.keepAttributes(notes));
-        // A writer may have stored a version without them in between.
-        if (!writers.isEmpty() && store(notes)) {
-            writers.forEach(writer -> writer.onAttributesStored(notes));
-        }
+        });
     }
 
     private boolean store(Map<String, String> notes) throws IOException {

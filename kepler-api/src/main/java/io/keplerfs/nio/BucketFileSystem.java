@@ -201,6 +201,15 @@ final class BucketFileSystem extends FileSystem {
         throw new ClosedFileSystemException();
     }
 
+    /** Lets a reader or a copy see the lines that this file system may truncate next. */
+    void storeAppendsTo(BucketPath path) throws IOException {
+        for (AppendingFile appender : unstored) {
+            if (appender.isWriterOf(path)) {
+                appender.storeForReader();
+            }
+        }
+    }
+
     void keepUntilStored(AppendingFile appender, boolean hasChanges) {
         if (hasChanges) {
             unstored.add(appender);

@@ -21,6 +21,7 @@ import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.inner.PathChange;
 import io.keplerfs.lock.file.Takeover;
 import io.keplerfs.nio.protocol.AtomicMoves;
+import io.keplerfs.nio.protocol.Environment;
 import io.keplerfs.nio.protocol.FileLocks;
 import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.nio.protocol.Repeats;
@@ -34,6 +35,7 @@ import java.nio.file.CopyOption;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -41,12 +43,29 @@ import java.util.Set;
 /**
  * Copies or moves one file or one empty directory, also between buckets and clusters. A file replaces a file in one put, so a failure
  * leaves the old target. A move deletes only the version that it has copied. {@link AtomicMoves} has the steps of an atomic one.
+ *
+ * <p>A move cannot be atomic if it replaces a directory, or if the notes of its source are full or may not be changed. It needs
+ * no room in the quota unless the bucket keeps versions. Where the client takes the single steps, the bucket may exceed its quota
+ * by 16 times the size of the file, up to twice the quota. If a put overwrites the source meanwhile, both files stay. If others
+ * access the same names, the target can appear even after the move has failed at a quota. In a move from or to another provider,
+ * the JDK deletes the source even if it has changed.
  */
-record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsAttributes) {
+record FileCopy(Entry source, BucketPath target, boolean replace, Kind kind) {
+    /** Decides which attributes the target gets. */
+    enum Kind {
+        COPY,
+        COPY_WITH_ATTRIBUTES,
+        MOVE
+    }
+
     static void copy(BucketPath from, BucketPath to, List<CopyOption> options) throws IOException {
         allowOnly(options, Set.of(REPLACE_EXISTING, NOFOLLOW_LINKS, COPY_ATTRIBUTES));
+        from.getFileSystem().storeAppendsTo(from);
         FileCopy copy = new FileCopy(
-                FileTree.require(from), to, options.contains(REPLACE_EXISTING), options.contains(COPY_ATTRIBUTES));
+                FileTree.require(from),
+                to,
+                options.contains(REPLACE_EXISTING),
+                options.contains(COPY_ATTRIBUTES) ? Kind.COPY_WITH_ATTRIBUTES : Kind.COPY);
         List<OpenFile> replaced = copy.replace ? to.getFileSystem().writersOf(to) : List.of();
         OpenFile.whilePaused(replaced, () -> {
             Moved copied = to.getFileSystem().repeats().untilWon(to, () -> {
@@ -64,14 +83,24 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
         allowOnly(options, Set.of(REPLACE_EXISTING, NOFOLLOW_LINKS, ATOMIC_MOVE));
         List<OpenFile> open = new ArrayList<>(from.getFileSystem().writersOf(from));
         open.addAll(to.getFileSystem().writersOf(to));
+        // An append can follow an edit, but an edit is refused after an append.
+        open.sort(Comparator.comparing(writer -> writer.request().appends()));
         OpenFile.whilePaused(open, () -> moveWith(open, from, to, options));
     }
 
     private static void moveWith(List<OpenFile> open, BucketPath from, BucketPath to, List<CopyOption> options)
             throws IOException {
         List<OpenFile> writers = new ArrayList<>();
-        for (OpenFile writer : open) {
-            if (writer.isWriterOf(from) && writer.storeIfCurrent()) {
+        List<OpenFile> stored = new ArrayList<>();
+        for (OpenFile writer : open.stream().filter(any -> any.isWriterOf(from)).toList()) {
+            if (writer.state().hasChanges() && writer.storeIfCurrent()) {
+                for (OpenFile earlier : stored) {
+                    earlier.catchUp();
+                }
+                stored.add(writer);
+            }
+            // A whole draft that somebody has overtaken stays with its name, so that it cannot replace the moved file.
+            if (!writer.wouldCreate()) {
                 writers.add(writer);
             }
         }
@@ -143,7 +172,7 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
                 if (!from.getFileSystem().moves().mayTakeOver(rival.get(), watch)) {
                     return Optional.empty();
                 }
-                return new FileCopy(source, to, replace, true).tryWithinBucket(Optional.empty());
+                return new FileCopy(source, to, replace, Kind.MOVE).tryWithinBucket(Optional.empty());
             }
             Optional<FileInfo> ready = FileTree.prepareChange(from, found);
             if (ready.isEmpty()) {
@@ -160,7 +189,7 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
         if (isSameFile(source, old)) {
             return Optional.of(Moved.NO_FILE);
         }
-        FileCopy move = new FileCopy(source, to, replace, true);
+        FileCopy move = new FileCopy(source, to, replace, Kind.MOVE);
         return isAtomic ? move.tryAtomically(old) : move.tryPlainly(old);
     }
 
@@ -323,11 +352,12 @@ record FileCopy(Entry source, BucketPath target, boolean replace, boolean keepsA
     }
 
     private Notes notesOfCopy(FileInfo original) {
-        return keepsAttributes
-                ? FileNotes.withTimeOf(original)
-                : FileNotes.ofPlainCopy(
-                        original.notes(),
-                        target.getFileSystem().repeats().environment().now());
+        Environment environment = target.getFileSystem().repeats().environment();
+        return switch (kind) {
+            case COPY -> FileNotes.ofPlainCopy(original.notes(), environment.now());
+            case COPY_WITH_ATTRIBUTES -> FileNotes.ofFullCopy(original, environment.random());
+            case MOVE -> FileNotes.withTimeOf(original);
+        };
     }
 
     private Notes attributesOfCopy(FileInfo original) {

@@ -31,6 +31,10 @@ import java.util.function.Predicate;
  *
  * <p>The directory {@code /a} exists while a key begins with {@code a/}. Its marker, the empty file {@code a/}, keeps it when it
  * has no entries. If the key {@code a} exists too, the path names that file.
+ *
+ * <p>A marker that a caller has asked for counts as a file. An implicit one takes no quota, causes no webhook event, and does not
+ * keep anybody from deleting the bucket. Listings and the change feed show both kinds. A file and a directory that are created at
+ * once can get the same name, and the move of an empty directory can fail after it has created its target.
  */
 final class FileTree {
     private static final PutOptions MARKER = PutOptions.defaults().withContentType(ReservedKeys.MARKER_TYPE);
@@ -254,10 +258,13 @@ final class FileTree {
         if (!mayBeMissing) {
             path.getFileSystem().hints().sawDelete(existed);
         }
-        if (!existed && !path.getFileSystem().reservations().cancel(path.key()) && writers.isEmpty()) {
+        List<OpenFile> ended = writers.stream()
+                .filter(writer -> existed || writer.wouldCreate())
+                .toList();
+        if (!existed && !path.getFileSystem().reservations().cancel(path.key()) && ended.isEmpty()) {
             throw new NoSuchFileException(path.toString());
         }
-        writers.forEach(OpenFile::unlink);
+        ended.forEach(OpenFile::unlink);
     }
 
     /** Returns false if the path names nothing. */

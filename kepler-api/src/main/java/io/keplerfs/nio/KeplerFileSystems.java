@@ -26,7 +26,7 @@ import java.nio.file.attribute.FileAttribute;
  * exception, as it does on a disk. To replace a file only by a complete one, write under another name and move, or call {@link
  * Bucket#put(String, java.io.InputStream)}.
  *
- * <p>Calls throw the exceptions of the JDK, and a {@link KeplerException} for trouble in the cluster. docs/reference/nio.md lists the
+ * <p>Calls throw the exceptions of the JDK, and a {@link KeplerException} for trouble in the cluster. docs/java/nio.md lists the
  * differences from a disk.
  */
 public final class KeplerFileSystems {

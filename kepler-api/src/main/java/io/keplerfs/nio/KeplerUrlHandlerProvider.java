@@ -11,6 +11,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lets {@code path.toUri().toURL()} open for reading. The JDK finds this class as a service on the class path and the module path.
  * With a class loader of your own, pass an instance to {@link URL#setURLStreamHandlerFactory}.
+ *
+ * <p>Inside a Spring Boot jar or a servlet container, URLs work once Spring has converted a {@code kepler:} location to a path.
+ * KeplerFS then registers a handler with Tomcat, or sets the handler factory of the JVM, and warns if another library has set it.
+ * Without Spring, pass this class to {@code URL.setURLStreamHandlerFactory}. The JVM keeps a handler until it exits, so an
+ * application that is redeployed should prefer a {@code FileSystemResource}.
+ *
+ * <p>A URL is read-only, and reports length, modification time and content type. That of a directory has no content and ends with
+ * a slash, so a {@code URLClassLoader} loads classes from it.
  */
 public final class KeplerUrlHandlerProvider extends URLStreamHandlerProvider {
     /** For the service loader. */

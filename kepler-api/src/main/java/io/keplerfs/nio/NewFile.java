@@ -4,22 +4,20 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
-import io.keplerfs.NotFoundException;
-import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.nio.content.Draft;
-import io.keplerfs.nio.content.VersionReader;
+import io.keplerfs.nio.content.OverwriteRule;
+import io.keplerfs.nio.protocol.Environment;
+import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.nio.protocol.Reservations.Reservation;
-import io.keplerfs.work.PartBuffer;
 import io.keplerfs.work.Retry;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.function.Function;
 
 /**
  * Creates a file that its open has not found. A {@linkplain OpenRequest#isPlain plain writer} creates it with its first store, and every
@@ -30,11 +28,6 @@ final class NewFile {
     private static final int FRAMES_TO_CALLER = 20;
 
     private static final String TEMP_FILES = "java.nio.file.TempFileHelper";
-
-    /** A draft of up to this size has sent no part, so it can be stored a second time. */
-    private static final int MOST_REPEATED_BYTES = PartBuffer.MEMORY_BYTES;
-
-    private static final int COPY_BYTES = 64 << 10;
 
     /** The copy with {@code REPLACE_EXISTING} that has just deleted its target. The JDK opens that with {@code CREATE_NEW} next. */
     private static final ThreadLocal<String> REPLACED = new ThreadLocal<>();
@@ -151,6 +144,11 @@ final class NewFile {
                                 && frame.getMethodType().parameterList().contains(byte[].class)));
     }
 
+    /** Whether the caller is any {@code Files.write}, which opens and closes the file in one call. */
+    static boolean isCalledByWrite() {
+        return isCalledBy(Files.class.getName(), "write");
+    }
+
     static boolean isCalledBy(String type, String method) {
         return StackWalker.getInstance()
                 .walk(frames -> frames.limit(FRAMES_TO_CALLER)
@@ -161,7 +159,12 @@ final class NewFile {
     private static Optional<OpenFile> tryCreate(OpenRequest request, PutOptions description) throws IOException {
         BucketPath path = request.path();
         try {
-            FileInfo created = FileTree.putEmpty(path, path.key(), description.withContentTypeOf(path.key()));
+            Environment environment = path.getFileSystem().repeats().environment();
+            Notes notes = request.mayTruncateLog()
+                    ? FileNotes.withDistinctCreation(description.notes(), environment.now(), environment.random())
+                    : description.notes();
+            FileInfo created = FileTree.putEmpty(
+                    path, path.key(), description.withNotes(notes).withContentTypeOf(path.key()));
             return Optional.of(OpenFile.toWrite(request, Optional.of(created), true, description));
         } catch (FileAlreadyExistsException lostRace) {
             return Optional.empty();
@@ -207,99 +210,21 @@ final class NewFile {
      * Runs the first store of a copy that replaces. The JDK also closes a copy whose source has failed, so the draft may be a fragment,
      * and the file may be its complete retry.
      *
-     * @param after the store that follows a version
-     * @return empty if the copy has given way, as one on a disk does whose file was deleted or overwritten
+     * @return empty if the copy has lost its name, as one on a disk does whose file was deleted
      */
-    static Optional<FileInfo> storeCopy(
-            BucketPath path, Reservation reservation, Draft draft, Function<Optional<FileInfo>, NextVersion> after)
-            throws IOException {
+    static Optional<FileInfo> storeCopy(NextVersion next, Reservation reservation, Draft draft) throws IOException {
+        BucketPath path = next.path();
         BucketFileSystem files = path.getFileSystem();
+        OverwriteRule asStalled = new OverwriteRule(OverwriteRule.Row.REPLACE, true, false);
         return files.repeats().untilWon(path, () -> {
             // The lookup comes first. If the reservation outlasts it, the file is not that of a later copy.
             Optional<FileInfo> current = FileTree.findFileToChange(path);
-            boolean isLatest = reservation.isStillHeld();
-            boolean isRepeatable = draft.sizeBytes() <= MOST_REPEATED_BYTES;
-            try {
-                // The caller of an earlier copy expects a file, so that copy fills the name until the later one ends.
-                boolean stores = isLatest
-                        ? current.isEmpty() || !draft.seemsToBegin(current.get())
-                        : current.isEmpty() && files.reservations().isHeldByCopy(path.key());
-                if (!stores) {
-                    return Optional.of(Optional.empty());
-                }
-            } catch (NotFoundException replacedMeanwhile) {
-                return Optional.empty();
-            }
-            try {
-                NextVersion next = after.apply(current);
-                return Optional.of(Optional.of(
-                        isLatest && !isRepeatable ? next.replace(current, draft) : next.storeIfSeen(current, draft)));
-            } catch (FileSystemException failure) {
-                if (!(failure.getCause() instanceof PreconditionFailedException) || (isLatest && !isRepeatable)) {
-                    throw failure;
-                }
-                return isLatest ? Optional.empty() : Optional.of(Optional.empty());
-            }
+            // The caller of an earlier copy expects a file, so that copy fills the name until the later one ends.
+            boolean hasName = reservation.isStillHeld()
+                    || (current.isEmpty() && files.reservations().isHeldByCopy(path.key()));
+            Optional<FileInfo> stored = hasName ? next.tryStore(draft, asStalled, current) : Optional.empty();
+            boolean isOvertaken = hasName && stored.isEmpty();
+            return isOvertaken ? Optional.empty() : Optional.of(stored);
         });
-    }
-
-    /**
-     * Runs the first store of a plain writer that neither truncates nor has {@code CREATE_NEW}. If somebody else has created the file since
-     * the open, the draft overwrites the start of that file, as on a disk.
-     *
-     * @param keptBytes the size to which the writer has truncated the file
-     * @param after the store that follows a version
-     */
-    static FileInfo storeShared(
-            BucketPath path, Draft draft, long keptBytes, Function<Optional<FileInfo>, NextVersion> after)
-            throws IOException {
-        if (draft.sizeBytes() > MOST_REPEATED_BYTES) {
-            Optional<FileInfo> covered = FileTree.findFileToChange(path)
-                    .filter(file -> Math.min(file.sizeBytes(), keptBytes) <= draft.sizeBytes());
-            return after.apply(covered).storeIfSeen(covered, draft);
-        }
-        Optional<FileInfo> first = tryStoreOver(path, Optional.empty(), draft, keptBytes, after);
-        return first.isPresent()
-                ? first.get()
-                : path.getFileSystem()
-                        .repeats()
-                        .untilWon(
-                                path,
-                                () -> tryStoreOver(path, FileTree.findFileToChange(path), draft, keptBytes, after));
-    }
-
-    private static Optional<FileInfo> tryStoreOver(
-            BucketPath path,
-            Optional<FileInfo> current,
-            Draft draft,
-            long keptBytes,
-            Function<Optional<FileInfo>, NextVersion> after)
-            throws IOException {
-        try {
-            if (current.isEmpty()) {
-                return Optional.of(after.apply(current).storeIfSeen(current, draft));
-            } else if (draft.sizeBytes() == 0 && current.get().sizeBytes() <= keptBytes) {
-                return current;
-            }
-            try (Draft both = Draft.of(path.bucket(), path.getFileSystem().repeats(), current.get())) {
-                if (keptBytes < both.sizeBytes()) {
-                    both.truncate(keptBytes);
-                }
-                ByteBuffer block = ByteBuffer.allocate(COPY_BYTES);
-                for (long at = 0; draft.read(block.clear(), at) > 0; at += COPY_BYTES) {
-                    both.write(block.flip(), at);
-                }
-                return Optional.of(after.apply(current).storeIfSeen(current, both));
-            }
-        } catch (IOException failure) {
-            // A version that was replaced may also fail to read.
-            if (failure.getCause() instanceof PreconditionFailedException
-                    || (current.isPresent()
-                            && VersionReader.isGone(failure)
-                            && !after.apply(current).follows(path.bucket().find(path.key())))) {
-                return Optional.empty();
-            }
-            throw failure;
-        }
     }
 }

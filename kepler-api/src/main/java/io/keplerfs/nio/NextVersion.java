@@ -6,8 +6,13 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.nio.content.Draft;
+import io.keplerfs.nio.content.OverwriteRule;
+import io.keplerfs.nio.content.OverwriteRule.Row;
+import io.keplerfs.nio.content.OverwriteRule.Verdict;
+import io.keplerfs.nio.content.VersionReader;
 import io.keplerfs.nio.protocol.FileLocks;
 import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.nio.protocol.Repeats;
@@ -25,6 +30,10 @@ import java.util.Optional;
 
 /**
  * One store of an open file: its condition, and what the new version keeps of the old one.
+ *
+ * <p>An append or a patch drops the MD5 that rclone or s3cmd has stored in the metadata. It is forbidden if the file has the key
+ * of an S3 client, or if it is public by its ACL and the access key lacks the permission {@code buckets}. {@code Files.write}
+ * keeps the attributes that its open has found.
  *
  * @param seen the version that was opened, or stored last
  * @param truncated whether the draft began empty, whatever the file had
@@ -45,27 +54,100 @@ record NextVersion(
         return current.map(FileInfo::version).equals(seen.map(FileInfo::version));
     }
 
-    /** Stores the draft over whichever version the file has. */
-    FileInfo replace(Optional<FileInfo> current, Draft draft) throws IOException {
-        return store(draft, optionsAfter(current));
+    /**
+     * Looks the name up, applies the rule, and stores on the condition of the version that it has judged.
+     *
+     * @param looksUp false if the first attempt assumes the version that was seen
+     */
+    FileInfo store(Draft draft, OverwriteRule rule, boolean looksUp) throws IOException {
+        Optional<FileInfo> first = looksUp ? Optional.empty() : tryStore(draft, rule, seen);
+        return first.isPresent()
+                ? first.get()
+                : repeats().untilWon(path, () -> tryStore(draft, rule, lookUp(rule.alwaysWins(draft))));
     }
 
-    /** Stores the draft only over the version that was seen. */
-    FileInfo storeIfSeen(Optional<FileInfo> current, Draft draft) throws IOException {
-        if (!follows(current)) {
-            throw conflict(new PreconditionFailedException(path + " no longer has the version that was opened"));
-        }
-        PutOptions options = optionsAfter(current);
-        return store(
-                draft, current.map(old -> MoveClaim.ifUnchanged(options, old)).orElseGet(options::withIfAbsent));
-    }
-
-    private FileInfo store(Draft draft, PutOptions options) throws IOException {
+    private Optional<FileInfo> lookUp(boolean isForAttributes) throws IOException {
+        boolean isPlain = request.isPlain(seen);
         try {
-            return write(() -> draft.store(path.key(), options));
-        } catch (PreconditionFailedException refused) {
-            throw conflict(refused);
+            return isPlain && isForAttributes ? path.bucket().find(path.key()) : FileTree.findFileToChange(path);
+        } catch (UnavailableException failure) {
+            if (!isPlain) {
+                throw failure;
+            }
+            // The store of a large file waits for the cluster, and must not fail here.
+            return seen;
         }
+    }
+
+    /** Empty if the name no longer has that version, and the rule must judge the next one. */
+    Optional<FileInfo> tryStore(Draft draft, OverwriteRule rule, Optional<FileInfo> current) throws IOException {
+        try {
+            Verdict verdict = follows(current) ? Verdict.STORE : rule.judge(draft, current);
+            return Optional.of(
+                    switch (verdict) {
+                        case STORE -> {
+                            PutOptions options = optionsAfter(current, truncated);
+                            yield put(draft, rule.alwaysWins(draft) ? options : ifStill(current, options));
+                        }
+                        case MERGE -> patch(current.orElseThrow(), draft::writeOver);
+                        case KEEP -> withAttributes(current.orElseThrow());
+                        case REFUSE ->
+                            throw conflict(new PreconditionFailedException(
+                                    path + " no longer has the version that was opened"));
+                    });
+        } catch (PreconditionFailedException overtaken) {
+            if (rule.row() == Row.EDIT || rule.alwaysWins(draft)) {
+                throw conflict(overtaken);
+            }
+            return Optional.empty();
+        } catch (IOException failure) {
+            if (rule.row() != Row.EDIT && isReplacedWhileRead(current, failure)) {
+                return Optional.empty();
+            }
+            throw failure;
+        }
+    }
+
+    /** Cuts a stored version at once. Empty if the name no longer has it. */
+    Optional<FileInfo> tryCut(FileInfo current, long newSize) throws IOException {
+        try {
+            return Optional.of(new NextVersion(request, path, seen, false, description, Map.of(), locks)
+                    .patch(current, content -> content.truncate(newSize)));
+        } catch (IOException failure) {
+            if (failure instanceof PreconditionFailedException || isReplacedWhileRead(Optional.of(current), failure)) {
+                return Optional.empty();
+            }
+            throw failure;
+        }
+    }
+
+    private boolean isReplacedWhileRead(Optional<FileInfo> read, IOException failure) throws IOException {
+        return read.isPresent()
+                && VersionReader.isGone(failure)
+                && !path.bucket().find(path.key()).map(FileInfo::version).equals(read.map(FileInfo::version));
+    }
+
+    private interface Change {
+        void applyTo(Draft content) throws IOException;
+    }
+
+    private FileInfo patch(FileInfo file, Change change) throws IOException {
+        try (Draft content = Draft.of(path.bucket(), repeats(), file)) {
+            change.applyTo(content);
+            return put(content, MoveClaim.ifUnchanged(optionsAfter(Optional.of(file), false), file));
+        }
+    }
+
+    private FileInfo withAttributes(FileInfo file) throws IOException {
+        return completed(file.notes()).equals(file.notes()) ? file : patch(file, unchanged -> {});
+    }
+
+    private static PutOptions ifStill(Optional<FileInfo> current, PutOptions options) {
+        return current.map(old -> MoveClaim.ifUnchanged(options, old)).orElseGet(options::withIfAbsent);
+    }
+
+    private FileInfo put(Draft draft, PutOptions options) throws IOException {
+        return write(() -> draft.store(path.key(), options));
     }
 
     IOException conflict(KeplerException refused) {
@@ -82,8 +164,22 @@ record NextVersion(
 
     /** Stores the draft after whichever version the file has. It looks the file up only if the node finds it in a move. */
     FileInfo append(Draft draft) throws IOException {
-        PutOptions noted = description.withNotes(FileNotes.with(Notes.NONE, newAttributes));
-        PutOptions options = request.creates() ? noted : noted.withIfPresent();
+        PutOptions toFound = description.withNotes(withOwnTime(Notes.NONE));
+        PutOptions toNew = description.withNotes(completed(lastKnown()));
+        if (request.creates() && toNew.notes().equals(toFound.notes())) {
+            return append(draft, toNew);
+        }
+        try {
+            return append(draft, toFound.withIfPresent());
+        } catch (NoSuchFileException gone) {
+            if (!request.creates()) {
+                throw gone;
+            }
+            return append(draft, toNew);
+        }
+    }
+
+    private FileInfo append(Draft draft, PutOptions options) throws IOException {
         PutOptions outsideMoves = options.withIfUnclaimed();
         synchronized (path.getFileSystem().appendTurn(path)) {
             Optional<FileInfo> first = tryAppend(draft, outsideMoves);
@@ -109,7 +205,7 @@ record NextVersion(
         } catch (PreconditionFailedException inMove) {
             return Optional.empty();
         } catch (NotFoundException missing) {
-            if (request.creates()) {
+            if (!options.onlyIfPresent()) {
                 throw missing;
             }
             IOException gone = new NoSuchFileException(
@@ -132,12 +228,12 @@ record NextVersion(
     }
 
     /** Describes the version that follows this one. */
-    private PutOptions optionsAfter(Optional<FileInfo> current) {
+    private PutOptions optionsAfter(Optional<FileInfo> current, boolean isWhole) {
         PutOptions options = description;
         Notes notes = current.map(
-                        old -> truncated ? FileNotes.afterReplacement(old.notes()) : FileNotes.afterChange(old.notes()))
-                .orElse(Notes.NONE);
-        if (current.isPresent() && !truncated) {
+                        old -> isWhole ? FileNotes.afterReplacement(old.notes()) : FileNotes.afterChange(old.notes()))
+                .orElseGet(this::lastKnown);
+        if (current.isPresent() && !isWhole) {
             FileInfo old = current.get();
             options = options.withInheritance()
                     .withMetadata(ClientDigests.removedFrom(old.metadata()))
@@ -147,7 +243,24 @@ record NextVersion(
                 options = options.withContentType(old.contentType());
             }
         }
-        return options.withContentTypeOf(path.key()).withNotes(FileNotes.with(notes, newAttributes));
+        return options.withContentTypeOf(path.key()).withNotes(completed(notes));
+    }
+
+    /** The attributes for a name that has lost its file. The next file is another one, so it has its own creation time. */
+    private Notes lastKnown() {
+        return seen.map(old -> FileNotes.afterReplacement(old.notes()).without(FileNotes.CREATED_AT))
+                .orElse(Notes.NONE);
+    }
+
+    /** Adds the attributes of the channel that a file lacks. */
+    private Notes completed(Notes found) {
+        return withOwnTime(FileNotes.with(FileNotes.with(found, newAttributes), found.pairs()));
+    }
+
+    /** A modification time that was set after the last write belongs to the draft. */
+    private Notes withOwnTime(Notes notes) {
+        String time = newAttributes.get(FileNotes.MODIFIED_AT);
+        return time == null ? notes : notes.with(FileNotes.MODIFIED_AT, time);
     }
 
     private Repeats repeats() {

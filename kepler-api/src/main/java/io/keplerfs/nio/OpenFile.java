@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The file behind one channel: its draft, its locks, and the version that it has seen. This class decides when the draft is stored, by
- * the table of {@link OpenFileState}. Its two subclasses decide where a write goes, and how a draft is stored. Thread-safe.
+ * the table of {@link OpenFileState}. Its two subclasses decide where a write goes, and which {@code OverwriteRule} a store follows.
+ * Thread-safe.
  *
  * <p>A write or a store that fails discards the draft, because the caller is about to close the channel with half of the content. All
  * later calls then fail, and so does {@link #close}, so that no caller takes the file for stored.
@@ -62,17 +63,11 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     /** The attributes that were set through this file system since the last store. */
     private final Map<String, String> newAttributes = new HashMap<>();
 
-    /** Those that the file has taken since. Others may change them, so a store repeats only those that it does not find. */
-    private final Map<String, String> storedAttributes = new HashMap<>();
-
     private volatile OpenFileState state;
     private volatile BucketPath path;
 
     /** The version that was opened, or stored last. */
     private Optional<FileInfo> seen;
-
-    /** Whether this file system has put another file in the place of the version that was seen. */
-    private boolean isReplaced;
 
     private Draft draft;
 
@@ -108,7 +103,7 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     static OpenFile toWrite(OpenRequest request, Optional<FileInfo> found, boolean isCreated, PutOptions description)
             throws IOException {
         return request.appends()
-                ? new AppendingFile(request, found, description)
+                ? AppendingFile.open(request, found.orElseThrow(), description)
                 : SeekableFile.open(request, found, isCreated, description);
     }
 
@@ -170,7 +165,7 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     /** Stores the draft, whose changes are of the given kind. The caller holds the monitor. */
     abstract FileInfo storeDraft(OpenFileState changes) throws IOException;
 
-    /** Whether a store now would overwrite nothing that somebody else has written. The caller holds the monitor. */
+    /** Whether a store now would overwrite nothing that somebody else has written. */
     abstract boolean isCurrent() throws IOException;
 
     /** Runs a step that changes or stores the draft, and turns its failure into an exception of the JDK. */
@@ -216,12 +211,7 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         return file.map(FileInfo::sizeBytes).orElse(0L);
     }
 
-    final synchronized boolean isReplaced() {
-        return isReplaced;
-    }
-
     private void become(Event event) {
-        isReplaced &= event != Event.SYNC;
         state = state.after(event);
         onState(state);
     }
@@ -325,16 +315,34 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     final void truncate(long newSize) throws IOException {
         notNegative("size", newSize);
         requireWritable();
-        if (state.isLinked() && !state.hasChanges()) {
-            // An SFTP server sets the size of an upload through a second channel, and means the content of the first.
-            for (OpenFile other : path.getFileSystem().writersOf(path)) {
-                if (other != this && other.state.hasChanges() && other.storeIfCurrent()) {
-                    reload();
-                }
-            }
-        }
+        List<OpenFile> stored = state.isLinked() && !state.hasChanges() ? storeOtherWriters() : List.of();
         synchronized (this) {
             cut(newSize);
+        }
+        for (OpenFile other : stored) {
+            other.catchUp();
+        }
+    }
+
+    /**
+     * An SFTP server sets the size of an upload through a second channel, and means the content of the first. A channel that has missed
+     * a version must not do that, because the other writers may have another file.
+     */
+    private List<OpenFile> storeOtherWriters() throws IOException {
+        List<OpenFile> stored = new ArrayList<>();
+        for (OpenFile other : path.getFileSystem().writersOf(path)) {
+            if (other != this && other.state.hasChanges() && isCurrent() && other.storeIfCurrent()) {
+                stored.add(other);
+                reload();
+            }
+        }
+        return stored;
+    }
+
+    /** Lets a channel read what its file system has changed right after it has stored the channel's draft. */
+    final synchronized void catchUp() throws IOException {
+        if (request.reads() && !state.hasChanges()) {
+            reload();
         }
     }
 
@@ -400,8 +408,6 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     final synchronized void store() throws IOException {
         if (state.hasChanges()) {
             Optional<FileInfo> stored = storeChanges(state);
-            newAttributes.clear();
-            storedAttributes.clear();
             if (stored.isPresent()) {
                 goOnFrom(stored.get());
             } else {
@@ -412,18 +418,10 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
 
     /** Empty if the channel belongs to a copy that has given way to a later writer. */
     private Optional<FileInfo> storeChanges(OpenFileState changes) throws IOException {
-        if (!storedAttributes.isEmpty()) {
-            // Somebody may have moved, deleted or replaced the file that has taken them.
-            Map<String, String> missing = new HashMap<>(storedAttributes);
-            tryFindCurrent()
-                    .ifPresent(file ->
-                            missing.keySet().removeAll(file.notes().pairs().keySet()));
-            missing.forEach(newAttributes::putIfAbsent);
-        }
         if (reservation == null) {
             return Optional.of(storeDraft(changes));
         } else if (request.kind() == OpenRequest.Kind.REPLACING_COPY) {
-            Optional<FileInfo> copy = NewFile.storeCopy(path, reservation, draft, last -> nextVersion(changes, last));
+            Optional<FileInfo> copy = NewFile.storeCopy(nextVersion(changes), reservation, draft);
             endReservation();
             return copy;
         }
@@ -446,6 +444,7 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     /** Drops the draft, and takes this version for the content of the file. */
     final synchronized void goOnFrom(FileInfo version) throws IOException {
         become(Event.SYNC);
+        newAttributes.clear();
         seen = Optional.of(version);
         storedSize.stored(version.sizeBytes());
         replaceDraft(version);
@@ -467,15 +466,11 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     }
 
     final synchronized NextVersion nextVersion(OpenFileState changes) {
-        return nextVersion(changes, seen);
-    }
-
-    final synchronized NextVersion nextVersion(OpenFileState changes, Optional<FileInfo> last) {
-        return new NextVersion(request, path, last, changes.isTruncated(), description, newAttributes, locks);
+        return new NextVersion(request, path, seen, changes.isTruncated(), description, newAttributes, locks);
     }
 
     /** Keeps a lock. As on NFS, the channel then shows what the last holder has stored, unless it has changes of its own. */
-    final synchronized void hold(FileLocks.Region region) throws IOException {
+    synchronized void hold(FileLocks.Region region) throws IOException {
         if (!isOpen()) {
             throw new AsynchronousCloseException();
         }
@@ -506,7 +501,7 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     private void loadCurrent() throws IOException {
         Optional<FileInfo> current = FileTree.findFileToChange(path);
         storedSize.found(sizeOf(current.or(this::seen)));
-        if (state == OpenFileState.REPLACING) {
+        if (state == OpenFileState.REPLACING && (current.isEmpty() || !draft.hasHoleOver(current.get()))) {
             seen = current;
         } else if (!state.hasChanges()
                 && current.isPresent()
@@ -529,21 +524,9 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     }
 
     /** Tells of attributes that were set, so that the next store keeps them. */
-    final synchronized void keepAttributes(Map<String, String> notes) {
+    synchronized void keepAttributes(Map<String, String> notes) {
+        seen = seen.map(file -> file.withNotes(FileNotes.with(file.notes(), notes)));
         newAttributes.putAll(notes);
-    }
-
-    /** Tells that the file has these attributes. Its next version inherits all but the modification time. */
-    final synchronized void onAttributesStored(Map<String, String> notes) {
-        notes.forEach((name, value) -> {
-            if (!name.equals(FileNotes.MODIFIED_AT) && newAttributes.remove(name, value)) {
-                storedAttributes.put(name, value);
-            }
-        });
-    }
-
-    final synchronized void repeatStoredAttributes() {
-        storedAttributes.forEach(newAttributes::putIfAbsent);
     }
 
     /** Makes the first store of a file that a truncating open has created conditional, for a change that brings no whole content. */
@@ -578,10 +561,15 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         boolean wouldOverwrite = state == OpenFileState.REPLACING
                 || state == OpenFileState.CREATED
                 || (seen.isEmpty() && !request.options().contains(StandardOpenOption.CREATE_NEW));
-        isReplaced |= isWriterOf(name);
         if (wouldOverwrite && isWriterOf(name)) {
             unlink();
         }
+    }
+
+    /** Whether the next store would create the file if the name had none. */
+    final synchronized boolean wouldCreate() {
+        return state.hasChanges()
+                && (seen.isEmpty() || state == OpenFileState.REPLACING || (request.appends() && request.creates()));
     }
 
     final boolean isWriterOf(BucketPath name) {

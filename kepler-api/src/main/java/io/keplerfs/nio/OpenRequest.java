@@ -87,6 +87,11 @@ record OpenRequest(BucketPath path, Set<? extends OpenOption> options, Kind kind
         return options.contains(APPEND);
     }
 
+    /** Whether the caller appends through a channel. A stream cannot truncate. */
+    boolean mayTruncateLog() {
+        return appends() && kind != Kind.OUTPUT_STREAM;
+    }
+
     boolean creates() {
         return options.contains(CREATE) || options.contains(CREATE_NEW);
     }
@@ -144,17 +149,18 @@ record OpenRequest(BucketPath path, Set<? extends OpenOption> options, Kind kind
     }
 
     private OpenFile open(FileAttribute<?>... attributes) throws IOException {
-        PutOptions description = PutOptions.defaults();
-        for (FileAttribute<?> attribute : attributes) {
-            description = writes() ? AttributeNames.add(description, attribute) : description;
-        }
+        PutOptions description = writes() ? AttributeNames.ofNewFile(attributes) : PutOptions.defaults();
         memory().requireRoomForChannel(path);
-        PutOptions described = description;
-        OpenFile file = Interrupts.deferred(() -> writes() ? openToWrite(described) : openToRead());
+        if (reads() && !(writes() && (truncates() || options.contains(CREATE_NEW)))) {
+            path.getFileSystem().storeAppendsTo(path);
+        }
+        OpenFile file = Interrupts.deferred(() -> writes() ? openToWrite(description) : openToRead());
         if (file instanceof SeekableFile seekable
                 && Interrupts.mustStop()
                 && (!hasContent(file.seen()) || NewFile.isCalledWithWholeContent())) {
             seekable.ignoreInterrupt();
+        } else if (file instanceof AppendingFile appender && NewFile.isCalledByWrite()) {
+            appender.keepTogether();
         }
         return path.getFileSystem().track(file);
     }

@@ -9,7 +9,8 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.nio.content.Draft;
-import io.keplerfs.nio.content.SkippedRanges;
+import io.keplerfs.nio.content.OverwriteRule;
+import io.keplerfs.nio.content.OverwriteRule.Row;
 import io.keplerfs.nio.content.VersionReader;
 import io.keplerfs.work.Interrupts;
 import io.keplerfs.work.Interrupts.Step;
@@ -19,25 +20,25 @@ import java.nio.channels.ClosedByInterruptException;
 import java.util.List;
 import java.util.Optional;
 
-/** An open file that is read or written at a position. Its draft has the whole content of the next version. Thread-safe. */
+/**
+ * An open file that is read or written at a position. Its draft has the whole content of the next version. Thread-safe.
+ *
+ * <p>A writer that is opened after an interrupt throws too, unless its file is new or empty, or it has the whole content. An
+ * interrupted channel frees its locks without storing, so a caller should force the process id that it writes to a lock file.
+ */
 final class SeekableFile extends OpenFile {
-    /** The version that the open has found. */
-    private final Optional<FileInfo> opened;
-
     private long position;
 
-    /** The holes of a new file until its first store. Their zeros must not replace the bytes of another writer. */
-    private final SkippedRanges holes = new SkippedRanges();
+    /** The time of the open, or of the last truncation. */
+    private long beganNanos = nanoTime();
 
-    /** Stays set when the first holes are filled, because the writer may leave further ones. */
-    private boolean tracksHoles;
+    private boolean hasTruncated;
 
     private volatile boolean ignoresInterrupt;
 
     private SeekableFile(
             OpenRequest request, Optional<FileInfo> found, PutOptions description, OpenFileState state, Draft draft) {
         super(request, found, description, state, draft);
-        this.opened = found;
     }
 
     /**
@@ -122,7 +123,11 @@ final class SeekableFile extends OpenFile {
         requireOpen();
         // A truncation counts the bytes that others have added, so truncate(size()) must count them too.
         boolean looksUp = !request().reads() && state().isLinked() && (!state().hasChanges() || sharesNewFile());
-        return sizeWith(looksUp ? storedSize().answer(draft().sizeBytes(), () -> sizeOf(tryFindCurrent())) : 0);
+        return sizeWith(
+                looksUp
+                        ? storedSize()
+                                .answer(state().hasChanges() && draft().sizeBytes() > 0, () -> sizeOf(tryFindCurrent()))
+                        : 0);
     }
 
     @Override
@@ -139,7 +144,7 @@ final class SeekableFile extends OpenFile {
     /** Whether the next store writes into a file that somebody else may have created since the open. */
     private boolean sharesNewFile() {
         return seen().isEmpty()
-                && request().isPlain(opened)
+                && request().isPlain(seen())
                 && !request().truncates()
                 && !request().options().contains(CREATE_NEW);
     }
@@ -171,35 +176,22 @@ final class SeekableFile extends OpenFile {
     }
 
     @Override
-    synchronized long write(List<ByteBuffer> sources, long offset) throws IOException {
-        if (offset > draft().sizeBytes()
-                && sources.stream().anyMatch(ByteBuffer::hasRemaining)
-                && (state() == OpenFileState.CREATED || sharesNewFile() || tracksHoles)) {
-            tracksHoles = true;
-            holes.add(draft().sizeBytes(), offset);
-        }
-        long count = writeDraft(sources, offset);
-        holes.remove(offset, offset + count);
-        return count;
+    long write(List<ByteBuffer> sources, long offset) throws IOException {
+        return writeDraft(sources, offset);
     }
 
     @Override
     void cut(long newSize) throws IOException {
         requireOpen();
+        beganNanos = nanoTime();
+        hasTruncated = true;
         if (sharesNewFile() && cutsCurrent(newSize)) {
             // A later store could not tell these bytes from those that are written after this call.
-            discardOnFailure(() -> {
-                try (Draft nothing = emptyDraft(path(), Draft.Parts.HELD, PutOptions.defaults())) {
-                    FileInfo shorter =
-                            NewFile.storeShared(path(), nothing, newSize, last -> nextVersion(state(), last));
-                    storedSize().stored(shorter.sizeBytes());
-                }
-            });
+            discardOnFailure(() -> storedSize().stored(repeats().untilWon(path(), () -> tryCutCurrent(newSize))));
         }
         boolean keepsWhatItReads = request().reads() && newSize > 0 && newSize == draft().sizeBytes();
         if (newSize < draft().sizeBytes()) {
             change(newSize, () -> draft().truncate(newSize));
-            holes.remove(newSize, Long.MAX_VALUE);
         } else if (!state().hasChanges() && !keepsWhatItReads && cutsCurrent(newSize)) {
             // Another writer has made the file longer. The next store treats that like any other race.
             editIfCreated();
@@ -208,44 +200,31 @@ final class SeekableFile extends OpenFile {
         position = Math.min(position, newSize);
     }
 
+    /** Returns the size that is left. Empty if another writer has come in between. */
+    private Optional<Long> tryCutCurrent(long newSize) throws IOException {
+        Optional<FileInfo> current = findCurrent();
+        return sizeOf(current) <= newSize
+                ? Optional.of(sizeOf(current))
+                : nextVersion(state()).tryCut(current.orElseThrow(), newSize).map(FileInfo::sizeBytes);
+    }
+
     @Override
     FileInfo storeDraft(OpenFileState changes) throws IOException {
-        tracksHoles = false;
-        if (!holes.isEmpty()) {
-            holes.clear();
-            Optional<FileInfo> current = FileTree.findFileToChange(path());
-            Optional<FileInfo> expected = changes == OpenFileState.REWRITTEN ? seen() : current;
-            return nextVersion(changes, expected.filter(file -> file.sizeBytes() == 0))
-                    .storeIfSeen(current, draft());
-        } else if (sharesNewFile()) {
-            return NewFile.storeShared(path(), draft(), Long.MAX_VALUE, last -> nextVersion(changes, last));
-        }
-        boolean isPlain = request().isPlain(opened) && seen().equals(opened);
-        Optional<FileInfo> current = isPlain ? withPresentAttributes() : FileTree.findFileToChange(path());
-        return changes == OpenFileState.REPLACING
-                ? nextVersion(changes).replace(current, draft())
-                : nextVersion(changes).storeIfSeen(current, draft());
+        Row row = changes == OpenFileState.REPLACING ? Row.REPLACE : sharesNewFile() ? Row.CREATE : Row.EDIT;
+        // Files.write of an array is never a fragment, and the lookup of its open is still fresh.
+        boolean isAtHand = request().isPlain(seen()) && NewFile.isCalledWithWholeContent();
+        boolean isStalled = !isAtHand && nanoTime() - beganNanos >= OverwriteRule.STALLED_AFTER.toNanos();
+        boolean looksUp = switch (row) {
+            case REPLACE -> !isAtHand && (seen().isPresent() || !NewFile.isCalledByWrite());
+            case CREATE -> !draft().isSmall();
+            case EDIT -> !isAtHand && seen().isPresent();
+        };
+        boolean hasCut = hasTruncated || sizeOf(seen()) > draft().sizeBytes();
+        return nextVersion(changes).store(draft(), new OverwriteRule(row, isStalled, hasCut), looksUp);
     }
 
-    /**
-     * The file that a plain writer replaces, with the attributes that others have set since the open. {@code Files.write} opens and closes
-     * in one call, so its lookup is still fresh.
-     */
-    private Optional<FileInfo> withPresentAttributes() throws KeplerException {
-        if (opened.isEmpty() || NewFile.isCalledWithWholeContent()) {
-            return asOpened();
-        }
-        try {
-            return bucket().find(path().key()).or(this::asOpened);
-        } catch (UnavailableException leftToStore) {
-            // The store of a large file waits for the cluster, and must not fail here.
-            return asOpened();
-        }
-    }
-
-    private Optional<FileInfo> asOpened() {
-        repeatStoredAttributes();
-        return opened;
+    private long nanoTime() {
+        return repeats().environment().nanoTime();
     }
 
     @Override

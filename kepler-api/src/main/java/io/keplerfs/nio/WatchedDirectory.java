@@ -19,6 +19,13 @@ import java.util.stream.Stream;
 /**
  * Turns changes of keys into the events of one watch key. The feed does not say whether a file is new, and may repeat itself. So
  * this class compares each change with the entries that it knows. Guarded by the dispatch lock of the {@link WatchFeed}.
+ *
+ * <p>Events of different files have no order. A file that is created and deleted between two polls causes both events, as the
+ * delete of a missing key can, but such a subdirectory causes none. A file that is deleted and created again counts as modified.
+ * A gap in the feed causes {@code OVERFLOW}.
+ *
+ * <p>A key becomes invalid when its directory or bucket is deleted, its node or client is closed, or its access key is refused.
+ * The key of a directory that never had a marker outlasts its last file.
  */
 final class WatchedDirectory {
     private final BucketWatchKey key;

@@ -34,6 +34,10 @@ final class SftpServer implements AutoCloseable {
         server.start();
     }
 
+    int port() {
+        return server.getPort();
+    }
+
     /** Runs commands in one session, which fails at the first error. Returns the output. */
     String sftp(String... commands) throws IOException, InterruptedException {
         Files.write(local.resolve("batch"), List.of(commands));

@@ -1,6 +1,6 @@
 package io.keplerfs.nio;
 
-/** The rows of the table of differences in docs/reference/nio.md, by their first column. */
+/** The rows of the table of differences in docs/java/nio.md, by their first column. */
 public enum AllowedDifference {
     UNSTORED_WRITES("Looking at a file that is being written"),
     SECOND_WRITER("Two writers of one file"),

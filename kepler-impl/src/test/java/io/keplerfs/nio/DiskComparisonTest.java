@@ -48,7 +48,7 @@ class DiskComparisonTest {
         "WRITE, size other empty, true",
         "APPEND, empty other, false",
         "APPEND, other size cut, false",
-        "APPEND, size other empty, true",
+        "APPEND, size other empty, false",
         "APPEND, other size write cut, false",
         "APPEND, other size write force cut, false",
         "APPEND, other write size write cut, false",
@@ -142,7 +142,7 @@ class DiskComparisonTest {
 
     @Test
     void theAllowedDifferencesAreTheTableOfTheManual() throws IOException {
-        List<String> rows = Files.readAllLines(Path.of("../docs/reference/nio.md")).stream()
+        List<String> rows = Files.readAllLines(Path.of("../docs/java/nio.md")).stream()
                 .dropWhile(line -> !line.equals("## Differences from a disk"))
                 .dropWhile(line -> !line.startsWith("|---"))
                 .skip(1)

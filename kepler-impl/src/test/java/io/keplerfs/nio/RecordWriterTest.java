@@ -111,11 +111,23 @@ class RecordWriterTest {
     @ValueSource(strings = {"", "old;"})
     void aRefusedTruncationLeavesTheAppenderOpen(String first) throws IOException {
         try (FileChannel channel = FileChannel.open(Files.writeString(mine, first), APPEND)) {
-            Files.writeString(theirs, "other;", APPEND);
+            INSTANCES.bucket.put("log", "other;".getBytes(UTF_8));
             assertThatThrownBy(() -> channel.truncate(0)).isInstanceOf(FileSystemException.class);
             channel.write(UTF_8.encode("mine;"));
         }
 
-        assertThat(theirs).hasContent(first + "other;mine;");
+        assertThat(theirs).hasContent("other;mine;");
+    }
+
+    @Test
+    void writersThatTakeTurnsSeeTheBytesOfEachOther() throws IOException {
+        try (FileChannel channel = FileChannel.open(mine, CREATE, APPEND)) {
+            while (channel.size() < 12) {
+                channel.write(UTF_8.encode("m"));
+                channel.force(false);
+            }
+            otherAppends();
+            assertThat(channel.size()).isEqualTo(212);
+        }
     }
 }

@@ -94,7 +94,7 @@ class SameOutcomeTest {
         }
     }
 
-    /** docs/reference/nio.md has the same list. */
+    /** docs/java/nio.md has the same list. */
     @ParameterizedTest
     @MethodSource("differences")
     void aBucketDiffersOnPurpose(Difference difference) throws IOException {

@@ -2,6 +2,7 @@ package io.keplerfs.nio.content;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
+import io.keplerfs.ForbiddenException;
 import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerException;
 import io.keplerfs.PendingFile;
@@ -22,9 +23,12 @@ import java.nio.file.FileSystemException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.LongStream;
+import java.util.zip.CRC32C;
+import java.util.zip.Checksum;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,6 +82,14 @@ public final class Draft implements Closeable {
 
     /** The bytes before this offset are only in the upload. */
     private long sentBytes;
+
+    /** Stands for those bytes in a comparison, because nobody can read them. */
+    private final Checksum sentChecksum = new CRC32C();
+
+    /** Whether a store has sent the last part of the upload. */
+    private boolean isUploadWhole;
+
+    private final SkippedRanges holes = new SkippedRanges();
 
     /** The blocks before the end that were never written, and lie beyond the stored version. */
     private long holeBlocks;
@@ -144,22 +156,75 @@ public final class Draft implements Closeable {
         return offset < sentBytes && parts != Parts.HIDDEN;
     }
 
-    /** Whether a version is longer, and begins with this content. Parts that were already sent are not compared. */
-    public boolean seemsToBegin(FileInfo version) throws IOException {
-        if (version.sizeBytes() <= sizeBytes) {
+    /** Whether it fits into one part, so that none of it was sent. */
+    public boolean isSmall() {
+        return sizeBytes <= PartBuffer.MEMORY_BYTES && sentBytes == 0;
+    }
+
+    /** Whether the writer has skipped bytes, and has not filled them since. */
+    public boolean hasHoles() {
+        return !holes.isEmpty();
+    }
+
+    /** Whether a version has other bytes than zeros where the writer has left a hole. */
+    public boolean hasHoleOver(FileInfo version) throws IOException {
+        if (!hasHoles()) {
             return false;
         }
-        ByteBuffer own = ByteBuffer.allocate(BLOCK_BYTES);
-        ByteBuffer stored = ByteBuffer.allocate(BLOCK_BYTES);
         try (Draft other = of(bucket, repeats, version)) {
-            for (long at = sentBytes; at < sizeBytes; at += BLOCK_BYTES) {
-                other.read(stored.clear().limit(read(own.clear(), at)), at);
-                if (!own.flip().equals(stored.flip())) {
-                    return false;
+            for (Map.Entry<Long, Long> hole : holes.ranges().entrySet()) {
+                long end = Math.min(hole.getValue(), other.sizeBytes);
+                for (long at = hole.getKey(); at < end; at += BLOCK_BYTES) {
+                    ByteBuffer covered = other.blockAt(at, end);
+                    if (!covered.equals(ByteBuffer.allocate(covered.remaining()))) {
+                        return true;
+                    }
                 }
             }
         }
-        return true;
+        return false;
+    }
+
+    /** Whether a version is longer, and begins with this content. */
+    public boolean isBeginningOf(FileInfo version) throws IOException {
+        if (version.sizeBytes() <= sizeBytes) {
+            return false;
+        }
+        try (Draft other = of(bucket, repeats, version)) {
+            for (long at = sentBytes; at < sizeBytes; at += BLOCK_BYTES) {
+                if (!blockAt(at, sizeBytes).equals(other.blockAt(at, sizeBytes))) {
+                    return false;
+                }
+            }
+            Checksum ofOther = new CRC32C();
+            other.addTo(ofOther, 0, sentBytes);
+            return ofOther.getValue() == sentChecksum.getValue();
+        } catch (ForbiddenException unreadable) {
+            // A file that this caller may not read is not its retry.
+            return false;
+        }
+    }
+
+    /** Writes this content, which must be {@linkplain #isSmall small}, over the start of another draft. */
+    public void writeOver(Draft other) throws IOException {
+        for (long at = 0; at < sizeBytes; at += BLOCK_BYTES) {
+            other.write(blockAt(at, sizeBytes), at);
+        }
+    }
+
+    private ByteBuffer blockAt(long position, long end) throws IOException {
+        ByteBuffer block = ByteBuffer.allocate((int) Math.min(BLOCK_BYTES, end - position));
+        read(block, position);
+        return block.flip();
+    }
+
+    /** The range consists of whole blocks. */
+    private void addTo(Checksum checksum, long from, long to) throws IOException {
+        ByteBuffer block = ByteBuffer.allocate(BLOCK_BYTES);
+        for (long at = from; at < to; at += BLOCK_BYTES) {
+            read(block.clear(), at);
+            checksum.update(block.flip());
+        }
     }
 
     /** Fills the target unless the file ends. Returns -1 at its end. */
@@ -231,6 +296,10 @@ public final class Draft implements Closeable {
             parts = Parts.HIDDEN;
         }
         reach(position);
+        if (position > sizeBytes && source.hasRemaining()) {
+            holes.add(sizeBytes, position);
+        }
+        holes.remove(position, position + source.remaining());
         for (long at = position; source.hasRemaining(); ) {
             long index = at / BLOCK_BYTES;
             int offset = (int) (at % BLOCK_BYTES);
@@ -275,6 +344,7 @@ public final class Draft implements Closeable {
                     ? new DraftFiles(bucket, repeats).begin()
                     : repeats.upload(bucket, key, description);
         }
+        addTo(sentChecksum, from, to);
         if (parts == Parts.DIRECT_IN_TURN || to - from > PartBuffer.MEMORY_BYTES) {
             upload.putPart(() -> blocks.stream(from, to));
         } else {
@@ -318,12 +388,15 @@ public final class Draft implements Closeable {
         blocks.keepInMemory(PartBuffer.MEMORY_BYTES);
         upload = null;
         sentBytes = 0;
+        sentChecksum.reset();
+        isUploadWhole = false;
     }
 
     /** @param newBytes less than the size */
     public void truncate(long newBytes) throws IOException {
         reach(newBytes);
         sizeBytes = newBytes;
+        holes.remove(newBytes, Long.MAX_VALUE);
         baseBytes = Math.min(baseBytes, newBytes);
         blocks.remove(blocksOf(newBytes), Long.MAX_VALUE);
         blocks.clearFrom(newBytes / BLOCK_BYTES, (int) (newBytes % BLOCK_BYTES));
@@ -336,13 +409,14 @@ public final class Draft implements Closeable {
         }
     }
 
-    /** Stores the content in one atomic write. Afterwards the draft can only be closed. */
+    /** Stores the content in one atomic write. Afterwards the draft must not change, but a store whose condition has failed can be repeated. */
     public FileInfo store(String targetKey, PutOptions options) throws IOException {
         requireStorableHoles(targetKey, sizeBytes);
         if (upload != null) {
             long from = sentBytes;
-            if (from < sizeBytes) {
+            if (from < sizeBytes && !isUploadWhole) {
                 upload.putPart(() -> stream(from, sizeBytes));
+                isUploadWhole = true;
             }
             if (parts != Parts.HIDDEN) {
                 return completeUpload(options);

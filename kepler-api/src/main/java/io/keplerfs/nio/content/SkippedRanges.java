@@ -1,5 +1,6 @@
 package io.keplerfs.nio.content;
 
+import java.util.Collections;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -39,7 +40,8 @@ public final class SkippedRanges {
         return ends.isEmpty();
     }
 
-    public void clear() {
-        ends.clear();
+    /** The exclusive end of each range, by its start. Once the tracking has stopped, all from the first range on counts as skipped. */
+    Map<Long, Long> ranges() {
+        return ends.size() > MOST_RANGES ? Map.of(ends.firstKey(), Long.MAX_VALUE) : Collections.unmodifiableMap(ends);
     }
 }

@@ -33,11 +33,11 @@ public final class StoredSize {
     }
 
     /**
-     * Returns the size for a caller of the channel. A channel that seems empty always looks the file up, so that {@code truncate(0)}
-     * never stems from an outdated size.
+     * Returns the size for a caller of the channel. A channel without unstored bytes always looks the file up, because writers that take
+     * turns store at the end of each. So {@code truncate(0)} never stems from an outdated size either.
      */
-    public long answer(long draftBytes, LongSupplier lookup) {
-        if (lookupsLeft == 0 && bytes + draftBytes > 0 && nanoTime.getAsLong() - seenNanos < LONGEST_MEMORY.toNanos()) {
+    public long answer(boolean hasUnstoredBytes, LongSupplier lookup) {
+        if (lookupsLeft == 0 && hasUnstoredBytes && nanoTime.getAsLong() - seenNanos < LONGEST_MEMORY.toNanos()) {
             lastAnswer = Answer.FROM_MEMORY;
         } else {
             lookupsLeft = Math.max(0, lookupsLeft - 1);
@@ -55,13 +55,14 @@ public final class StoredSize {
         if (foundBytes != bytes) {
             lookupsLeft = LOOKUPS_UNTIL_ALONE;
         }
-        stored(foundBytes);
+        bytes = foundBytes;
+        seenNanos = nanoTime.getAsLong();
     }
 
     /** Tells the size that the channel itself has given the file. */
     public void stored(long newBytes) {
         bytes = newBytes;
-        seenNanos = nanoTime.getAsLong();
+        lookupsLeft = Math.max(1, lookupsLeft);
     }
 
     public long bytes() {

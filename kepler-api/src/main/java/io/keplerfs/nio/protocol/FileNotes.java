@@ -8,6 +8,7 @@ import io.keplerfs.text.AttributeNotes;
 import io.keplerfs.text.S3Notes;
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -35,6 +36,8 @@ public final class FileNotes {
 
     private static final Set<String> OF_FILE = Set.of(PERMISSIONS, OWNER, GROUP, CREATED_AT, ACCESSED_AT);
 
+    private static final int NANOS_PER_MILLI = 1_000_000;
+
     private FileNotes() {}
 
     /** The time in a note. Empty if the note is missing, or if somebody has written something else into it. */
@@ -61,6 +64,22 @@ public final class FileNotes {
         Notes kept = only(original, name -> name.equals(PERMISSIONS) || !isAttribute(name));
         // Empty notes would tell the node to copy those of the original.
         return kept.equals(original) ? original : kept.with(MODIFIED_AT, now.toString());
+    }
+
+    /** Sets a creation time whose digits below the millisecond tell this file from others of the same moment. */
+    public static Notes withDistinctCreation(Notes notes, Instant time, long random) {
+        Instant distinct =
+                time.truncatedTo(ChronoUnit.MILLIS).plusNanos(1L + Math.floorMod(random, NANOS_PER_MILLI - 1));
+        return notes.with(CREATED_AT, distinct.toString());
+    }
+
+    /** The notes of a copy that keeps all attributes. It draws those digits anew, so that no appender takes it for the original. */
+    public static Notes ofFullCopy(FileInfo original, long random) {
+        Notes notes = withTimeOf(original);
+        return time(notes, CREATED_AT)
+                .filter(time -> !time.equals(time.truncatedTo(ChronoUnit.MILLIS)))
+                .map(time -> withDistinctCreation(notes, time, random))
+                .orElse(notes);
     }
 
     /** Only the attributes. */

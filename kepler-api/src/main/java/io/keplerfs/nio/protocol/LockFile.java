@@ -22,6 +22,11 @@ import java.util.UUID;
  * lock stores a multiple of {@link #HELD_STEP}, a higher one with each renewal, and adds 1 when it releases the lock. A waiter that finds no
  * file and such a multiple treats the token as the state of a held lease.
  *
+ * <p>Locks and reservations take no quota, and do not keep anybody from deleting the bucket. The change feed, mirrors and
+ * webhooks leave them out, and so does each listing whose prefix does not contain {@code .kepler-nio}. Once a day, the nodes
+ * remove those that were not renewed for an hour. A wrapper of the bucket may add a prefix to their keys. If it adds metadata,
+ * the nodes take them for ordinary files.
+ *
  * @param outlivesDelete whether the tokens are used. Otherwise they are 0, and a delete of the file ends the lease
  */
 record LockFile(Bucket bucket, String key, Repeats repeats, boolean outlivesDelete) {

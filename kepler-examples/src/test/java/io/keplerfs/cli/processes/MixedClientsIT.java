@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** File systems of the last release and of this one race in one directory, and keep the rules of docs/reference/nio.md. */
+/** File systems of the last release and of this one race in one directory, and keep the rules of docs/java/nio.md. */
 @Tag("long")
 class MixedClientsIT {
     @TempDir

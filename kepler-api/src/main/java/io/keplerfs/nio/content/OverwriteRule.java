@@ -1,0 +1,87 @@
+package io.keplerfs.nio.content;
+
+import io.keplerfs.FileInfo;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Decides what a draft may overwrite if somebody has changed its name since the channel has seen it. {@code NextVersion} carries the
+ * verdict out. Change this table rather than adding a case elsewhere.
+ *
+ * <pre>
+ * row      of                                       if somebody has changed the name
+ * append   APPEND                                   adds to whichever file has the name, so it needs no verdict
+ * replace  the first store after TRUNCATE_EXISTING  wins, unless a hole covers the other's bytes or it is a stalled fragment
+ * create   a plain writer of a new file             writes over the start of that file, or is refused
+ * edit     all others                               is refused
+ * </pre>
+ *
+ * <p>Four rules complete the table:
+ *
+ * <ol>
+ *   <li>An appender truncates only the log that it has opened or begun ({@link OwnLog}).
+ *   <li>A store keeps the attributes of the file that it finds, or else those that the channel knew last ({@code NextVersion}).
+ *   <li>A file system stores its own appended bytes before it reads or copies their file ({@code BucketFileSystem.storeAppendsTo}).
+ *   <li>Its move takes its writers along, and its delete discards their drafts. A name is missing unless it has a file, or a draft that
+ *       would create one ({@code OpenFile.wouldCreate}).
+ * </ol>
+ *
+ * @param isStalled whether the writer may have given up halfway, and its retry may have overtaken it
+ * @param hasCut whether the writer has asked to remove bytes beyond the end of its draft
+ */
+public record OverwriteRule(Row row, boolean isStalled, boolean hasCut) {
+    /** A sender rarely tries again sooner. A quicker writer saves the condition, which costs a round trip. */
+    public static final Duration STALLED_AFTER = Duration.ofSeconds(2);
+
+    public enum Row {
+        REPLACE,
+        CREATE,
+        EDIT
+    }
+
+    public enum Verdict {
+        /** The draft becomes the content of the file. */
+        STORE,
+        /** The draft is written over the start of the file. */
+        MERGE,
+        /** The content stays, because it already begins with the draft. */
+        KEEP,
+        REFUSE
+    }
+
+    /** Whether the verdict is to store, whichever file has the name. Such a store needs no condition. */
+    public boolean alwaysWins(Draft draft) {
+        return row == Row.REPLACE && !isStalled && !draft.hasHoles();
+    }
+
+    /** Judges a draft whose name now has another version, or no file. */
+    public Verdict judge(Draft draft, Optional<FileInfo> current) throws IOException {
+        if (current.isEmpty()) {
+            return row == Row.EDIT ? Verdict.REFUSE : Verdict.STORE;
+        }
+        FileInfo other = current.get();
+        return switch (row) {
+            case REPLACE -> draft.hasHoleOver(other) ? Verdict.REFUSE : replace(draft, other);
+            case CREATE -> draft.hasHoleOver(other) ? Verdict.REFUSE : create(draft, other);
+            case EDIT -> Verdict.REFUSE;
+        };
+    }
+
+    private Verdict replace(Draft draft, FileInfo other) throws IOException {
+        if (!isStalled || !draft.isBeginningOf(other)) {
+            return Verdict.STORE;
+        }
+        // The file may be the old one with an append. Its writer must then not take the old bytes for removed.
+        return hasCut ? Verdict.REFUSE : Verdict.KEEP;
+    }
+
+    private static Verdict create(Draft draft, FileInfo other) throws IOException {
+        if (draft.isSmall()) {
+            return draft.sizeBytes() == 0 ? Verdict.KEEP : Verdict.MERGE;
+        } else if (other.sizeBytes() <= draft.sizeBytes()) {
+            return Verdict.STORE;
+        }
+        return draft.isBeginningOf(other) ? Verdict.KEEP : Verdict.REFUSE;
+    }
+}
