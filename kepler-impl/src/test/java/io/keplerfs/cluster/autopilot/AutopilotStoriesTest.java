@@ -227,6 +227,16 @@ class AutopilotStoriesTest {
         assertFiles(next);
     }
 
+    /** The owners hash about 900 kB, which would take nine seconds at the limit. */
+    @Test
+    void theBandwidthLimitDoesNotDelayTheCheckOfAStoppingNode() {
+        files = 400;
+        Instance stopping = cluster(4).get(3);
+        await(stopping.cluster().admin().repair().throttleAsync(100_000, List.of(stopping.id())));
+
+        assertThat(world.loop.runUntil(stopping.stop()::isDone, ofSeconds(8))).isTrue();
+    }
+
     @Test
     void aDeadOwnerDoesNotBlockAShrink() {
         List<Instance> all = cluster(6);
