@@ -81,7 +81,7 @@ public record Combinations(Map<Setting<?>, Object> values) {
         int minimum = Settings.MINIMUM_OWNERS.find(values).orElse(1);
         if (expected == 0) {
             throw new IllegalArgumentException("the autopilot needs EXPECTED_NODES (expectedNodes). "
-                    + "Set it to the fewest instances that you ever run, such as 3");
+                    + "Set it to 3, or to the number of instances if you run fewer");
         } else if (minimum > expected) {
             throw new IllegalArgumentException(
                     "the autopilot lets the owners fall to EXPECTED_NODES (expectedNodes), which is " + expected

@@ -7,7 +7,7 @@ import java.io.InputStream;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
-/** A bucket of this node, which can run {@link Bucket#append} without a thread that waits for it. */
+/** A bucket of this node, which can run {@link io.keplerfs.Bucket#append} without a thread that waits for it. */
 public interface AsyncAppends {
     /** Decides whether the caller may extend a version. It may run several times, on any thread, and must not block. */
     interface Guard {

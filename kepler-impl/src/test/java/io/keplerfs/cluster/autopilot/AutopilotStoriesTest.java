@@ -84,6 +84,12 @@ class AutopilotStoriesTest {
                         .sizeBytes())
                 .isEqualTo(content(0).length);
         put(job, files++, Durability.FAST);
+        var small = await(job.bucket()
+                .putAsync(
+                        "small",
+                        new ByteArrayInputStream(new byte[1]),
+                        PutOptions.defaults().withDurability(Durability.FAST)));
+        assertThat(small.receipt().orElseThrow().durability()).isEqualTo(Durability.QUORUM);
         world.wipe(job);
         world.pass(ofSeconds(20));
 
