@@ -24,15 +24,15 @@ import java.util.stream.Stream;
  * <pre>{@code
  * What goes wrong, in one sentence.
  *
- * <p>{@code plant().inPlace()} swaps a patch into the loaded classes, which is faster than loading a patched copy of
- * them. Its test must be {@code @Isolated}, and it cannot patch a static initializer. A patch that adds a lambda, or
- * changes what one captures, runs in such a copy instead.
- *
  * @@ SimpleNameOfAClass
  *  code that stays
  * -code that goes
  * +code that comes
  * }</pre>
+ *
+ * <p>{@code plant().inPlace()} swaps a patch into the loaded classes, which is faster than loading a patched copy of
+ * them. Its test must be {@code @Isolated}, and it cannot patch a static initializer. A patch that adds a lambda, or
+ * changes what one captures, runs in such a copy instead.
  *
  * <p>A patch has one or more such hunks. The old code of a hunk must occur exactly once in its class. It can be a part of a
  * line, and white space does not count. So a patch survives the formatter and a move to another package. If two classes have
