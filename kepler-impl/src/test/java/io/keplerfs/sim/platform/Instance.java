@@ -1,5 +1,6 @@
 package io.keplerfs.sim.platform;
 
+import java.util.ArrayList;
 import com.google.common.base.Throwables;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerOptions;
@@ -52,7 +53,7 @@ final class Instance extends WholeNode {
     private final String secret;
     private final long launchedNanos;
     private final CompletableFuture<Boolean> hasNode = new CompletableFuture<>();
-    private final Set<CompletableFuture<?>> requests = new LinkedHashSet<>();
+    private final List<CompletableFuture<?>> requests = new ArrayList<>();
 
     private @Nullable Sockets sockets;
     private @Nullable VirtualGossip gossip;
@@ -93,7 +94,7 @@ final class Instance extends WholeNode {
     void launch(boolean finishesItsStart) {
         works = finishesItsStart;
         world.note(works ? "start" : "broken start", this + " at " + host());
-        awaitsSeeds = true;
+        
         syncWithin(Duration.ofMillis(run.plan.latencyMillis));
         start();
     }
@@ -126,7 +127,7 @@ final class Instance extends WholeNode {
 
     @Override
     protected void built(NodeParts built) {
-        node = new NodeInternals(built);
+        node = new NodeInternals(built); built.holdForSeeds();
         if (run.plan.isSpring) {
             built.views().candidacy().awaitHost();
         }
@@ -143,7 +144,7 @@ final class Instance extends WholeNode {
         if (!run.plan.isSpring) {
             startedNanos = OptionalLong.of(launchedNanos);
         }
-        life().execute(this::startApplication);
+        life().when(built.awaitSeeds(), (isAlone, never) -> startApplication());
     }
 
     private void startApplication() {
@@ -217,7 +218,7 @@ final class Instance extends WholeNode {
     <T> CompletableFuture<T> serve(Function<KeplerCluster, CompletableFuture<T>> call) {
         CompletableFuture<T> request = world.call(this, inner -> call.apply(Objects.requireNonNull(application)));
         requests.add(request);
-        return request.whenComplete((result, failure) -> requests.remove(request));
+        return request.whenComplete((result, failure) -> requests.removeIf(CompletableFuture::isDone));
     }
 
     /** Handles SIGTERM: the node hands over, lets its calls end, gives up its row, and leaves. */

@@ -276,7 +276,7 @@ final class Judge {
                             && known.next().isEmpty()
                             && known.allMembers().equals(ids);
                 })
-                && (running.size() < World.REPLICATION || run.traffic.hasTornFastPut()
+                && ((running.size() < World.REPLICATION || run.traffic.hasTornFastPut())
                         ? running.get(0).askForUnfinishedWork().isEmpty()
                         : running.get(0).askForHealth().redundant());
     }
