@@ -1,6 +1,5 @@
 package io.keplerfs.sim.platform;
 
-import java.util.ArrayList;
 import com.google.common.base.Throwables;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerOptions;
@@ -23,12 +22,11 @@ import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
-import java.util.LinkedHashSet;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -94,7 +92,7 @@ final class Instance extends WholeNode {
     void launch(boolean finishesItsStart) {
         works = finishesItsStart;
         world.note(works ? "start" : "broken start", this + " at " + host());
-        
+
         syncWithin(Duration.ofMillis(run.plan.latencyMillis));
         start();
     }
@@ -127,7 +125,8 @@ final class Instance extends WholeNode {
 
     @Override
     protected void built(NodeParts built) {
-        node = new NodeInternals(built); built.holdForSeeds();
+        node = new NodeInternals(built);
+        built.holdForSeeds();
         if (run.plan.isSpring) {
             built.views().candidacy().awaitHost();
         }

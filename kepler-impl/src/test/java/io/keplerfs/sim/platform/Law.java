@@ -21,8 +21,8 @@ enum Law {
     /** If files are unavailable or may be lost, health and log say so. */
     HONEST_HEALTH;
 
-    @Override @SuppressWarnings("EnumOrdinal") // the order of the laws is their numbering
-
+    @Override
+    @SuppressWarnings("EnumOrdinal") // the order of the laws is their numbering
     public String toString() {
         return "law " + (ordinal() + 1);
     }

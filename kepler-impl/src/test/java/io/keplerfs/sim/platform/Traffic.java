@@ -1,11 +1,14 @@
 package io.keplerfs.sim.platform;
 
 import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multimap;
+import com.google.common.collect.Multiset;
 import com.google.common.primitives.Ints;
 import io.keplerfs.Bucket;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
@@ -55,6 +58,8 @@ final class Traffic {
     /** The fast puts that each instance has begun. */
     private final Multimap<NodeId, Stored> fastPuts = ArrayListMultimap.create();
 
+    private final Multiset<String> begunPuts = HashMultiset.create();
+    private final Multiset<String> endedPuts = HashMultiset.create();
     private int puts;
     private int sharedCalls;
     private int open;
@@ -153,16 +158,37 @@ final class Traffic {
         FileHistory<Integer> history =
                 shared.computeIfAbsent(key, any -> new FileHistory<>(Optional.empty(), world.loop::nowNanos));
         if (world.oneIn(2)) {
-            byte[] content = Ints.toByteArray(sharedCalls);
-            FileHistory<Integer>.Call write = history.put(sharedCalls);
-            call(
-                    instance,
-                    "put of " + key,
-                    bucket -> bucket.putAsync(key, content, PutOptions.defaults()),
-                    receipt -> write.done());
+            putShared(instance, key, history);
         } else {
             readShared(instance, key, history);
         }
+    }
+
+    /** The guarantees let writers that race for one file get an indeterminate result, even in a healthy cluster. */
+    private void putShared(Instance instance, String key, FileHistory<Integer> history) {
+        byte[] content = Ints.toByteArray(sharedCalls);
+        FileHistory<Integer>.Call write = history.put(sharedCalls);
+        int endedBefore = endedPuts.count(key);
+        begunPuts.add(key);
+        CompletableFuture<Boolean> put = call(
+                instance,
+                "put of " + key,
+                bucket -> bucket.putAsync(key, content, PutOptions.defaults())
+                        .thenApply(receipt -> true)
+                        .exceptionallyCompose(failure -> {
+                            boolean hasRaced = begunPuts.count(key) - endedBefore > 1;
+                            return hasRaced && CompletionFailures.unwrap(failure) instanceof IndeterminateException
+                                    ? CompletableFuture.completedFuture(false)
+                                    : CompletableFuture.failedFuture(failure);
+                        }),
+                isDone -> {
+                    if (isDone) {
+                        write.done();
+                    } else {
+                        world.count("indeterminate race");
+                    }
+                });
+        put.whenComplete((isDone, failure) -> endedPuts.add(key));
     }
 
     private void readShared(Instance instance, String key, FileHistory<Integer> history) {
@@ -177,11 +203,12 @@ final class Traffic {
                 history.read()::saw);
     }
 
-    private <T> void call(
+    private <T> CompletableFuture<T> call(
             Instance instance, String what, Function<Bucket, CompletableFuture<T>> call, Consumer<T> done) {
         long beganNanos = world.loop.nowNanos();
         open++;
-        world.when(instance.serve(cluster -> call.apply(cluster.bucket(World.BUCKET))), (result, failure) -> {
+        CompletableFuture<T> answer = instance.serve(cluster -> call.apply(cluster.bucket(World.BUCKET)));
+        world.when(answer, (result, failure) -> {
             open--;
             if (failure == null) {
                 done.accept(result);
@@ -189,6 +216,7 @@ final class Traffic {
                 run.judge.callFailed("the " + what + " through " + instance, beganNanos, failure);
             }
         });
+        return answer;
     }
 
     /** Gives up the fast writes that a killed member has not delivered, as their durability allows. */
