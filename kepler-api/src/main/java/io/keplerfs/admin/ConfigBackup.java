@@ -14,7 +14,7 @@ import java.util.function.Function;
 /**
  * The configuration of a cluster at one time: its buckets with their settings, quotas, mirrors and webhooks, and its access keys with
  * their secrets. It has no files, and nothing that a node gets at its start, such as targets and encryption keys. Immutable. Its calls
- * block. See docs/operating/site-loss.md.
+ * block. See docs/operating/backup.md.
  *
  * <pre>{@code
  * ConfigBackup.of(cluster).write(file, passphrase);
@@ -33,7 +33,7 @@ public interface ConfigBackup {
     }
 
     /**
-     * Reads a file that {@link #write} has written.
+     * Reads a file that {@link #write} has written. The passphrase may be the whole text of a passphrase file, or its one line.
      *
      * @throws io.keplerfs.InvalidRequestException if the file is damaged or has a later format, or if the passphrase is wrong
      */
@@ -65,7 +65,7 @@ public interface ConfigBackup {
     /**
      * Adds what the cluster lacks. It deletes nothing and replaces no value. A bucket that is in use gets no setting that could make
      * files public or expire them. A bucket that had a mirror waits for its files: see {@link ApplyOptions#withRestore(Path)}.
-     * The access keys wait for every bucket.
+     * A bucket that was restored or promoted keeps the settings of its backup. The access keys wait for every bucket.
      *
      * <p>The call goes on past a step that is refused. It throws if the cluster is unavailable, and can always be repeated.
      *

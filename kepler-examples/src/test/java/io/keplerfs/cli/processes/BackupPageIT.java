@@ -257,7 +257,9 @@ class BackupPageIT {
     private void readPage() throws IOException {
         boolean inBlock = false;
         for (String line : Files.readAllLines(PAGE)) {
-            if (line.startsWith("```")) {
+            if (line.equals(SiteLossPageIT.SECTION)) {
+                return;
+            } else if (line.startsWith("```")) {
                 inBlock = line.equals("```sh");
             } else if (inBlock) {
                 commands.add(line);

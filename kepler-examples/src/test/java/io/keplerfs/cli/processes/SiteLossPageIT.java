@@ -39,9 +39,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of docs/operating/site-loss.md word for word. Only the address is that of the test. */
+/** Runs the commands of docs/operating/backup.md#the-loss-of-a-site word for word. Only the address is that of the test. */
 @Tag("long")
 class SiteLossPageIT {
+    static final String SECTION = "## The loss of a site";
+
     private static final Quota QUOTA = Quota.NONE.withBytes(1_000_000);
 
     @TempDir
@@ -52,8 +54,9 @@ class SiteLossPageIT {
 
     @Test
     void aClientGoesOnAtTheNewSiteWithItsOldKey() throws Exception {
+        String page = Files.readString(Path.of("..", "docs", "operating", "backup.md"));
         Pattern.compile("(?s)```sh\n(.*?)```")
-                .matcher(Files.readString(Path.of("..", "docs", "operating", "site-loss.md")))
+                .matcher(page.substring(page.indexOf(SECTION)))
                 .results()
                 .forEach(block -> block.group(1).lines().forEach(commands::add));
         HttpServer receiver = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
