@@ -64,7 +64,8 @@ public interface MirrorCopy extends AutoCloseable {
     }
 
     /**
-     * Compares each file with its copy, and changes nothing. A mirror that runs gets a few seconds to bring a change.
+     * Compares each file with its copy, and the settings with those of the backup. It changes nothing. The report is not clean if the
+     * backup has a grant that the bucket has revoked. A mirror that runs gets a few seconds to bring a change.
      *
      * @param readBytes whether each copy is also read, and checked as a restore would: against the SHA-256 of its original, and if it
      *     is encrypted, against its MAC and the keys of the cluster
@@ -90,7 +91,8 @@ public interface MirrorCopy extends AutoCloseable {
      *
      * <p>Files keep the grants that counted for their originals, but for those that the owner may have revoked. A file gets no
      * grant that the replaced one lacks. One that replaces none gets public grants only if the current copies go into a new bucket, and
-     * the cluster does not have the original.
+     * the cluster does not have the original. A private file that the policy of the bucket would make public fails, unless the call
+     * {@linkplain RestoreOptions#withApplySettings applies the settings}. The finding of a file that a client may have deleted has a remark.
      *
      * @throws io.keplerfs.NotFoundException if the bucket at the target is missing or empty, or if the backup has no file with the
      *     selected key or prefix. Nothing was changed
@@ -103,8 +105,8 @@ public interface MirrorCopy extends AutoCloseable {
      * Makes the copy that of this bucket, after a restore or in place of another bucket. A mirror that exists checks every file again,
      * and from then on deletes at the target what the bucket lacks. A mirror in another cluster stops.
      *
-     * @param force whether to go on if the target has files that the bucket lacks, newer ones, or stricter settings
-     * @param listener hears of these files, unless the call is forced. After a promotion it also hears, under the key {@code .kepler/claim},
+     * @param force whether to go on if the target has files that the bucket lacks, newer ones, or ACLs or settings that the bucket lacks
+     * @param listener hears of these files, and of other differences that do not stop the call. After a promotion it also hears, under the key {@code .kepler/claim},
      *     whether the target has lost its own grants
      * @throws io.keplerfs.PreconditionFailedException if there are such files or settings, or if the copy is of another bucket of this cluster
      *     that still has its mirror. Nothing was changed
@@ -186,7 +188,7 @@ public interface MirrorCopy extends AutoCloseable {
      * @param completeAt the backup has all changes before this time, by the clock of its source. It is at most about an hour ago while
      *     the mirror keeps up. Empty if the backup has no index, as before format level 3. A clean restore then does not show that
      *     no file is missing
-     * @param differingSettings the settings in which the bucket differs from the backup after a restore, such as {@code policy}, each
+     * @param differingSettings the settings in which the bucket differs from the backup after the call, such as {@code policy}, each
      *     with a sentence that says how. They do not keep the report from being clean
      * @param appliedSettings the settings of an existing bucket that {@link RestoreOptions#withApplySettings} has changed
      */

@@ -31,6 +31,7 @@ public final class OldReleases {
 
     private static final Pattern MAC_QUESTION = Pattern.compile("kepler\\.mac:([0-9a-f]{64}):([0-9a-f]{16})");
     private static final String UNREAD = "its copy was not read";
+    private static final String UNDONE = ", and the restore brings it back";
     private static final String MAC_VALID = "kepler.mac:valid";
     private static final String MAC_INVALID = "kepler.mac:invalid";
 
@@ -170,6 +171,15 @@ public final class OldReleases {
 
     public static boolean isDetailWithRemark(String detail) {
         return !detail.isEmpty() && !detail.equals(UNREAD);
+    }
+
+    /** The remark on a restored file that a client has deleted, or may have. It comes last in its detail. */
+    public static String detailOfUndoneDelete(String evidence) {
+        return evidence + UNDONE;
+    }
+
+    public static boolean isDetailOfUndoneDelete(String detail) {
+        return detail.endsWith(UNDONE);
     }
 
     public static boolean isDetailOfUnread(String detail) {

@@ -1,12 +1,14 @@
 package io.keplerfs.restore;
 
 import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.admin.MirrorCopy;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Tells the command line more about a restore than the released report can hold. Each result of {@link MirrorCopy#open} implements it. */
+/** Tells the commands more about a backup than the released report can hold. Each result of {@link MirrorCopy#open} implements it. */
 public interface InnerCopy extends MirrorCopy {
 
     /**
@@ -22,7 +24,7 @@ public interface InnerCopy extends MirrorCopy {
     /**
      * Passes its warnings on. The default leaves them in the log.
      *
-     * @param warnings hears of risks before the first file is written. They say nothing against a file or the backup
+     * @param warnings hears of risks, those of grants before the first file is written. They say nothing against a file or the backup
      */
     default Restored restoreWithAdvice(RestoreOptions options, Consumer<Finding> listener, Consumer<String> warnings)
             throws IOException {
@@ -34,11 +36,51 @@ public interface InnerCopy extends MirrorCopy {
         return restoreWithAdvice(options, listener).report();
     }
 
-    /** Adopts without force, for a mirror that will send no deletes. Returns the number of files that only the target has. */
-    default long adoptWithoutDeletes() throws IOException {
-        adopt(false, counted -> {});
-        return 0;
+    /** What an adoption may give up at the target. */
+    enum Adoption {
+        /** Nothing. */
+        CHECKED,
+        /** ACLs and settings that protect nothing, because the bucket has those of another backup. */
+        FURTHER,
+        /** As {@link #FURTHER}. The files that only the target has stay there, because the mirror will send no deletes. */
+        FURTHER_WITHOUT_DELETES,
+        /** Everything. */
+        FORCED
     }
+
+    /**
+     * Compares the bucket with its backup, and then adopts that.
+     *
+     * @param compared gets the result before anything is changed or refused
+     */
+    void adopt(Adoption how, Consumer<Finding> listener, Consumer<Report> compared) throws IOException;
+
+    @Override
+    default void adopt(boolean force, Consumer<Finding> listener) throws IOException {
+        adopt(force ? Adoption.FORCED : Adoption.CHECKED, listener, report -> {});
+    }
+
+    /** Makes the comparison of an adoption, and also names the files that are newer than their copies. It changes nothing. */
+    Report compare(Consumer<Finding> listener) throws IOException;
+
+    /**
+     * What a backup says about itself.
+     *
+     * @param owner see {@link InnerCopy#owner()}
+     * @param settingsAt the last time at which the owner is known to have had these settings
+     * @param completeAt see {@link Report#completeAt()}
+     * @param isCurrent whether the bucket is the owner, and has lost nothing that it has sent
+     */
+    record Summary(BucketInfo owner, Instant settingsAt, Optional<Instant> completeAt, boolean isCurrent) {}
+
+    /** Empty if the target has no readable claim. */
+    Optional<Summary> summary() throws IOException;
+
+    /** Looks among the first copies for one that the cluster cannot decrypt. The bucket need not exist. */
+    Optional<Finding> sampleUndecryptable() throws IOException;
+
+    /** A view that takes these for the settings of the backup. It shares the connection of this object. */
+    InnerCopy withSettings(BucketSettings settings);
 
     /** The bucket whose copies the target holds, with the settings of its backup. Empty if the target has no readable claim. */
     Optional<BucketInfo> owner() throws IOException;

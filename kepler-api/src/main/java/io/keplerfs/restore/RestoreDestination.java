@@ -2,16 +2,13 @@ package io.keplerfs.restore;
 
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
-import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.NotFoundException;
-import java.time.Instant;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /** Reads and changes the bucket that a restore writes to, as its {@link RestorePlan} says. Each call can be repeated. */
@@ -27,20 +24,10 @@ public record RestoreDestination(KeplerCluster cluster, String name) {
 
     /** Whether the bucket exists, and has a file with this prefix. */
     public boolean hasFiles(String prefix) throws KeplerException {
-        return hasFile(prefix, any -> true);
-    }
-
-    /** Whether a restore to a chosen time has written one of its current files. This may list the whole bucket. */
-    public boolean wasRestoredToATime() throws KeplerException {
-        return hasFile(
-                "", file -> StateDate.of(file, Instant.EPOCH).writer() == StateDate.Writer.MIRROR_RESTORE_TO_A_TIME);
-    }
-
-    private boolean hasFile(String prefix, Predicate<FileInfo> wanted) throws KeplerException {
         // A page may be empty and still have a next one.
         for (Optional<ListOptions> next = find().map(any -> ListOptions.prefix(prefix)); next.isPresent(); ) {
             ListPage page = cluster.bucket(name).listPage(next.get());
-            if (page.files().stream().anyMatch(wanted)) {
+            if (!page.files().isEmpty()) {
                 return true;
             }
             next = page.next().map(next.get()::withAfter);

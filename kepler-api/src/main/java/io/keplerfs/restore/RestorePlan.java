@@ -33,6 +33,9 @@ public final class RestorePlan {
     /** A bucket has this empty note from the first step of a restore that sets it up until the last, so that a repetition can complete it. */
     public static final String RESTORING = "kepler.restoring";
 
+    /** The value of {@link #RESTORING} after a restore that has set all settings, and lacks files. A repetition only adds those. */
+    private static final String ONLY_FILES = "files";
+
     /** This note of a bucket names the other bucket whose copy was restored into it. It lets that restore be repeated. */
     public static final String RESTORED_FROM = "kepler.restored-from";
 
@@ -94,7 +97,7 @@ public final class RestorePlan {
      * @param bucket the name of the original
      * @param settings of the original, empty if they are unknown
      * @param isPast whether the files are those of an earlier time
-     * @param hasOriginal whether the cluster still has the original, whose owner may have closed it since
+     * @param hasOriginal whether the cluster has the original or its live successor, whose owner may have closed it since
      */
     public record Backup(
             Tool tool, String bucket, Optional<BucketSettings> settings, boolean isPast, boolean hasOriginal) {}
@@ -156,7 +159,10 @@ public final class RestorePlan {
     /** Whether nobody has decided anything about the destination but an interrupted restore. */
     private boolean isUndecided(boolean hasFiles) {
         boolean isResumed = found.notes().containsKey(RESTORING);
-        return original.expiry().containsAll(found.expiry())
+        boolean isSetUp = backup.tool == Tool.MIRROR_RESTORE
+                && ONLY_FILES.equals(found.notes().get(RESTORING));
+        return !isSetUp
+                && original.expiry().containsAll(found.expiry())
                 && (isResumed || (!hasFiles && found.versioning() == Versioning.OFF))
                 && differingNotes(isResumed ? fresh() : BucketSettings.DEFAULTS, found)
                         .allMatch(OF_CREATION::contains);
@@ -181,6 +187,24 @@ public final class RestorePlan {
     public BucketSettings afterFiles(BucketSettings now) {
         boolean setsRules = (isNew || appliesSettings) && !backup.isPast;
         return withNotes(wanted, now.withoutNote(RESTORING), note -> setsRules && ExpiryNote.hasRules(note));
+    }
+
+    /** As {@link #afterFiles}, if files are still to come. A lost bucket stays restoring, so that these get their ACLs too. */
+    public BucketSettings afterSomeFiles(BucketSettings now) {
+        return isLastWord() && backup.settings.isPresent()
+                ? afterFiles(now).withNote(RESTORING, ONLY_FILES)
+                : afterFiles(now);
+    }
+
+    /** Whether the owner can have decided nothing after the backup. */
+    private boolean isLastWord() {
+        boolean continues = backup.tool == Tool.MIRROR_RESTORE && found.notes().containsKey(RESTORING);
+        return (isNew || continues) && !backup.hasOriginal && !backup.isPast;
+    }
+
+    /** Whether the destination gets the settings of the backup without the operator's flag. */
+    public boolean isNew() {
+        return isNew;
     }
 
     /** The settings of the destination while the files are written. */
@@ -259,7 +283,7 @@ public final class RestorePlan {
      * @param newer the notes of the file that it replaces, or of a later version of the original
      */
     public Notes grantsOf(Notes file, Optional<Notes> newer) {
-        boolean isLastWord = isNew && !backup.hasOriginal && !backup.isPast && newer.isEmpty();
+        boolean isLastWord = isLastWord() && newer.isEmpty();
         return appliesSettings || isLastWord
                 ? countingGrants(file)
                 : CopyAccess.withoutNewGrants(countingGrants(file), newer);
@@ -336,7 +360,8 @@ public final class RestorePlan {
         return acl.isEmpty() ? settings.withoutNote(S3Notes.ACL) : settings.withNote(S3Notes.ACL, acl);
     }
 
-    private static Map<String, String> compare(BucketSettings backup, BucketSettings bucket) {
+    /** Says how each setting differs, by its name for people. */
+    public static Map<String, String> compare(BucketSettings backup, BucketSettings bucket) {
         Map<String, String> differing = new TreeMap<>();
         if (backup.versioning() != bucket.versioning()) {
             differing.put("versioning", between(backup.versioning(), bucket.versioning()));

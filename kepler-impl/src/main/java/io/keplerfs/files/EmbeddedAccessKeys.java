@@ -19,6 +19,8 @@ import io.keplerfs.admin.AccessKeyPage;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Patience;
+import io.keplerfs.base.notes.ReservedNotes;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.ChangeFunction;
@@ -46,7 +48,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Stores each access key in a register, which is replicated and repaired like those of buckets. Thread-safe. */
-record EmbeddedAccessKeys(Views views, FileServices services, SignedLink.Signer links, AsyncCalls calls)
+record EmbeddedAccessKeys(
+        Views views, FileServices services, SignedLink.Signer links, EmbeddedCluster cluster, AsyncCalls calls)
         implements AccessKeys, Waiting.Direct<AccessKeys> {
 
     /** Every node keeps all keys in memory. Creations at the same moment can exceed this by a few. */
@@ -55,12 +58,15 @@ record EmbeddedAccessKeys(Views views, FileServices services, SignedLink.Signer 
     /** 80 random bits, so that two ids never collide. */
     private static final int ID_CHARACTERS = 16;
 
+    /** A key is revoked before its mark is written, so the caller need not wait long for that. */
+    private static final Duration WAIT_FOR_MARK = Duration.ofSeconds(3);
+
     private static final Duration TIMEOUT = PutOptions.DEFAULT_TIMEOUT;
     private static final Logger log = LoggerFactory.getLogger(EmbeddedAccessKeys.class);
 
     @Override
     public AccessKeys direct() {
-        return new EmbeddedAccessKeys(views, services, links, calls.direct());
+        return new EmbeddedAccessKeys(views, services, links, cluster, calls.direct());
     }
 
     @Override
@@ -192,7 +198,31 @@ record EmbeddedAccessKeys(Views views, FileServices services, SignedLink.Signer 
     public CompletableFuture<Void> removeAsync(String id) {
         return calls.write(
                 (version, patience) -> commitIfPresent(id, version, patience, ChangeFunction.toTombstone(new byte[0]))
-                        .thenAccept(done -> {}));
+                        .thenCompose(done -> services.loop.awaitAtMost(WAIT_FOR_MARK, markRemoved(id))));
+    }
+
+    /** The tombstone of a key is swept, and the export of another cluster can have that key for much longer. */
+    private CompletableFuture<?> markRemoved(String id) {
+        if (!views.level().has(FormatLevel.TWO)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        EmbeddedCluster own = cluster.forGateway();
+        return own.bucketInfoAsync(ReservedNotes.SYSTEM_BUCKET)
+                .exceptionallyCompose(Futures.recover(
+                        NotFoundException.class,
+                        missing -> own.createBucketAsync(ReservedNotes.SYSTEM_BUCKET, ReservedNotes.SYSTEM_SETTINGS)))
+                .thenCompose(system -> ReservedNotes.isSystem(system)
+                        ? own.bucket(system.name())
+                                .putAsync(ReservedNotes.KEY_MARKS + id, new byte[0], PutOptions.defaults())
+                        : failedFuture(new PreconditionFailedException("a user has the bucket " + system.name())))
+                .whenComplete((mark, failure) -> {
+                    if (failure != null) {
+                        log.warn(
+                                "access key {} is removed, but the export of another cluster could add it again: {}",
+                                id,
+                                failure.toString());
+                    }
+                });
     }
 
     @Override

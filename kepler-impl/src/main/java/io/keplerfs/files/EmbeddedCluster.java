@@ -456,7 +456,7 @@ public final class EmbeddedCluster
 
     @Override
     public AccessKeys accessKeys() {
-        return new EmbeddedAccessKeys(node.views(), services, admin.links, calls.ordinary());
+        return new EmbeddedAccessKeys(node.views(), services, admin.links, this, calls.ordinary());
     }
 
     /** Completes with the buckets that have a note, and the short value of another one. It reads only those that have changed. */
@@ -489,7 +489,7 @@ public final class EmbeddedCluster
 
     /** Reads all access keys with their secrets. */
     public CompletableFuture<List<StoredKey>> storedKeys(Duration timeout) {
-        return new EmbeddedAccessKeys(node.views(), services, admin.links, calls).stored(timeout);
+        return new EmbeddedAccessKeys(node.views(), services, admin.links, this, calls).stored(timeout);
     }
 
     /** Does nothing: the node is closed, not its cluster. */

@@ -92,8 +92,16 @@ final class OldBackup {
                 random);
 
         Map<String, File> after = look(bucket, restore.files());
-        checkReport(into, restore);
-        if (restore.report().count(MirrorCopy.Outcome.FAILED) > 0) {
+        List<String> withheld = restore.problems().stream()
+                .filter(problem -> problem.detail().contains("would make it public"))
+                .map(MirrorCopy.Finding::key)
+                .toList();
+        assertThat(withheld)
+                .as("the files that a policy would publish")
+                .allMatch(key -> Setting.PUBLIC_POLICY.isIn(present)
+                        && !Objects.requireNonNull(files.get(key)).isPublic());
+        checkReport(into, restore, withheld);
+        if (restore.report().count(MirrorCopy.Outcome.FAILED) > withheld.size()) {
             model.reached.add(WITHOUT_KEY);
         }
         assertThat(after.keySet()).as("the files after a restore").containsAll(before.keySet());
@@ -116,8 +124,8 @@ final class OldBackup {
         }
     }
 
-    /** What the report calls in order is there. With all keys and no newer file in the way, that is every file. */
-    private void checkReport(Into into, Restore restore) {
+    /** What the report calls in order is there. With all keys and no newer file in the way, that is every file that is not withheld. */
+    private void checkReport(Into into, Restore restore, List<String> withheld) {
         for (String key : restore.inOrder()) {
             assertThat(restore.files().get(key))
                     .as("%s, which a restore calls in order", key)
@@ -127,11 +135,13 @@ final class OldBackup {
         if (restore.report().isClean() || (hasKeys && !model.keysMayDiffer && into != Into.SAME_BUCKET)) {
             assertThat(restore.inOrder())
                     .as("the files in order, beside %s", restore.problems())
-                    .containsExactlyInAnyOrderElementsOf(files.keySet());
+                    .containsExactlyInAnyOrderElementsOf(files.keySet().stream()
+                            .filter(key -> !withheld.contains(key))
+                            .toList());
         }
     }
 
-    /** A policy that the bucket has now is the owner's decision, and counts for a restored file as for any other. */
+    /** A policy that the bucket has now counts for a restored file, unless that was private. */
     private void checkRestored(String key, File file, Map<String, File> before, BucketSettings present, Into into) {
         File original = files.get(key);
         File replaced = before.get(key);
@@ -142,7 +152,7 @@ final class OldBackup {
                 .as("a newer file is kept: %s", what)
                 .isTrue();
         boolean wasPublic = original.isPublic() && (replaced == null || replaced.isPublic());
-        assertThat(!file.isPublic() || wasPublic || Setting.PUBLIC_POLICY.isIn(present))
+        assertThat(!file.isPublic() || wasPublic || (original.isPublic() && Setting.PUBLIC_POLICY.isIn(present)))
                 .as("it is no more public: %s", what)
                 .isTrue();
         boolean wasProtected = replaced != null && replaced.isEncrypted() && Setting.ENCRYPTION.isIn(present);

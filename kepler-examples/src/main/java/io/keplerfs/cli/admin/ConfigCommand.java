@@ -1,6 +1,7 @@
 package io.keplerfs.cli.admin;
 
 import com.google.gson.JsonObject;
+import io.keplerfs.InvalidRequestException;
 import io.keplerfs.admin.ConfigBackup;
 import io.keplerfs.admin.ConfigBackup.Action;
 import io.keplerfs.admin.ConfigBackup.Difference;
@@ -52,25 +53,39 @@ public final class ConfigCommand extends ClusterCommand {
         private Path passphraseFile = Path.of("");
 
         /** No message repeats the argument, which may be the passphrase itself. */
-        String passphrase() throws IOException {
+        String passphraseText() {
             require(
                     Files.isReadable(passphraseFile) && !Files.isDirectory(passphraseFile),
                     "--passphrase-file names no file that this user can read");
-            List<String> lines;
             try {
-                lines = TextFile.read(passphraseFile)
-                        .lines()
-                        .map(Words::trim)
-                        .filter(line -> !line.isEmpty())
-                        .toList();
+                return TextFile.read(passphraseFile);
             } catch (IOException unreadable) {
                 throw new IllegalArgumentException("--passphrase-file: " + unreadable.getMessage(), unreadable);
             }
+        }
+
+        static String lineOf(String text) {
+            List<String> lines = text.lines()
+                    .map(Words::trim)
+                    .filter(line -> !line.isEmpty())
+                    .toList();
             List<String> meant = lines.size() > 1 ? TextFile.withoutComments(lines) : lines;
             require(
                     meant.size() == 1,
                     "--passphrase-file needs a file with one line, and this one has " + meant.size());
             return meant.get(0);
+        }
+
+        /** A program may have exported with the whole text, even if that has several lines. */
+        ConfigBackup read() throws IOException {
+            String text = passphraseText();
+            try {
+                return ConfigBackup.read(path, text);
+            } catch (InvalidRequestException refused) {
+                // A wrong number of lines is the better explanation.
+                String unused = lineOf(text);
+                throw refused;
+            }
         }
     }
 
@@ -113,7 +128,7 @@ public final class ConfigCommand extends ClusterCommand {
             description =
                     "Writes the configuration to an encrypted file. It replaces only an export of the same cluster.")
     int export(@Mixin SealedFile file) throws IOException {
-        String passphrase = file.passphrase();
+        String passphrase = SealedFile.lineOf(file.passphraseText());
         return connected(cluster -> {
             ConfigBackup backup = ConfigBackup.of(cluster);
             backup.write(file.path, passphrase);
@@ -131,7 +146,7 @@ public final class ConfigCommand extends ClusterCommand {
     int apply(@Mixin SealedFile file, @Mixin ApplyFlags flags, @Mixin MirrorCopyActions.TargetsFlag targets)
             throws IOException {
         ConfigBackup.ApplyOptions options = flags.options(name -> targets.find(name, environment()));
-        ConfigBackup backup = ConfigBackup.read(file.path, file.passphrase());
+        ConfigBackup backup = file.read();
         output().note("The file is as of " + backup.createdAt() + ", and has " + contentOf(backup));
         return exitCodeOf(cluster -> {
             List<Difference> planned = backup.compare(cluster, options);

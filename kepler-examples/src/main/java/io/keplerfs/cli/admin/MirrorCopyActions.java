@@ -6,9 +6,13 @@ import com.google.gson.Gson;
 import com.google.gson.JsonObject;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.cli.commands.BucketsCommand;
 import io.keplerfs.cli.commands.FilePath;
 import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.CommandEnvironment;
@@ -17,6 +21,8 @@ import io.keplerfs.cli.console.ExpiryWarning;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Visible;
+import io.keplerfs.inner.OldReleases;
+import io.keplerfs.restore.ComparisonText;
 import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.settings.Settings;
@@ -27,8 +33,8 @@ import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -41,6 +47,12 @@ final class MirrorCopyActions {
     private static final int MOST_LINES = 100;
 
     private static final int MOST_REMARKS = 10;
+
+    private static final Set<FollowerStatus.State> NOT_RUNNING =
+            Set.of(FollowerStatus.State.PAUSED, FollowerStatus.State.STOPPED, FollowerStatus.State.UNATTENDED);
+
+    private static final String ONLY_KEYS =
+            " If clients use the bucket, name single files as BUCKET/KEY, or the files that they delete come back.";
 
     private boolean isDryRun;
 
@@ -144,18 +156,53 @@ final class MirrorCopyActions {
     }
 
     void adopt(KeplerCluster cluster, String bucket, Target target, boolean force, Output output) throws IOException {
-        try (MirrorCopy copy = open(cluster, bucket, target)) {
-            copy.adopt(force, finding -> print(finding, output));
-            output.result(
-                    () -> bucket + " has adopted its copy at " + target.name(), () -> names(bucket, target.name()));
+        try (InnerCopy copy = (InnerCopy) open(cluster, bucket, target)) {
+            JsonObject json = names(bucket, target.name());
+            copy.adopt(
+                    force ? InnerCopy.Adoption.FORCED : InnerCopy.Adoption.CHECKED,
+                    finding -> {
+                        boolean goesOn = force
+                                || finding.outcome() == MirrorCopy.Outcome.KEPT
+                                || finding.outcome() == MirrorCopy.Outcome.MISSING;
+                        if (goesOn && output.json()) {
+                            // A program reads the result of an adoption as one object.
+                            output.jsonNote(asJson(finding));
+                        } else {
+                            print(finding, output);
+                        }
+                    },
+                    report -> {
+                        addComparison(report, json);
+                        showComparison(report, output);
+                    });
+            output.result(() -> bucket + " has adopted its copy at " + target.name(), () -> json);
+            // A mirror reports its old stop for a moment longer.
+            warnWithoutMirror(cluster, bucket, Set.of(FollowerStatus.State.PAUSED), output);
         }
+    }
+
+    /** @param idle the states in which a mirror does not count */
+    private static void warnWithoutMirror(
+            KeplerCluster cluster, String bucket, Set<FollowerStatus.State> idle, Output output) {
+        try {
+            if (ClusterAdmin.of(cluster).mirrors().list().stream()
+                    .noneMatch(one -> one.bucket().equals(bucket)
+                            && one.kind() == FollowerStatus.Kind.MIRROR
+                            && !idle.contains(one.state()))) {
+                note(ComparisonText.withoutMirror(bucket), output);
+            }
+        } catch (KeplerException unknown) {
+            note("It is unknown whether " + bucket + " has a mirror that runs: " + unknown.getMessage(), output);
+        }
+    }
+
+    private static void note(String text, Output output) {
+        output.note(text);
+        output.jsonNote(BucketsCommand.named("warning", text));
     }
 
     int promote(KeplerCluster cluster, String bucket, boolean force, Output output) throws IOException {
         MirrorCopy.Report report = MirrorCopy.promote(cluster, bucket, force, finding -> print(finding, output));
-        if (remarks > MOST_REMARKS) {
-            output.note("Files with further remarks: " + (remarks - MOST_REMARKS));
-        }
         boolean isLive = force || report.isClean();
         JsonObject json = new JsonObject();
         json.addProperty("bucket", bucket);
@@ -166,16 +213,16 @@ final class MirrorCopyActions {
                                 ? " is promoted, and applications can use it"
                                 : " is not promoted yet. Remove the causes above, and run this command again"),
                 () -> asJson(report, json));
-        showSettings(report, false, output);
-        report.completeAt()
-                .ifPresent(time -> output.note(
-                        "It has the changes of the first site up to " + time.truncatedTo(ChronoUnit.SECONDS)));
+        showComparison(report, output);
+        warnWithoutMirror(cluster, bucket, NOT_RUNNING, output);
         return (report.isClean() ? ExitCode.OK : ExitCode.FAILED).code();
     }
 
     int verify(KeplerCluster cluster, String bucket, Target target, boolean bytes, Output output) throws IOException {
         try (MirrorCopy copy = open(cluster, bucket, target)) {
-            return show(copy.verify(bytes, finding -> print(finding, output)), bucket, target, output);
+            int exitCode = show(copy.verify(bytes, finding -> print(finding, output)), bucket, target, output);
+            warnWithoutMirror(cluster, bucket, NOT_RUNNING, output);
+            return exitCode;
         }
     }
 
@@ -189,7 +236,12 @@ final class MirrorCopyActions {
             InnerCopy.Restored restored = restorePath(copy, path.key(), flags.restoreOptions(output), output);
             MirrorCopy.Report report = restored.report();
             int exitCode = show(report, bucket, target, output);
-            showSettings(report, restored.canApplySettings() && !flags.applySettings, output);
+            if (restored.canApplySettings() && !flags.applySettings) {
+                output.note(
+                        "The settings above differ from the backup, so the files may be less protected than they were."
+                                + " To take the settings of the backup, run this command again with --apply-settings. "
+                                + RestorePlan.RISK_OF_APPLYING + "." + ONLY_KEYS);
+            }
             if (report.count(MirrorCopy.Outcome.RESTORED) > 0 && !isDryRun) {
                 ExpiryWarning.print(cluster, bucket, "restored", output);
             }
@@ -198,6 +250,9 @@ final class MirrorCopyActions {
                         "A mirror also copies deletes and overwrites. To undo one, add --to with a time before it.");
             }
             advise(report, path, target.name(), targets, output);
+            if (!isDryRun && !path.key().isEmpty()) {
+                warnWithoutMirror(cluster, bucket, NOT_RUNNING, output);
+            }
             return exitCode;
         }
     }
@@ -232,7 +287,7 @@ final class MirrorCopyActions {
         String bucket = path.bucket();
         if (report.count(MirrorCopy.Outcome.KEPT) > 0) {
             output.note("The files that are listed as 'kept' differ from their copies, and were left alone."
-                    + " To replace them, run this command again with --overwrite.");
+                    + " To replace them, run this command again with --overwrite." + ONLY_KEYS);
         }
         if (isDryRun) {
             output.note(
@@ -250,25 +305,23 @@ final class MirrorCopyActions {
                         outcome.needsALook() && outcome != MirrorCopy.Outcome.KEPT && report.count(outcome) > 0)) {
             output.note(
                     "The restore is incomplete, so " + bucket + " may lack files or have wrong versions of them."
-                            + " Remove the causes that are listed above, and run this command again, which is safe."
+                            + " Remove the causes that are listed above, and run this command again." + ONLY_KEYS
                             + " If a copy is lost or damaged, add --to TIME to try an earlier one."
                             + " Until then, do not run 'kepler mirror adopt --force', which deletes the copies that the bucket lacks.");
         }
     }
 
-    private void showSettings(MirrorCopy.Report report, boolean flagHelps, Output output) {
-        if (output.json()) {
-            return;
-        } else if (!report.appliedSettings().isEmpty()) {
+    /** Every action ends its findings with these lines. */
+    private void showComparison(MirrorCopy.Report report, Output output) {
+        if (remarks > MOST_REMARKS) {
+            output.note("Files with further remarks: " + (remarks - MOST_REMARKS) + ". --json lists all");
+        }
+        if (!report.appliedSettings().isEmpty()) {
             output.line((isDryRun ? "would be " : "") + "set as in the backup: "
                     + Visible.name(String.join(", ", report.appliedSettings())));
         }
-        report.differingSettings().forEach((name, how) -> output.line(Visible.name(name + " differs: " + how)));
-        if (flagHelps) {
-            output.note("The settings above differ from the backup, so the files may be less protected than they were."
-                    + " To take the settings of the backup, run this command again with --apply-settings. "
-                    + RestorePlan.RISK_OF_APPLYING + ".");
-        }
+        ComparisonText.settings(report).forEach(line -> output.line(Visible.name(line)));
+        output.note(ComparisonText.age(report.completeAt()));
     }
 
     /** Returns the exit code. */
@@ -276,12 +329,7 @@ final class MirrorCopyActions {
         output.result(
                 () -> bucket + "  " + asText(report),
                 () -> markingDryRun(asJson(report, names(bucket, target.name()))));
-        if (report.completeAt().isPresent()) {
-            output.note("The backup is as of " + report.completeAt().get().truncatedTo(ChronoUnit.SECONDS));
-        } else if (report.isClean()) {
-            output.note("The backup has no index, so a restore cannot tell whether the target has lost files."
-                    + " A mirror writes one from format level 3 on");
-        }
+        showComparison(report, output);
         if (unread > 0) {
             output.note("Copies that were not read, because the bucket has their files: " + unread
                     + ". 'kepler mirror verify --bytes' reads them, and so does a restore with --max-age");
@@ -324,7 +372,10 @@ final class MirrorCopyActions {
         boolean isLater = finding.outcome() == MirrorCopy.Outcome.LATER;
         if (!finding.outcome().needsALook() && !isLater && !isPlanned) {
             boolean hasRemark = finding.outcome() != MirrorCopy.Outcome.CHANGING && finding.hasRemark();
-            if (hasRemark && ++remarks <= MOST_REMARKS) {
+            if (hasRemark && output.json()) {
+                output.jsonNote(asJson(finding));
+            } else if (hasRemark
+                    && (OldReleases.isDetailOfUndoneDelete(finding.detail()) || ++remarks <= MOST_REMARKS)) {
                 output.note(Visible.name(finding.key() + ": " + finding.detail()));
             }
         } else if (!output.json() && finding.ofBackup()) {
@@ -334,13 +385,7 @@ final class MirrorCopyActions {
             output.result(
                     () -> (isPlanned ? "would restore" : JsonShapes.word(finding.outcome())) + " "
                             + Visible.name(finding.key() + (finding.detail().isEmpty() ? "" : ": ") + finding.detail()),
-                    () -> {
-                        JsonObject json = new JsonObject();
-                        json.addProperty("key", finding.key());
-                        json.addProperty("outcome", JsonShapes.word(finding.outcome()));
-                        json.addProperty("detail", finding.detail());
-                        return markingDryRun(json);
-                    });
+                    () -> asJson(finding));
         } else if ((isLater ? laterLines : lines) == MOST_LINES + 1) {
             output.line("and more. --json lists all");
         }
@@ -368,6 +413,13 @@ final class MirrorCopyActions {
                 : counts + " (" + Amounts.bytes(report.bytes()) + (isDryRun ? ")" : " intact)");
     }
 
+    private JsonObject asJson(MirrorCopy.Finding finding) {
+        JsonObject json = BucketsCommand.named("key", finding.key());
+        json.addProperty("outcome", JsonShapes.word(finding.outcome()));
+        json.addProperty("detail", finding.detail());
+        return markingDryRun(json);
+    }
+
     private JsonObject asJson(MirrorCopy.Report report, JsonObject json) {
         for (MirrorCopy.Outcome outcome : MirrorCopy.Outcome.values()) {
             json.addProperty(JsonShapes.word(outcome), report.count(outcome));
@@ -379,6 +431,11 @@ final class MirrorCopyActions {
         if (withoutMac > 0) {
             json.addProperty("withoutMac", withoutMac);
         }
+        addComparison(report, json);
+        return json;
+    }
+
+    private static void addComparison(MirrorCopy.Report report, JsonObject json) {
         report.completeAt().ifPresent(time -> json.addProperty("completeAt", time.toString()));
         if (!report.differingSettings().isEmpty()) {
             json.add("differingSettings", new Gson().toJsonTree(report.differingSettings()));
@@ -386,6 +443,5 @@ final class MirrorCopyActions {
         if (!report.appliedSettings().isEmpty()) {
             json.add("appliedSettings", new Gson().toJsonTree(report.appliedSettings()));
         }
-        return json;
     }
 }

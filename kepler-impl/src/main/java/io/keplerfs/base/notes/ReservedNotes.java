@@ -15,6 +15,9 @@ public final class ReservedNotes {
     /** Keeps the leases of targets and the states of followers. */
     public static final String SYSTEM_BUCKET = "kepler-system";
 
+    /** Below this prefix, the system bucket has an empty file for each access key that {@code config apply} must not add again. */
+    public static final String KEY_MARKS = "applied/keys/";
+
     /** Has the {@link FollowRule}s of its bucket. */
     public static final String FOLLOWERS = "kepler.followers";
 

@@ -3,18 +3,16 @@ package io.keplerfs.follow.config;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
-import io.keplerfs.ListOptions;
-import io.keplerfs.ListPage;
 import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.follow.feed.SystemBucket;
-import io.keplerfs.restore.RestoreDestination;
-import java.util.HashSet;
+import io.keplerfs.follow.recovery.RecoveryMarks;
 import java.util.Optional;
 import java.util.Set;
 
 /**
  * Tells which parts of a configuration a cluster has had, so that an apply does not undo a removal, such as that of a leaked key.
  * The cluster of the export has had all of them. Any other cluster gets an empty file in its system bucket for each part.
+ * A node also writes that file when it removes an access key. Nodes of 0.1.0-M6 do not, so an apply still marks the keys that it has seen.
  *
  * <p>The files are {@code applied/buckets/NAME}, {@code applied/keys/ID} and {@code applied/followers/TARGET/BUCKET}.
  * For a promoted bucket, the third name ends with a slash and the time of the promotion.
@@ -23,16 +21,7 @@ record AppliedMarks(KeplerCluster cluster, boolean isOrigin, Set<String> marks) 
     private static final String PREFIX = "applied/";
 
     static AppliedMarks read(KeplerCluster cluster, ClusterConfig config) throws KeplerException {
-        Set<String> marks = new HashSet<>();
-        Optional<ListOptions> next = new RestoreDestination(cluster, SystemBucket.NAME)
-                .find()
-                .filter(ReservedNotes::isSystem)
-                .map(system -> ListOptions.prefix(PREFIX));
-        while (next.isPresent()) {
-            ListPage page = cluster.bucket(SystemBucket.NAME).listPage(next.get());
-            page.files().forEach(file -> marks.add(file.key()));
-            next = page.next().map(next.get()::withAfter);
-        }
+        Set<String> marks = RecoveryMarks.keysBelow(cluster, PREFIX);
         return new AppliedMarks(cluster, ClusterConfig.idOf(cluster).equals(config.clusterId()), marks);
     }
 
@@ -41,7 +30,7 @@ record AppliedMarks(KeplerCluster cluster, boolean isOrigin, Set<String> marks) 
     }
 
     static String ofKey(String id) {
-        return PREFIX + "keys/" + id;
+        return ReservedNotes.KEY_MARKS + id;
     }
 
     /** A bucket gives up its mirrors and webhooks when it becomes a target again. So a removal counts only until the next promotion. */
@@ -60,19 +49,7 @@ record AppliedMarks(KeplerCluster cluster, boolean isOrigin, Set<String> marks) 
         }
     }
 
-    /** Whether clients were admitted to this bucket after a restore, which may have been incomplete. */
-    boolean wasOpened(BucketInfo bucket) {
-        return marks.contains(ofOpened(bucket));
-    }
-
-    /** Unlike the other marks, the cluster of the export needs this one too. */
-    void addOpened(BucketInfo bucket) throws KeplerException {
-        if (!wasOpened(bucket)) {
-            SystemBucket.create(cluster).put(ofOpened(bucket), new byte[0]);
-        }
-    }
-
-    private static String ofOpened(BucketInfo bucket) {
-        return ofBucket(bucket.name()) + "/opened/" + bucket.createdAt().toEpochMilli();
+    RecoveryMarks ofRecovery(Optional<BucketInfo> bucket) {
+        return bucket.map(found -> RecoveryMarks.of(found, marks)).orElse(RecoveryMarks.NONE);
     }
 }

@@ -50,16 +50,16 @@ final class ApplySteps {
                 | PreconditionFailedException
                 | NotFoundException
                 | ForbiddenException refused) {
-            fail(subject, refused);
+            fail(Action.FAIL, subject, refused);
             return false;
         }
     }
 
-    void fail(String subject, IOException failure) throws IOException {
+    void fail(Action action, String subject, IOException failure) throws IOException {
         if (Thread.currentThread().isInterrupted()) {
             throw failure;
         }
-        report(Action.FAIL, subject, String.valueOf(failure.getMessage()));
+        report(action, subject, String.valueOf(failure.getMessage()));
     }
 
     void report(Action action, String subject, String detail) {

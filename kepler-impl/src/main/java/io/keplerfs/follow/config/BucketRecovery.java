@@ -7,14 +7,27 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.ConfigBackup.Action;
 import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.admin.MirrorCopy.Finding;
+import io.keplerfs.admin.MirrorCopy.Outcome;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.base.rules.CopyGrants;
+import io.keplerfs.follow.config.ClusterConfig.BucketConfig;
 import io.keplerfs.follow.config.ClusterConfig.Follower;
+import io.keplerfs.follow.recovery.RecoveryMarks;
+import io.keplerfs.follow.recovery.RecoveryMarks.Mark;
+import io.keplerfs.follow.recovery.RecoveryMarks.Stage;
+import io.keplerfs.follow.recovery.SettingsRisk;
+import io.keplerfs.inner.OldReleases;
+import io.keplerfs.restore.ComparisonText;
 import io.keplerfs.restore.InnerCopy;
+import io.keplerfs.restore.InnerCopy.Adoption;
+import io.keplerfs.restore.InnerCopy.Summary;
 import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.values.Target;
 import java.io.IOException;
+import java.time.Instant;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,11 +36,14 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.function.Predicate;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Restores a lost bucket from one of its mirrors, and adopts its copies. It never forces an adoption, so no copy is given up.
+ * {@link RecoveryMarks} says what it does in each stage.
  *
  * @param restored collects the buckets that clients may use, although single files may have failed
  */
@@ -35,10 +51,11 @@ record BucketRecovery(
         KeplerCluster cluster,
         SavedConfig.CopyOpener copies,
         Map<String, Target> targets,
+        Instant exportedAt,
         ApplySteps steps,
         Set<String> restored) {
 
-    /** 'kepler mirror restore' names the rest. */
+    /** The commands of 'kepler mirror' name the rest. */
     private static final int MAX_NAMED_FILES = 100;
 
     /** A paused mirror may be far behind, and a mirror without deletes would bring deleted files back. */
@@ -47,29 +64,33 @@ record BucketRecovery(
             .thenComparing(mirror -> !mirror.sendsDeletes());
 
     /** Returns the settings of the bucket afterwards. Empty if the bucket may still lack files. */
-    Optional<BucketSettings> run(String bucket, List<Follower> mirrors, boolean hasClients) throws IOException {
-        List<String> names =
-                mirrors.stream().sorted(BEST_FIRST).map(Follower::target).toList();
-        Optional<BucketInfo> found = new RestoreDestination(cluster, bucket).find();
-        Map<String, BucketInfo> owners = new LinkedHashMap<>();
-        boolean hasAdopted = false;
-        for (String target : names) {
-            boolean hasAnswered = atTarget(bucket, target, copy -> {
-                copy.owner().filter(owner -> owner.name().equals(bucket)).ifPresent(owner -> owners.put(target, owner));
-                return true;
-            });
-            hasAdopted |= !hasAnswered
-                    && found.flatMap(info -> FollowRule.in(info.settings(), target))
-                            .isPresent();
+    Optional<BucketSettings> run(
+            BucketConfig saved, List<Follower> mirrors, Optional<BucketInfo> found, RecoveryMarks marks)
+            throws IOException {
+        String bucket = saved.name();
+        List<Follower> sorted = mirrors.stream().sorted(BEST_FIRST).toList();
+        Map<Follower, Summary> foreign = new LinkedHashMap<>();
+        boolean ownsABackup = false;
+        for (Follower mirror : sorted) {
+            Optional<Optional<Summary>> answer = atTarget(bucket, mirror.target(), copy -> Optional.of(copy.summary()));
+            Optional<Summary> backup =
+                    answer.flatMap(any -> any).filter(one -> one.owner().name().equals(bucket));
+            if (backup.isPresent()
+                    && found.filter(info -> owns(info, backup.get())).isPresent()) {
+                ownsABackup = true;
+                checkOwn(mirror, backup.get());
+            } else {
+                backup.ifPresent(one -> foreign.put(mirror, one));
+                ownsABackup |= answer.isEmpty()
+                        && found.flatMap(info -> FollowRule.in(info.settings(), mirror.target()))
+                                .isPresent();
+            }
         }
-        // After an adoption the bucket is ahead of its copies, and another restore would bring deleted files back.
-        hasAdopted |= owners.values()
-                .removeIf(owner -> found.map(BucketInfo::createdAt).equals(Optional.of(owner.createdAt())));
         Optional<BucketSettings> expected = found.map(BucketInfo::settings);
-        if (!hasAdopted) {
-            String source = names.get(0);
-            BucketInfo owner = owners.remove(source);
-            if (owner == null) {
+        if (!ownsABackup) {
+            String source = sorted.get(0).target();
+            Summary backup = foreign.remove(sorted.get(0));
+            if (backup == null) {
                 steps.report(
                         Action.WAIT,
                         "bucket " + bucket,
@@ -77,217 +98,291 @@ record BucketRecovery(
                                 + ". Correct the target, or run 'kepler mirror restore' and 'kepler mirror adopt' with another one, or use --without-files");
                 return Optional.empty();
             }
-            BucketSettings planned = afterRestore(owner);
-            if (!protectsItsFiles(owner, planned, source)
-                    || !(hasClients
-                            ? equalsItsBackup(bucket, source)
-                            : undoesNoRollback(bucket, source) && restore(bucket, source))
-                    || !adopt(bucket, source, true)) {
-                return Optional.empty();
-            }
-            expected = Optional.of(
-                    steps.isDryRun() ? planned : cluster.bucketInfo(bucket).settings());
+            RecoveryMarks all = found.isEmpty() ? marks : marks.withFilesOf(cluster.bucket(bucket));
+            expected = atTarget(bucket, source, copy -> recover(saved, source, backup, all, copy));
         }
-        for (String target : owners.keySet()) {
-            adopt(bucket, target, mirrors.stream().anyMatch(one -> one.target().equals(target) && one.sendsDeletes()));
+        if (expected.isPresent()) {
+            for (Map.Entry<Follower, Summary> further : foreign.entrySet()) {
+                String target = further.getKey().target();
+                Adoption how = further.getKey().sendsDeletes() ? Adoption.FURTHER : Adoption.FURTHER_WITHOUT_DELETES;
+                atTarget(bucket, target, copy -> Optional.of(adopt(target, further.getValue(), how, copy)));
+            }
         }
         return expected;
     }
 
-    /** A bucket that is in use keeps its settings in a restore. */
-    private boolean protectsItsFiles(BucketInfo owner, BucketSettings planned, String target) {
-        Set<String> stricter =
-                RestorePlan.stricter(CopyGrants.withNarrowerPolicy(owner.name(), owner.settings(), planned), planned);
-        if (!stricter.isEmpty()) {
-            steps.report(
-                    Action.WAIT,
-                    "bucket " + owner.name(),
-                    "it is in use, and its backup has stricter settings: " + String.join(", ", stricter)
-                            + ". Take them with 'kepler mirror restore " + target + " " + owner.name()
-                            + " --apply-settings'. " + RestorePlan.RISK_OF_APPLYING
-                            + ". After a restore with --to, repeat that option, or the later files come back");
+    /** The exported bucket needs no restore, unless its cluster has gone back in time. It never takes a backup from its successor. */
+    void checkOriginal(BucketInfo bucket, Follower mirror) throws IOException {
+        String subject = "backup of " + bucket.name() + " at " + mirror.target();
+        Optional<Summary> backup;
+        try (InnerCopy copy = open(bucket.name(), mirror.target())) {
+            backup = copy.summary().filter(one -> owns(bucket, one));
+        } catch (IOException failure) {
+            steps.fail(Action.KEEP, subject, new IOException("it was not compared: " + failure.getMessage(), failure));
+            return;
         }
-        return stricter.isEmpty();
+        if (backup.isPresent()) {
+            checkOwn(mirror, backup.get());
+        } else {
+            steps.report(Action.KEEP, subject, "the target has no backup of this bucket, so nothing was compared");
+        }
     }
 
-    private BucketSettings afterRestore(BucketInfo owner) throws KeplerException {
-        RestorePlan plan = new RestoreDestination(cluster, owner.name())
+    private static boolean owns(BucketInfo bucket, Summary backup) {
+        return bucket.createdAt().equals(backup.owner().createdAt());
+    }
+
+    /** An adoption would also end a pause, so a mirror that an operator has paused is only compared. */
+    private void checkOwn(Follower mirror, Summary backup) throws IOException {
+        String bucket = backup.owner().name();
+        if (!backup.isCurrent()) {
+            boolean runs = FollowRule.in(cluster.bucketInfo(bucket).settings(), mirror.target())
+                    .filter(FollowRule::paused)
+                    .isEmpty();
+            atTarget(
+                    bucket,
+                    mirror.target(),
+                    copy -> Optional.of(
+                            compare(bucket, mirror.target(), false, copy).isClean()
+                                    && runs
+                                    && adopt(mirror.target(), backup, Adoption.CHECKED, copy)));
+        }
+    }
+
+    private Optional<BucketSettings> recover(
+            BucketConfig saved, String target, Summary backup, RecoveryMarks marks, InnerCopy plain)
+            throws IOException {
+        String bucket = saved.name();
+        SettingsRisk risk = chooseSettings(saved, backup, marks.stage());
+        boolean isOfATime = marks.has(Mark.FILE_OF_A_TIME);
+        Set<String> lost = isOfATime ? risk.stricter() : risk.erased();
+        if (marks.has(Mark.OPENED)) {
+            restored.add(bucket);
+        }
+        if (!lost.isEmpty()) {
+            steps.report(
+                    Action.WAIT,
+                    "bucket " + bucket,
+                    "it is in use, and its backup has " + (risk.stricter().isEmpty() ? "other" : "stricter")
+                            + " settings: " + String.join(", ", lost) + ". "
+                            + ComparisonText.howToTakeSettings(bucket, target)
+                            + ". Once the bucket has its files, " + adoption(bucket, target)
+                            + " --force' gives these settings up");
+            return Optional.empty();
+        }
+        InnerCopy copy = plain.withSettings(risk.backup());
+        boolean hasFiles;
+        if (marks.stage() == Stage.LIVE) {
+            MirrorCopy.Report compared = compare(bucket, target, isOfATime, copy);
+            hasFiles = compared.isClean();
+            if (hasFiles || (!isOfATime && compared.count(Outcome.KEPT) == 0)) {
+                restored.add(bucket);
+            }
+        } else {
+            hasFiles = restore(target, backup, marks.stage(), risk.backup(), copy);
+        }
+        if (!hasFiles || !adopt(target, backup, Adoption.CHECKED, copy)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                steps.isDryRun() ? risk.bucket() : cluster.bucketInfo(bucket).settings());
+    }
+
+    /** The bucket takes the settings of its backup. A later export only closes it: it removes grants, and adds what opens nothing. */
+    private SettingsRisk chooseSettings(BucketConfig saved, Summary backup, Stage stage) throws KeplerException {
+        String bucket = saved.name();
+        BucketSettings claimed = backup.owner().settings();
+        BucketSettings exported = saved.info().settings();
+        if (exportedAt.isAfter(backup.settingsAt()) && !exported.equals(claimed)) {
+            BucketSettings closed = new SettingsMerge(bucket, exported, false)
+                    .into(CopyGrants.withoutLaterGrants(bucket, claimed, exported));
+            SettingsRisk risk = afterRestore(bucket, closed, stage);
+            Set<String> changed = RestorePlan.compare(claimed, closed).keySet();
+            if (Collections.disjoint(
+                    changed, RestorePlan.compare(closed, risk.bucket()).keySet())) {
+                changed.forEach(setting -> steps.report(
+                        Action.KEEP,
+                        setting + " of " + bucket,
+                        "the file is later than the backup, so the bucket gets its protections, and no grant that it lacks. The backup has: "
+                                + SettingsMerge.byName(claimed).getOrDefault(setting, "none")));
+                return risk;
+            }
+        }
+        return afterRestore(bucket, claimed, stage);
+    }
+
+    private SettingsRisk afterRestore(String bucket, BucketSettings backup, Stage stage) throws KeplerException {
+        RestorePlan plan = plan(bucket, backup, stage);
+        SettingsRisk risk = new SettingsRisk(bucket, backup, bucket, plan.afterFiles(plan.present()));
+        return stage == Stage.NEW && risk.stricter().isEmpty()
+                ? new SettingsRisk(bucket, backup, bucket, new SettingsMerge(bucket, backup, false).into(risk.bucket()))
+                : risk;
+    }
+
+    private RestorePlan plan(String bucket, BucketSettings backup, Stage stage) throws KeplerException {
+        return new RestoreDestination(cluster, bucket)
                 .plan(
                         new RestorePlan.Backup(
                                 RestorePlan.Tool.MIRROR_RESTORE,
-                                owner.name(),
-                                Optional.of(owner.settings()),
+                                bucket,
+                                Optional.of(backup),
                                 false,
-                                false),
+                                stage == Stage.LIVE),
                         false);
-        return plan.afterFiles(plan.present());
     }
 
-    /** Only compares, because a file that a client has deleted looks like one that was never restored. */
-    private boolean equalsItsBackup(String bucket, String target) throws IOException {
-        restored.add(bucket);
-        return atTarget(bucket, target, copy -> {
-            Queue<MirrorCopy.Finding> differing = dryRun(copy, one -> one.outcome() != MirrorCopy.Outcome.EQUAL);
-            differing.forEach(one -> steps.report(
-                    Action.WAIT,
-                    one.ofBackup() ? "backup of " + bucket : "file " + bucket + "/" + one.key(),
-                    one.outcome() == MirrorCopy.Outcome.RESTORED
-                            ? "a client has deleted it, or its copy is still to be restored"
-                            : one.detail()));
-            if (!differing.isEmpty()) {
-                String restore = "'kepler mirror restore " + target + " " + bucket;
-                steps.report(
-                        Action.WAIT,
-                        "bucket " + bucket,
-                        "clients may have changed it since its restore, so no file was written. " + restore
-                                + " --dry-run' lists all differences. Fetch the files that you need with " + restore
-                                + "/KEY', and then give up the other copies with 'kepler mirror adopt " + bucket + " "
-                                + target + " --force'");
-            }
-            return differing.isEmpty();
-        });
-    }
-
-    /** After a restore to an earlier time, the latest copies may be what the operator wanted to get rid of. */
-    private boolean undoesNoRollback(String bucket, String target) throws IOException {
-        return atTarget(bucket, target, copy -> {
-            if (!new RestoreDestination(cluster, bucket).wasRestoredToATime()
-                    || dryRun(copy, one -> mayBeWritten(bucket, one)).isEmpty()) {
-                return true;
-            }
-            steps.report(
-                    Action.WAIT,
-                    "bucket " + bucket,
-                    "some of its files were restored with --to, and its backup has files that are later, are not in the bucket, or could not be compared."
-                            + " First restore every folder that you need, with the same --to for the state of that time, or without it for the latest state."
-                            + " Then keep the result with 'kepler mirror adopt "
-                            + bucket + " " + target
-                            + "'. That gives up the later copies, and with --force also the files that the bucket lacks."
-                            + " To take the latest files instead, run 'kepler mirror restore "
-                            + target + " " + bucket + "'");
-            return false;
-        });
-    }
-
-    /** Judges a finding of a dry run. A copy without proof replaces no file, but fills a gap. A failure may not recur. */
-    private boolean mayBeWritten(String bucket, MirrorCopy.Finding finding) {
-        try {
-            return switch (finding.outcome()) {
-                case RESTORED, FAILED -> true;
-                case DIFFERENT, EXTRA ->
-                    !finding.ofBackup()
-                            && cluster.bucket(bucket).find(finding.key()).isEmpty();
-                default -> false;
-            };
-        } catch (KeplerException unknown) {
-            return true;
-        }
-    }
-
-    /** Returns the first of the wanted findings. */
-    private static Queue<MirrorCopy.Finding> dryRun(InnerCopy copy, Predicate<MirrorCopy.Finding> wanted)
+    /** A file that a client has deleted looks like one that was never restored, so the operator decides. */
+    private MirrorCopy.Report compare(String bucket, String target, boolean isOfATime, InnerCopy copy)
             throws IOException {
-        Queue<MirrorCopy.Finding> first = new ArrayBlockingQueue<>(MAX_NAMED_FILES);
-        copy.restore(MirrorCopy.RestoreOptions.defaults().withDryRun(true), finding -> {
-            if (wanted.test(finding)) {
-                first.offer(finding);
-            }
-        });
-        return first;
-    }
-
-    private boolean restore(String bucket, String target) throws IOException {
-        Queue<MirrorCopy.Finding> kept = new ArrayBlockingQueue<>(MAX_NAMED_FILES);
-        boolean isDone = atTarget(
+        MirrorCopy.Report report = naming(
                 bucket,
-                target,
-                copy -> steps.add(
-                        "files of " + bucket,
-                        "from " + target + ", with the settings of that backup",
-                        () -> restoreFiles(bucket, target, copy, kept)));
-        // An application may have begun a log anew before the restore. The mirror would replace the only copy of the
-        // old one.
-        kept.forEach(one -> steps.report(
-                Action.WAIT, "file " + bucket + "/" + one.key(), "it was not restored, because " + one.detail()));
-        if (!kept.isEmpty()) {
+                one -> Optional.of(Action.WAIT).filter(any -> one.outcome().needsALook()),
+                copy::compare);
+        if (!report.isClean()) {
+            reportSettings(bucket, target, report);
+            String advice = isOfATime
+                    ? "Some of its files were restored with --to. First restore every folder that you need, with the same --to for the state"
+                            + " of that time, or without it for the latest state. Then keep the result with "
+                            + adoption(bucket, target)
+                            + "'. That gives up the later copies, and with --force also the files that the bucket lacks"
+                    : ComparisonText.howToFetch(bucket, target) + ", and then give up the other copies with "
+                            + adoption(bucket, target) + " --force'";
             steps.report(
                     Action.WAIT,
                     "bucket " + bucket,
-                    "its mirror would replace the backup of the files that were not restored. If they continue their copies, as after a rebuild, keep them with 'kepler mirror adopt "
-                            + bucket + " " + target
-                            + "'. Otherwise move these files to other keys, or replace each with 'kepler mirror restore "
-                            + target + " " + bucket
-                            + "/KEY --overwrite', or give up their backup with 'kepler mirror adopt "
-                            + bucket + " " + target + " --force'");
+                    "it differs from its backup, and may be in use, so no file was written. "
+                            + ComparisonText.age(report.completeAt()) + ". " + advice);
         }
-        return isDone && kept.isEmpty();
+        return report;
     }
 
-    private void restoreFiles(String bucket, String target, InnerCopy copy, Queue<MirrorCopy.Finding> kept)
+    private boolean restore(String target, Summary backup, Stage stage, BucketSettings settings, InnerCopy copy)
             throws IOException {
-        Queue<MirrorCopy.Finding> bad = new ArrayBlockingQueue<>(MAX_NAMED_FILES);
-        MirrorCopy.Report report = copy.restore(MirrorCopy.RestoreOptions.defaults(), finding -> {
-            if (finding.outcome() == MirrorCopy.Outcome.KEPT) {
-                kept.offer(finding);
-            } else if (finding.outcome().needsALook()) {
-                bad.offer(finding);
-            }
-        });
-        boolean hasFiles = report.count(MirrorCopy.Outcome.RESTORED) + report.count(MirrorCopy.Outcome.EQUAL) > 0;
-        if (kept.isEmpty() && (hasFiles || bad.isEmpty())) {
+        String bucket = backup.owner().name();
+        if (steps.isDryRun()) {
+            copy.sampleUndecryptable()
+                    .ifPresent(one -> steps.report(Action.FAIL, subjectOf(bucket, one), one.detail()));
+        }
+        String detail =
+                "from " + target + ", with the settings of that backup. " + ComparisonText.age(backup.completeAt());
+        return steps.add("files of " + bucket, detail, () -> {
+                    if (stage == Stage.NEW && !plan(bucket, settings, stage).isNew()) {
+                        // A restore gives no setting to a bucket that an application has set up.
+                        new RestoreDestination(cluster, bucket)
+                                .change(new SettingsMerge(bucket, settings, false)::into);
+                    }
+                    restoreFiles(bucket, target, copy);
+                })
+                && (steps.isDryRun() || restored.contains(bucket));
+    }
+
+    private void restoreFiles(String bucket, String target, InnerCopy copy) throws IOException {
+        // The adoption repeats the warnings.
+        MirrorCopy.Report report = naming(
+                bucket,
+                BucketRecovery::actionOfRestored,
+                listener -> copy.restoreWithAdvice(MirrorCopy.RestoreOptions.defaults(), listener, warning -> {})
+                        .report());
+        boolean hasFailed =
+                report.counts().keySet().stream().anyMatch(outcome -> outcome.needsALook() && outcome != Outcome.KEPT);
+        if (report.count(Outcome.KEPT) > 0) {
+            // An application may have begun a log anew before the restore.
+            steps.report(
+                    Action.WAIT,
+                    "bucket " + bucket,
+                    "its mirror would replace the backup of the files that were not restored. If they continue their copies, as after a rebuild, keep them with "
+                            + adoption(bucket, target)
+                            + "'. Otherwise move these files to other keys, or replace each with 'kepler mirror restore "
+                            + target + " " + bucket + "/KEY --overwrite', or give up their backup with "
+                            + adoption(bucket, target) + " --force'");
+        } else if (!hasFailed || report.count(Outcome.RESTORED) + report.count(Outcome.EQUAL) > 0) {
             restored.add(bucket);
         }
-        bad.forEach(one -> steps.report(
-                Action.FAIL,
-                one.ofBackup() ? "backup of " + bucket : "file " + bucket + "/" + one.key(),
-                one.detail()));
-        if (!bad.isEmpty()) {
+        if (hasFailed) {
             throw new PreconditionFailedException(
-                    "the restore is incomplete, so the bucket gets no quota, mirror or webhook yet. Fetch each file with 'kepler mirror restore "
-                            + target + " " + bucket
-                            + "/KEY'. Without a key, that also brings back what clients have deleted since. To give up what is missing, run 'kepler mirror adopt "
-                            + bucket + " "
-                            + target + " --force'");
+                    "the restore is incomplete, so the bucket gets no quota, mirror or webhook yet. "
+                            + (restored.contains(bucket)
+                                    ? ComparisonText.howToFetch(bucket, target)
+                                    : "Remove the cause, and repeat this command")
+                            + ". To give up what is missing, run " + adoption(bucket, target) + " --force'");
         }
     }
 
-    private boolean adopt(String bucket, String target, boolean sendsDeletes) throws IOException {
-        return atTarget(
-                bucket,
-                target,
-                copy -> steps.add(
-                        "claim of " + bucket + " at " + target,
-                        "this cluster adopts the backup. If the old cluster still runs, its mirror stops",
-                        () -> {
-                            if (sendsDeletes) {
-                                copy.adopt(false, counted -> {});
-                            } else {
-                                reportExtra(bucket, target, copy.adoptWithoutDeletes());
-                            }
-                        }));
+    private static Optional<Action> actionOfRestored(Finding one) {
+        if (one.outcome().needsALook()) {
+            return Optional.of(one.outcome() == Outcome.KEPT ? Action.WAIT : Action.FAIL);
+        }
+        return Optional.of(Action.ADD).filter(any -> one.outcome() == Outcome.RESTORED && one.hasRemark());
     }
 
-    private void reportExtra(String bucket, String target, long files) {
-        if (files > 0) {
-            steps.report(
-                    Action.KEEP,
-                    "backup of " + bucket + " at " + target,
-                    "the bucket lacks " + files
-                            + " of its files, which were deleted or reached only this target. They stay there");
+    private boolean adopt(String target, Summary backup, Adoption how, InnerCopy copy) throws IOException {
+        String bucket = backup.owner().name();
+        Function<Finding, Optional<Action>> action = one -> switch (one.outcome()) {
+            case EXTRA -> Optional.of(how == Adoption.FURTHER_WITHOUT_DELETES ? Action.KEEP : Action.WAIT);
+            case DIFFERENT, FAILED -> Optional.of(Action.WAIT);
+            // The mirror fills the gaps of a further backup.
+            default -> Optional.of(Action.KEEP).filter(any -> how == Adoption.CHECKED || !one.ofBackup());
+        };
+        return steps.add(
+                "claim of " + bucket + " at " + target,
+                "this cluster adopts the backup. If the old cluster still runs, its mirror stops. "
+                        + ComparisonText.age(backup.completeAt()),
+                () -> naming(bucket, action, listener -> {
+                    copy.adopt(how, listener, report -> reportSettings(bucket, target, report));
+                    return true;
+                }));
+    }
+
+    private void reportSettings(String bucket, String target, MirrorCopy.Report report) {
+        ComparisonText.settings(report)
+                .forEach(line -> steps.report(Action.KEEP, "backup of " + bucket + " at " + target, line));
+    }
+
+    private interface Call<A, R> {
+        R with(A argument) throws IOException;
+    }
+
+    /** Reports the first findings of a call for each action, and each delete that it has undone, even if the call fails. */
+    private <R> R naming(String bucket, Function<Finding, Optional<Action>> judge, Call<Consumer<Finding>, R> call)
+            throws IOException {
+        Queue<Finding> named = new ConcurrentLinkedQueue<>();
+        Map<Action, Long> counts = new ConcurrentSkipListMap<>();
+        try {
+            return call.with(one -> judge.apply(one).ifPresent(action -> {
+                if (OldReleases.isDetailOfUndoneDelete(one.detail())
+                        || counts.merge(action, 1L, Long::sum) <= MAX_NAMED_FILES) {
+                    named.add(one);
+                }
+            }));
+        } finally {
+            named.forEach(one -> steps.report(judge.apply(one).orElseThrow(), subjectOf(bucket, one), one.detail()));
+            counts.values().removeIf(count -> count <= MAX_NAMED_FILES);
+            counts.forEach(
+                    (action, count) -> steps.report(action, "files of " + bucket, (count - MAX_NAMED_FILES) + " more"));
         }
     }
 
-    private interface CopyCall {
-        boolean on(InnerCopy copy) throws IOException;
+    private static String subjectOf(String bucket, Finding one) {
+        return one.ofBackup() ? "backup of " + bucket : "file " + bucket + "/" + one.key();
+    }
+
+    /** The command without its closing quote, so that options can follow. */
+    private static String adoption(String bucket, String target) {
+        return "'kepler mirror adopt " + bucket + " " + target;
     }
 
     /** A target that is down costs only its own buckets. */
-    private boolean atTarget(String bucket, String target, CopyCall call) throws IOException {
-        try (InnerCopy copy = copies.open(cluster, bucket, Objects.requireNonNull(targets.get(target)))) {
-            return call.on(copy);
+    private <R> Optional<R> atTarget(String bucket, String target, Call<InnerCopy, Optional<R>> call)
+            throws IOException {
+        try (InnerCopy copy = open(bucket, target)) {
+            return call.with(copy);
         } catch (IOException failure) {
-            steps.fail("backup of " + bucket + " at " + target, failure);
-            return false;
+            steps.fail(Action.FAIL, "backup of " + bucket + " at " + target, failure);
+            return Optional.empty();
         }
+    }
+
+    private InnerCopy open(String bucket, String target) throws IOException {
+        return copies.open(cluster, bucket, Objects.requireNonNull(targets.get(target)));
     }
 }

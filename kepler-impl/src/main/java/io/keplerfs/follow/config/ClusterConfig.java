@@ -51,6 +51,10 @@ public record ClusterConfig(
             return rule.kind() == FollowerStatus.Kind.MIRROR;
         }
 
+        boolean isRunningMirror() {
+            return isMirror() && !rule.paused();
+        }
+
         boolean sendsDeletes() {
             return new FollowRule(target, rule.kind(), 0, Optional.empty(), false, 0, rule.options())
                     .mirrorOptions()

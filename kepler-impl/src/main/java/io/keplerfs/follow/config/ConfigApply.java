@@ -18,7 +18,11 @@ import io.keplerfs.admin.Quota;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.config.ClusterConfig.BucketConfig;
 import io.keplerfs.follow.config.ClusterConfig.Follower;
+import io.keplerfs.follow.recovery.RecoveryMarks;
+import io.keplerfs.follow.recovery.RecoveryMarks.Mark;
+import io.keplerfs.follow.recovery.RecoveryMarks.Stage;
 import io.keplerfs.json.UsageJson;
+import io.keplerfs.restore.ComparisonText;
 import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.values.Target;
@@ -55,12 +59,22 @@ record ConfigApply(
             ApplySteps steps)
             throws IOException {
         // An unknown target and a caller with too few rights fail here, before any change.
-        BucketRecovery recovery =
-                new BucketRecovery(cluster, copies, targetsOf(config, options), steps, new HashSet<>());
+        BucketRecovery recovery = new BucketRecovery(
+                cluster, copies, targetsOf(config, options), config.createdAt(), steps, new HashSet<>());
         Map<String, AccessKeys.Created> keys = Maps.uniqueIndex(
                 ClusterAdmin.of(cluster).accessKeys().export(), one -> one.key().id());
         Map<String, Quota> quotas = ClusterConfig.quotasOf(cluster);
         ConfigApply apply = new ConfigApply(cluster, options, AppliedMarks.read(cluster, config), recovery, steps);
+        if (options.targets().isEmpty()) {
+            // With targets, the comparison tells more.
+            ClusterAdmin.of(cluster).mirrors().list().stream()
+                    .filter(one ->
+                            one.kind() == FollowerStatus.Kind.MIRROR && one.state() == FollowerStatus.State.STOPPED)
+                    .forEach(one -> steps.report(
+                            Action.KEEP,
+                            "backup of " + one.bucket(),
+                            one.warning().orElse("its mirror is stopped")));
+        }
         List<String> unready = new ArrayList<>();
         for (BucketConfig bucket : config.buckets()) {
             if (!apply.bucket(bucket, quotas.getOrDefault(bucket.name(), Quota.NONE))) {
@@ -69,7 +83,8 @@ record ConfigApply(
         }
         if (unready.isEmpty()) {
             for (String name : recovery.restored()) {
-                if (!steps.attempt("bucket " + name, () -> apply.marks.addOpened(cluster.bucketInfo(name)))) {
+                if (!steps.attempt(
+                        "bucket " + name, () -> RecoveryMarks.store(cluster, cluster.bucketInfo(name), Mark.OPENED))) {
                     unready.add(name);
                 }
             }
@@ -108,13 +123,19 @@ record ConfigApply(
             return recovery.restored().contains(saved.name());
         }
         steps.attempt(subject, () -> marks.add(mark));
-        quota(
-                saved,
-                quota,
-                found.filter(info -> info.settings().notes().containsKey(RestorePlan.PROMOTED))
-                        .isPresent());
+        RecoveryMarks recovered = marks.ofRecovery(found);
+        quota(saved, quota, recovered.has(Mark.PROMOTED));
         for (Follower follower : saved.followers()) {
             follower(saved.name(), follower, found);
+        }
+        boolean getsMirror =
+                !recovered.has(Mark.PROMOTED) && saved.followers().stream().anyMatch(Follower::isRunningMirror);
+        if (recovered.stage() != Stage.NEW
+                && !getsMirror
+                && FollowRule.allIn(found.orElseThrow().settings()).stream()
+                        .map(Follower::of)
+                        .noneMatch(Follower::isRunningMirror)) {
+            steps.report(Action.KEEP, "backup of " + saved.name(), ComparisonText.withoutMirror(saved.name()));
         }
         return true;
     }
@@ -122,32 +143,64 @@ record ConfigApply(
     /** Returns whether the bucket is ready for its quota, mirrors and webhooks. */
     private boolean filesAndSettings(BucketConfig saved, Optional<BucketInfo> found) throws IOException {
         String name = saved.name();
-        BucketSettings wanted = saved.info().settings();
         List<Follower> mirrors =
                 saved.followers().stream().filter(Follower::isMirror).toList();
-        boolean isOriginal = marks.isOrigin()
+        RecoveryMarks recovered = marks.ofRecovery(found);
+        boolean isExported = marks.isOrigin()
                 && found.map(BucketInfo::createdAt)
                         .equals(Optional.of(saved.info().createdAt()));
-        boolean needsFiles = options.needsFiles() && !mirrors.isEmpty() && !isOriginal;
-        if (needsFiles && options.targets().isPresent()) {
-            Optional<BucketSettings> restored =
-                    recovery.run(name, mirrors, found.filter(marks::wasOpened).isPresent());
-            return restored.isPresent() && settings(new SettingsMerge(name, wanted, false), restored.get());
+        boolean isLost = !mirrors.isEmpty() && !isExported;
+        if (options.targets().isPresent() && isLost) {
+            Optional<BucketSettings> restored = recovery.run(saved, mirrors, found, recovered);
+            restored.ifPresent(settings -> compareSettings(saved, settings));
+            return restored.isPresent();
+        } else if (options.targets().isPresent()) {
+            for (Follower mirror : mirrors) {
+                recovery.checkOriginal(found.orElseThrow(), mirror);
+            }
         }
-        boolean isUnused = found.isEmpty()
+        boolean isEmpty = found.isEmpty()
                 || !(marks.has(AppliedMarks.ofBucket(name)) || new RestoreDestination(cluster, name).hasFiles(""));
-        boolean isHalfRestored = found.filter(info -> info.settings().notes().containsKey(RestorePlan.RESTORING))
-                .isPresent();
-        if ((needsFiles && isUnused) || (options.needsFiles() && isHalfRestored)) {
+        Stage stage = isLost && !isEmpty && recovered.stage() == Stage.NEW
+                ? recovered.withFilesOf(cluster.bucket(name)).stage()
+                : recovered.stage();
+        if (options.needsFiles() && (stage == Stage.RESTORING || (stage == Stage.NEW && isLost && isEmpty))) {
             steps.report(
                     Action.WAIT,
                     "bucket " + name,
                     "its files must be restored first. --restore fetches them from its mirror, and --without-files goes on without them");
             return false;
-        } else if (found.isPresent()) {
-            return settings(
-                    new SettingsMerge(name, wanted, isUnused), found.get().settings());
+        } else if (stage == Stage.NEW) {
+            return found.isEmpty()
+                    ? create(name, saved.info().settings())
+                    : settings(
+                            new SettingsMerge(name, saved.info().settings(), isEmpty),
+                            found.get().settings());
         }
+        recovery.restored().add(name);
+        compareSettings(saved, found.orElseThrow().settings());
+        return true;
+    }
+
+    /** A restored or promoted bucket has the settings of its backup, or later ones. */
+    private void compareSettings(BucketConfig saved, BucketSettings present) {
+        BucketSettings exported = saved.info().settings();
+        new SettingsMerge(saved.name(), exported, false)
+                .differences(
+                        present, present, "the bucket was restored or promoted, and takes no setting from the file")
+                .forEach(one -> steps.report(one.action(), one.subject(), one.detail()));
+        new TreeMap<>(RestorePlan.portable(present).notes()).forEach((note, value) -> {
+            if (!exported.notes().containsKey(note)) {
+                steps.report(
+                        Action.KEEP,
+                        RestorePlan.nameOf(note) + " of " + saved.name(),
+                        "the file lacks it. If you have removed it at the other site, remove it here too. The bucket has: "
+                                + value);
+            }
+        });
+    }
+
+    private boolean create(String name, BucketSettings wanted) throws IOException {
         String detail = Stream.concat(Stream.of("no files"), SettingsMerge.byName(wanted).keySet().stream())
                 .collect(Collectors.joining(", "));
         // An application may have created the bucket a moment earlier, with other settings.
@@ -163,7 +216,8 @@ record ConfigApply(
                 "settings of " + merge.bucket(),
                 () -> new RestoreDestination(cluster, merge.bucket()).change(merge::into));
         if (isDone) {
-            merge.differences(present).forEach(one -> steps.report(one.action(), one.subject(), one.detail()));
+            merge.differences(present, merge.into(present), "the bucket is in use, and this could open or expire files")
+                    .forEach(one -> steps.report(one.action(), one.subject(), one.detail()));
         }
         return isDone;
     }

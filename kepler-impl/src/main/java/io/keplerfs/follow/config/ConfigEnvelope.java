@@ -3,13 +3,16 @@ package io.keplerfs.follow.config;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.keplerfs.InvalidRequestException;
+import java.io.IOException;
+import java.io.Reader;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.text.Normalizer;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
 import java.util.random.RandomGenerator;
-import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
@@ -48,8 +51,8 @@ final class ConfigEnvelope {
     private static final String BEGIN = "-----BEGIN KEPLERFS CONFIGURATION-----";
     private static final String END = "-----END KEPLERFS CONFIGURATION-----";
 
-    /** A no-break space in another encoding arrives as the replacement character. */
-    private static final Pattern INVISIBLE = Pattern.compile("[\\s\\p{Z}\\p{Cf}\\x{FFFD}]+");
+    /** Opening a file takes many times its size in memory. */
+    private static final int HEAP_PER_CHARACTER = 8;
 
     private ConfigEnvelope() {}
 
@@ -71,7 +74,8 @@ final class ConfigEnvelope {
                 + "\n";
     }
 
-    static String open(String sealed, String passphrase) throws InvalidRequestException {
+    /** @param passphrases are tried in this order */
+    static String open(Reader sealed, List<String> passphrases) throws IOException {
         byte[] all = decode(sealed);
         int end = all.length - Integer.BYTES;
         if (end < HEADER_BYTES + TAG_BYTES || ByteBuffer.wrap(all).getInt(end) != checksum(all)) {
@@ -80,37 +84,81 @@ final class ConfigEnvelope {
             throw new InvalidRequestException("the file has format " + Byte.toUnsignedInt(all[0])
                     + ", and this release reads format " + FORMAT + ". Use a later release");
         }
-        return new String(
-                crypt(
-                        Cipher.DECRYPT_MODE,
-                        Arrays.copyOf(all, HEADER_BYTES),
-                        passphrase,
-                        Arrays.copyOfRange(all, HEADER_BYTES, end)),
-                UTF_8);
+        for (int tried = 1; ; tried++) {
+            try {
+                return new String(
+                        crypt(
+                                Cipher.DECRYPT_MODE,
+                                Arrays.copyOf(all, HEADER_BYTES),
+                                passphrases.get(tried - 1),
+                                Arrays.copyOfRange(all, HEADER_BYTES, end)),
+                        UTF_8);
+            } catch (InvalidRequestException wrong) {
+                if (tried == passphrases.size()) {
+                    throw wrong;
+                }
+            }
+        }
     }
 
-    private static byte[] decode(String sealed) throws InvalidRequestException {
-        String text = visible(sealed);
-        int begin = text.indexOf(visible(BEGIN));
-        int end = text.indexOf(visible(END), begin + visible(BEGIN).length());
-        if (begin < 0) {
+    /** Keeps only the text between the marker lines in memory, so that a wrong file of any size gets its error. */
+    private static byte[] decode(Reader sealed) throws IOException {
+        StringBuilder text = new StringBuilder();
+        if (readThrough(BEGIN, sealed, text, false).isEmpty()) {
             throw new InvalidRequestException(
                     "the file lacks the line " + BEGIN + ". Name a file that 'kepler config export' has written");
-        } else if (text.lastIndexOf(visible(BEGIN)) != begin) {
+        }
+        String body = readThrough(END, sealed, text, true).orElseThrow(() -> damaged("its end is missing"));
+        if (readThrough(BEGIN, sealed, text, false).isPresent()) {
             throw new InvalidRequestException("the file has several configurations. Keep one of them");
-        } else if (end < 0) {
-            throw damaged("its end is missing");
         }
         try {
-            return Base64.getDecoder()
-                    .decode(text.substring(begin + visible(BEGIN).length(), end));
+            return Base64.getDecoder().decode(body);
         } catch (IllegalArgumentException notBase64) {
             throw damaged("characters were added or lost");
         }
     }
 
-    private static String visible(String text) {
-        return INVISIBLE.matcher(text).replaceAll("");
+    /**
+     * Returns the visible text before a line. Empty if the line is missing.
+     *
+     * @param text what was read and is not used yet
+     * @param keepsAll false if the caller needs only the position
+     */
+    private static Optional<String> readThrough(String line, Reader in, StringBuilder text, boolean keepsAll)
+            throws IOException {
+        String marker = line.replace(" ", "");
+        char[] chunk = new char[8192];
+        int at = text.indexOf(marker);
+        while (at < 0) {
+            text.delete(0, keepsAll ? 0 : Math.max(0, text.length() - marker.length()));
+            int from = text.length() - marker.length();
+            int count = in.read(chunk);
+            if (count < 0) {
+                return Optional.empty();
+            } else if (from > Runtime.getRuntime().maxMemory() / HEAP_PER_CHARACTER) {
+                throw new InvalidRequestException(
+                        "the file is too large for the heap of this process. If it is an export, raise -Xmx");
+            }
+            for (int i = 0; i < count; i++) {
+                if (isVisible(chunk[i])) {
+                    // A wider character would double the memory, and is no Base64 either.
+                    text.append(chunk[i] > '~' ? '?' : chunk[i]);
+                }
+            }
+            at = text.indexOf(marker, from);
+        }
+        String before = text.substring(0, at);
+        text.delete(0, at + marker.length());
+        return Optional.of(before);
+    }
+
+    /** UTF-16 without a byte order mark has a NUL beside each letter. A no-break space in another encoding arrives as U+FFFD. */
+    private static boolean isVisible(char letter) {
+        return letter > ' '
+                && letter != 0xFFFD
+                && !Character.isSpaceChar(letter)
+                && Character.getType(letter) != Character.FORMAT;
     }
 
     private static int checksum(byte[] all) {

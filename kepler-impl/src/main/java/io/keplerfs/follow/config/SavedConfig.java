@@ -1,5 +1,6 @@
 package io.keplerfs.follow.config;
 
+import com.google.common.io.ByteStreams;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.PreconditionFailedException;
@@ -9,9 +10,14 @@ import io.keplerfs.follow.config.ClusterConfig.BucketConfig;
 import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.text.FileKinds;
 import io.keplerfs.text.TextFile;
+import io.keplerfs.text.Words;
 import io.keplerfs.values.Target;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.Reader;
+import java.io.SequenceInputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -21,6 +27,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /** Keeps a configuration in a local file, and starts the runs that apply it. */
 public record SavedConfig(ClusterConfig config, CopyOpener copies, RandomGenerator random) implements ConfigBackup {
@@ -38,16 +45,23 @@ public record SavedConfig(ClusterConfig config, CopyOpener copies, RandomGenerat
             throw new InvalidRequestException(
                     file + " is a directory, or too large. Name a file that 'kepler config export' has written");
         }
-        try (InputStream in = Files.newInputStream(file)) {
-            byte[] bytes = in.readNBytes(MAX_BYTES);
-            // UTF-16 without a byte order mark has a NUL beside each letter.
-            String text = new String(bytes, TextFile.charsetOf(bytes)).replace("\0", "");
+        try (InputStream in = ByteStreams.limit(Files.newInputStream(file), MAX_BYTES)) {
+            byte[] start = in.readNBytes(2);
+            Reader text = new InputStreamReader(
+                    new SequenceInputStream(new ByteArrayInputStream(start), in), TextFile.charsetOf(start));
             return ConfigJson.CONFIG
-                    .parse(ConfigEnvelope.open(text, passphrase))
+                    .parse(ConfigEnvelope.open(text, spellingsOf(passphrase)))
                     .orElseThrow(() -> ConfigEnvelope.damaged("its content is no configuration"));
         } catch (InvalidRequestException refused) {
             throw new InvalidRequestException(file + ": " + refused.getMessage(), refused);
         }
+    }
+
+    /** The command exports with the one line of a passphrase file, and a program may export with its whole text. */
+    private static List<String> spellingsOf(String passphrase) {
+        List<String> lines = TextFile.withoutComments(List.of(passphrase));
+        String line = lines.size() == 1 ? lines.get(0) : Words.trim(passphrase);
+        return Stream.of(line, passphrase, line + "\n").distinct().toList();
     }
 
     @Override

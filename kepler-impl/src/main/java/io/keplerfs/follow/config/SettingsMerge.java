@@ -65,9 +65,9 @@ record SettingsMerge(String bucket, BucketSettings saved, boolean isUnused) {
     }
 
     /** A setting that stays out is shown with its value, because the operator cannot read that in the file. */
-    List<Difference> differences(BucketSettings present) {
+    List<Difference> differences(BucketSettings present, BucketSettings result, String whyLeftOut) {
         Map<String, String> before = byName(present);
-        Map<String, String> after = byName(into(present));
+        Map<String, String> after = byName(result);
         List<Difference> differences = new ArrayList<>();
         byName(saved).forEach((name, value) -> {
             String subject = name + " of " + bucket;
@@ -76,9 +76,7 @@ record SettingsMerge(String bucket, BucketSettings saved, boolean isUnused) {
                 differences.add(new Difference(Action.ADD, subject, next));
             }
             if (!value.equals(next)) {
-                String why = before.containsKey(name)
-                        ? "the bucket has another value"
-                        : "the bucket is in use, and this could open or expire files";
+                String why = before.containsKey(name) ? "the bucket has another value" : whyLeftOut;
                 differences.add(new Difference(Action.KEEP, subject, why + ". The file has: " + value));
             }
         });

@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
  * leases/TARGET            held by the node that sends to the target. It also proves that a node has the target
  * states/TARGET/BUCKET     a {@link FollowerState}
  * failed/TARGET/BUCKET     {@link FailedChanges}
- * applied/...              empty files that record what a backup of the configuration has set up
+ * applied/...              empty files that record restores, removed access keys, and what a backup of the configuration has set up
  * </pre>
  */
 public final class SystemBucket {

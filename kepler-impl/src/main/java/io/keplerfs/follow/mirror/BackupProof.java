@@ -117,6 +117,14 @@ final class BackupProof implements AutoCloseable {
         return index.map(table -> Instant.ofEpochMilli(table.coverage().completeMillis()));
     }
 
+    /** Reads only as much of the index as its date needs. */
+    static Optional<Instant> ageOf(Site site, FileWalk walk, MirrorClaim claim) throws IOException {
+        try (BackupProof proof =
+                new BackupProof(site, walk, Optional.empty(), new KeySelection(SiteKeys.CLAIM, true))) {
+            return proof.loadIndex(Optional.of(claim.coverage())).isPresent() ? Optional.empty() : proof.completeAt();
+        }
+    }
+
     void requireCompleteSince(Instant earliest) {
         if (completeAt().isEmpty()) {
             recordGap("the backup may be too old: without an index, it does not tell its age");

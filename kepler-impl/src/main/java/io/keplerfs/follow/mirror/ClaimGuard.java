@@ -9,8 +9,10 @@ import io.keplerfs.follow.feed.Delivery;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.follow.targets.TargetDownException;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.restore.ComparisonText;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.text.Excerpt;
+import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,11 +26,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * least the first one of each run. A cluster that was put back to a snapshot has forgotten the later marks. It finds one in the claim
  * before it writes anything, or in a copy before it replaces that copy.
  *
- * <p>Only {@link #mark}, {@link #hasLastStep}, {@link #hasWritten}, {@link #requireRunning} and {@link #requireNotNewer} run on several threads.
+ * <p>Only {@link #mark}, {@link #hasLastStep}, {@link #hasWritten}, {@link #requireRunning}, {@link #requireUnpromoted} and
+ * {@link #requireNotNewer} run on several threads.
  */
 final class ClaimGuard {
     /** Each claim is one more version at the target, and servers limit the versions of one key. */
     private static final Duration RENEW_AFTER = Duration.ofHours(6);
+
+    /** A mirror to KeplerFS begins a write only if it has seen its claim within this time. A promotion waits for so long. */
+    static final Duration CLAIM_HOLDS = Duration.ofSeconds(1);
 
     private final Site site;
     private final TargetLink link;
@@ -49,6 +55,7 @@ final class ClaimGuard {
     private final AtomicBoolean hasSeenOtherWriter = new AtomicBoolean();
 
     private volatile long stepAtBegin;
+    private volatile long claimHoldsUntilNanos;
 
     private record Found(Site.Entry entry, MirrorClaim claim) {}
 
@@ -173,6 +180,23 @@ final class ClaimGuard {
             return;
         }
         isChecked = false;
+        requireUnpromoted();
+    }
+
+    /** The failure ends this delivery, and the next one finds out what has become of the site. */
+    void requireUnpromoted() throws IOException {
+        if (link.target().kind() != Target.Kind.KEPLER || !link.clock().isDue(claimHoldsUntilNanos)) {
+            return;
+        }
+        long untilNanos = link.clock().after(CLAIM_HOLDS);
+        Found known = found.orElseThrow();
+        if (!site.stat(SiteKeys.CLAIM, Optional.empty()).equals(Optional.of(known.entry()))
+                && SiteCopy.claimAt(site)
+                        .filter(claim -> claim.createdMillis() == known.claim().createdMillis())
+                        .isEmpty()) {
+            throw new TargetDownException("the target's file " + SiteKeys.CLAIM + " is no longer that of this bucket");
+        }
+        claimHoldsUntilNanos = untilNanos;
     }
 
     /** Fails if the mirror was paused or removed. */
@@ -210,6 +234,7 @@ final class ClaimGuard {
     /** Refuses to replace or delete a copy that was made after the state to which the source has gone back. */
     void requireNotNewer(Site.Entry copy) throws IOException {
         checkIfSkipped();
+        requireUnpromoted();
         requireSameHistory(found.orElseThrow().claim());
         Optional<MirrorMark> mark = copy.origin().map(Origin::mark);
         // Another node may have taken steps since this one has read the runs.
@@ -300,6 +325,7 @@ final class ClaimGuard {
     }
 
     private void readClaim() throws IOException {
+        claimHoldsUntilNanos = link.clock().after(CLAIM_HOLDS);
         Optional<Site.Entry> entry = site.stat(SiteKeys.CLAIM, Optional.empty());
         if (entry.isEmpty()) {
             found = Optional.empty();
@@ -332,11 +358,11 @@ final class ClaimGuard {
                     + ". Each bucket needs its own bucket at the target. Run 'kepler mirror remove " + source.name()
                     + " " + target + "', and use another target, or one without the field 'bucket'");
         } else if (!claim.isOf(source)) {
-            throw stop(
-                    "the target holds the mirror of " + claim.owner() + ", and this bucket was made at "
-                            + source.createdAt(),
-                    source,
-                    target);
+            throw new OperatorNeededException("the target holds the mirror of " + claim.owner()
+                    + ", and this bucket was made at " + source.createdAt()
+                    + ". If no client has used this bucket, 'kepler mirror restore " + target + " " + source.name()
+                    + "' fetches the target's files. Otherwise add /KEY to fetch single ones. Then 'kepler mirror adopt "
+                    + source.name() + " " + target + "' lets this mirror write there");
         }
     }
 
@@ -358,8 +384,9 @@ final class ClaimGuard {
     }
 
     private static OperatorNeededException stop(String why, BucketInfo source, String target) {
-        return new OperatorNeededException(why + ". 'kepler mirror restore " + target + " " + source.name()
-                + "' fetches the target's files, and 'kepler mirror adopt " + source.name() + " " + target
-                + "' lets this mirror write there");
+        return new OperatorNeededException(why + ". 'kepler mirror adopt " + source.name() + " " + target
+                + "' lists what only the target has, or else lets this mirror write there. "
+                + ComparisonText.howToFetch(source.name(), target)
+                + ". If no client has used the bucket since, leave out /KEY");
     }
 }

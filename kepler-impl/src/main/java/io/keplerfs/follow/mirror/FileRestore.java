@@ -1,9 +1,11 @@
 package io.keplerfs.follow.mirror;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
+import io.keplerfs.FileVersion;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
@@ -12,6 +14,7 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.base.encryption.KeyProof;
 import io.keplerfs.base.encryption.WrappedKey;
+import io.keplerfs.follow.recovery.RecoveryMarks.Stage;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.inner.OldReleases;
 import io.keplerfs.restore.RestorePlan;
@@ -30,6 +33,7 @@ import java.util.function.Function;
  * Restores one file. A copy that is not proven may fill a gap, and never replaces a readable file. One that the cluster cannot decrypt is not
  * written at all. Thread-safe.
  *
+ * @param stage tells whether a client can have deleted a file that the bucket lacks
  * @param isBackup whether a mirror has written to the site, as far as that can be told
  * @param isDrill whether it also reads the copies of the files that the bucket has
  * @param rebuiltBefore see {@link FileAge#rebuiltBefore}
@@ -40,6 +44,7 @@ record FileRestore(
         BackupProof proof,
         RestorePlan plan,
         RestoredGrants grants,
+        Stage stage,
         FollowClock clock,
         boolean isBackup,
         boolean isDrill,
@@ -85,14 +90,22 @@ record FileRestore(
         CopySeal.Verdict verdict = checkIfPossible(key, copy, content);
         if (verdict.obstacle().isPresent()) {
             return refused(key, verdict.obstacle().get(), file.isPresent());
+        } else if (file.filter(seen -> KeyCopy.isOfVersion(copy, seen.info())).isEmpty()
+                && grants.publishes(key, original)) {
+            return refused(
+                    key,
+                    "the policy of the bucket would make it public, and the backup does not show that it was."
+                            + " Restore it into a new bucket, or confirm with --apply-settings, which also sets the settings of the backup",
+                    file.isPresent());
         }
+        String ofDelete = file.isEmpty() ? remarkOnGap(key) : "";
         Notes notes = plan.grantsOf(
                 UserFiles.withoutOwnNotes(original),
                 file.map(seen -> seen.info().notes()));
         if (options.isDryRun()) {
             String replaces = file.isPresent() ? "it would replace the file in the bucket" : "";
             String remark = both(verdict.remark(), replaces);
-            MirrorCopy.Finding planned = inOrder(key, MirrorCopy.Outcome.RESTORED, content, notes, remark);
+            MirrorCopy.Finding planned = inOrder(key, MirrorCopy.Outcome.RESTORED, content, notes, remark, ofDelete);
             return doubt.map(found -> with(found, "which would be restored")).orElse(planned);
         }
         try (InputStream bytes = CopyCheck.open(copy, content)) {
@@ -112,10 +125,30 @@ record FileRestore(
                                     options.time().isPresent())))
                             .orElse(put));
         }
-        MirrorCopy.Finding restored = inOrder(key, MirrorCopy.Outcome.RESTORED, content, notes, verdict.remark());
+        MirrorCopy.Finding restored =
+                inOrder(key, MirrorCopy.Outcome.RESTORED, content, notes, verdict.remark(), ofDelete);
         return doubt.map(found ->
                         with(found, copy.origin().isPresent() ? "which was restored" : "and was restored unchecked"))
                 .orElse(restored);
+    }
+
+    /** Without a delete marker, a deleted file looks like one that the bucket has lost or never had. */
+    private String remarkOnGap(String key) throws KeplerException {
+        if (stage == Stage.NEW) {
+            return "";
+        }
+        Optional<FileVersion> marker = plan.present().versioning() == BucketSettings.Versioning.OFF
+                ? Optional.empty()
+                : bucket.versions().find(key, Optional.empty()).filter(FileVersion::marker);
+        if (marker.isPresent()) {
+            return OldReleases.detailOfUndoneDelete(
+                    "it was deleted at " + marker.get().file().modifiedAt());
+        } else if (stage == Stage.LIVE) {
+            return OldReleases.detailOfUndoneDelete("it was lost or deleted");
+        }
+        return plan.present().versioning() == BucketSettings.Versioning.ON
+                ? ""
+                : "it was not restored before, or a client has deleted it since";
     }
 
     /** Replacing a later state is a decision of the user. The file gets the present date, so that no other restore undoes it. */
@@ -190,16 +223,18 @@ record FileRestore(
     }
 
     private MirrorCopy.Finding inOrder(
-            String key, MirrorCopy.Outcome outcome, Site.Content copy, Notes ofFile, String ofMac) {
+            String key, MirrorCopy.Outcome outcome, Site.Content copy, Notes ofFile, String ofMac, String ofDelete) {
         String ofAcl = grants.record(key, copy.description().notes(), ofFile);
         String remark = both(ofMac, ofAcl);
         return new MirrorCopy.Finding(
                 key,
                 outcome,
                 copy.sizeBytes(),
-                KeyProof.isOfClient(ofFile)
-                        ? "only an S3 client has its key (SSE-C), so it was not decrypted"
-                        : remark);
+                both(
+                        KeyProof.isOfClient(ofFile)
+                                ? "only an S3 client has its key (SSE-C), so it was not decrypted"
+                                : remark,
+                        ofDelete));
     }
 
     private static MirrorCopy.Finding refused(String key, String obstacle, boolean hasFile) {
@@ -304,7 +339,7 @@ record FileRestore(
             bucket.versions().replaceNotes(file, notes, false);
         }
         MirrorCopy.Finding equal =
-                inOrder(file.key(), MirrorCopy.Outcome.EQUAL, content, notes, CopySeal.remarkOn(copy, original));
+                inOrder(file.key(), MirrorCopy.Outcome.EQUAL, content, notes, CopySeal.remarkOn(copy, original), "");
         String remark = both(equal.detail(), lostGrants(file, unrevoked));
         String detail = isDrill || copy.origin().isEmpty() ? remark : OldReleases.detailOfUnread(remark);
         return new MirrorCopy.Finding(equal.key(), equal.outcome(), equal.sizeBytes(), detail);

@@ -14,6 +14,7 @@ import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.follow.targets.KeyRefusedException;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.restore.StateDate;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -190,6 +191,7 @@ record KeyCopy(
         String name = SiteKeys.ofCopy(key);
         Origin origin = CopySeal.sealed(
                 new Origin(Fingerprint.of(info), sha256, dateOf(info, copy), guard.mark()), name, content, keys);
+        guard.requireUnpromoted();
         guard.requireRunning();
         names.add(name);
         if (mayReuse
@@ -246,6 +248,10 @@ record KeyCopy(
     private boolean mayHaveHadCopy(String key) throws IOException {
         String name = SiteKeys.ofCopy(key);
         try {
+            if (!site.keepsVersions()) {
+                // Such a server may lack the listing of versions.
+                return true;
+            }
             for (Site.Listing listing : site.listingsOf(name, true)) {
                 if (listing.page(Optional.empty()).files().stream()
                         .anyMatch(version -> version.key().equals(name))) {
@@ -309,6 +315,36 @@ record KeyCopy(
         @Override
         public InputStream peek(long offset, long length) throws IOException {
             return content.peek(offset, length);
+        }
+    }
+
+    /** A file whose streams fail when the mirror is paused or removed. So a large file does not hold that up. */
+    private record StoppableContent(Site.Content content, ClaimGuard guard) implements Site.Content {
+        @Override
+        public long sizeBytes() {
+            return content.sizeBytes();
+        }
+
+        @Override
+        public Site.Description description() {
+            return content.description();
+        }
+
+        @Override
+        public InputStream stream(long offset, long length) throws IOException {
+            return new FilterInputStream(content.stream(offset, length)) {
+                @Override
+                public int read() throws IOException {
+                    guard.requireRunning();
+                    return in.read();
+                }
+
+                @Override
+                public int read(byte[] into, int at, int most) throws IOException {
+                    guard.requireRunning();
+                    return in.read(into, at, most);
+                }
+            };
         }
     }
 }

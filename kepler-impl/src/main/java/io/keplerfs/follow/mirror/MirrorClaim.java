@@ -12,6 +12,7 @@ import io.keplerfs.FileSnapshot;
 import io.keplerfs.Notes;
 import io.keplerfs.base.wire.Codec;
 import io.keplerfs.base.wire.Fields;
+import io.keplerfs.follow.recovery.SettingsRisk;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.json.NotesJson;
 import io.keplerfs.restore.RestorePlan;
@@ -145,5 +146,13 @@ record MirrorClaim(
                     + ", so it cannot be a source. If it has taken over for good, run 'kepler mirror promote "
                     + source.name() + "'");
         }
+    }
+
+    MirrorClaim withSettings(BucketSettings others) {
+        return new MirrorClaim(bucket, createdMillis, others, mark, serial, forcedEpoch, coverage);
+    }
+
+    SettingsRisk riskFor(BucketInfo other) {
+        return new SettingsRisk(bucket, settings, other.name(), other.settings());
     }
 }

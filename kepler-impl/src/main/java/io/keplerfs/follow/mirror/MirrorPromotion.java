@@ -39,7 +39,7 @@ import java.util.function.IntFunction;
  *
  * <ol>
  *   <li>It checks that the copies are complete, and that the cluster can decrypt them.
- *   <li>It rewrites the claim in the name of this bucket, which stops the mirror of the first site.
+ *   <li>It rewrites the claim in the name of this bucket, and waits until the mirror of the first site must have seen that.
  *   <li>It applies the settings in the claim.
  *   <li>It takes the origin out of each copy, because an append would keep a checksum that no longer fits.
  *   <li>It deletes the index, sets the expiry rules and {@link RestorePlan#PROMOTED}, and deletes the claim last.
@@ -82,9 +82,9 @@ public final class MirrorPromotion {
         BucketInfo info = cluster.bucketInfo(bucket.name());
         Optional<Site.Entry> entry = site.stat(SiteKeys.CLAIM, Optional.empty());
         MirrorClaim claim = lastClaim();
-        Optional<Instant> completeAt = Optional.empty();
+        Optional<Instant> completeAt;
         if (claim.createdMillis() != info.createdAt().toEpochMilli()) {
-            completeAt = check(claim, force);
+            completeAt = requireWhole(info, claim, force);
             new MirrorClaim(
                             claim.bucket(),
                             info.createdAt().toEpochMilli(),
@@ -97,7 +97,11 @@ public final class MirrorPromotion {
         } else if (entry.isEmpty()) {
             // An earlier call has finished, and the owner may have changed the settings since.
             return new MirrorCopy.Report(Map.of(), 0);
+        } else {
+            completeAt = walk(walk -> walk.report(BackupProof.ageOf(site, walk, claim)))
+                    .completeAt();
         }
+        clock.pauseCall(ClaimGuard.CLAIM_HOLDS);
         RestoreDestination destination = new RestoreDestination(cluster, bucket.name());
         RestorePlan plan = destination.plan(
                 new RestorePlan.Backup(
@@ -140,15 +144,10 @@ public final class MirrorPromotion {
     }
 
     /** Returns the time up to which the copies have all changes. */
-    private Optional<Instant> check(MirrorClaim claim, boolean force) throws IOException {
+    private Optional<Instant> requireWhole(BucketInfo info, MirrorClaim claim, boolean force) throws IOException {
         MirrorCopy.Report report = walk(walk -> {
             try (BackupProof proof = new BackupProof(site, walk, Optional.empty())) {
-                proof.load(Optional.of(claim.coverage()));
-                walk.eachCopy(site, (key, copy) -> () -> problemOf(key, copy.key(), proof));
-                walk.awaitIdle();
-                proof.eachUnseen(line -> walk.record(new Finding(
-                        line.key(), Outcome.MISSING, 0, "the first site had it, and this bucket has no copy")));
-                return walk.report(proof.completeAt());
+                return new BackupComparison(bucket, info, Optional.of(claim), site, walk, proof).ofCopies();
             }
         });
         if (!report.isClean() && !force) {
@@ -157,20 +156,6 @@ public final class MirrorPromotion {
                             + " was not promoted, because copies are missing, outdated or unreadable. If they are encrypted, give the nodes the key file of the first site. To continue without these files, add --force");
         }
         return report.completeAt();
-    }
-
-    private Optional<Finding> problemOf(String key, String name, BackupProof proof) throws IOException {
-        proof.see(key);
-        Optional<Site.Entry> copy = site.stat(name, Optional.empty());
-        Optional<Origin> origin = copy.flatMap(Site.Entry::origin);
-        if (origin.isEmpty()) {
-            return Optional.empty();
-        }
-        Optional<String> obstacle =
-                CopySeal.check(bucket, key, copy.get(), site.open(copy.get())).obstacle();
-        return obstacle.isPresent()
-                ? FileWalk.found(key, Outcome.FAILED, obstacle.get())
-                : proof.doubt(key, origin.get());
     }
 
     /** Makes an ordinary file of a copy. */

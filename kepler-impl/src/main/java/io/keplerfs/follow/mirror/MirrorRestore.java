@@ -10,6 +10,10 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.base.rules.CopyGrants;
 import io.keplerfs.follow.mirror.index.KeySelection;
+import io.keplerfs.follow.recovery.RecoveryMarks;
+import io.keplerfs.follow.recovery.RecoveryMarks.Mark;
+import io.keplerfs.follow.recovery.RecoveryMarks.Stage;
+import io.keplerfs.follow.recovery.SettingsRisk;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.restore.RestoreDestination;
@@ -31,7 +35,8 @@ record MirrorRestore(
         FileWalk walk,
         MirrorCopy.RestoreOptions options,
         FollowClock clock,
-        Consumer<String> warnings) {
+        Consumer<String> warnings,
+        UnaryOperator<MirrorClaim> amend) {
     InnerCopy.Restored run() throws IOException {
         if (options.time().isPresent() && !walk.insist(site::keepsVersions)) {
             throw new InvalidRequestException(site.whyNoVersions() + ", so no earlier state can be restored");
@@ -97,14 +102,13 @@ record MirrorRestore(
                 Optional.of(CopyGrants.withoutLaterGrants(latest.bucket(), settings, earlier)),
                 true,
                 latest.hasOriginal());
-        boolean isNew = destination.plan(limited, false).present().notes().containsKey(RestorePlan.RESTORING);
-        return isNew ? limited : latest;
+        return destination.plan(limited, false).isNew() ? limited : latest;
     }
 
-    /** It only warns, because clients may depend on these grants, even if an earlier restore has set them. */
-    private void warnOfLaterGrants(BucketSettings present, Instant time) throws InterruptedIOException {
+    /** Returns the settings of that time, as far as they matter. Later grants stay, because clients may depend on them. */
+    private BucketSettings warnOfLaterGrants(BucketSettings present, Instant time) throws InterruptedIOException {
         if (CopyGrants.withoutGrants(name, present).equals(present)) {
-            return;
+            return present;
         }
         BucketSettings earlier;
         try {
@@ -122,6 +126,7 @@ record MirrorRestore(
                             + ", so this restore can make private files public. To prevent that, remove those grants,"
                             + " or restore into a new bucket, in both cases without --apply-settings");
         }
+        return earlier;
     }
 
     /** Empty also if the site refuses that version, because the files are worth restoring without it. */
@@ -175,23 +180,34 @@ record MirrorRestore(
         options.maxAge()
                 .ifPresent(age -> proof.requireCompleteSince(
                         options.time().orElseGet(clock::wall).minus(age)));
-        boolean hasOriginal = original.equals(name)
-                ? claim.isPresent() && found.filter(claim.get()::isOf).isPresent()
-                : walk.insist(() -> mayExist(original));
+        boolean ownsBackup =
+                claim.isPresent() && found.filter(claim.get()::isOf).isPresent();
+        boolean replacesOriginal = claim.isPresent() && original.equals(name) && !ownsBackup;
+        Stage stage = ownsBackup ? Stage.LIVE : stageOf(found);
+        boolean hasOriginal = original.equals(name) ? stage == Stage.LIVE : walk.insist(() -> mayExist(original));
+        boolean leavesMarks = replacesOriginal && stage != Stage.LIVE && !options.isDryRun();
         RestorePlan.Backup latest = new RestorePlan.Backup(
                 RestorePlan.Tool.MIRROR_RESTORE,
                 original,
-                claim.map(MirrorClaim::settings),
+                claim.map(amend).map(MirrorClaim::settings),
                 options.time().isPresent(),
                 hasOriginal);
         RestorePlan.Backup backup = walk.insist(() -> withoutLaterGrants(latest, destination));
         RestorePlan plan = walk.insist(() -> options.isDryRun()
                 ? destination.plan(backup, options.appliesSettings())
                 : destination.prepare(backup, options.appliesSettings()));
-        if (options.time().isPresent()) {
-            warnOfLaterGrants(plan.present(), options.time().get());
+        if (leavesMarks) {
+            store(Mark.BEGUN);
         }
-        RestoredGrants grants = new RestoredGrants(plan);
+        Optional<BucketSettings> saved = options.time().isPresent()
+                ? Optional.of(warnOfLaterGrants(plan.present(), options.time().get()))
+                : claim.map(MirrorClaim::settings);
+        RestoredGrants grants = new RestoredGrants(
+                plan, claim.flatMap(any -> saved).map(then -> new SettingsRisk(original, then, name, plan.present())));
+        // Clients may also have used a bucket that was rebuilt, or that an application has set up.
+        Stage ofGaps = stage == Stage.NEW && found.isPresent() && walk.insist(() -> destination.hasFiles(""))
+                ? Stage.RESTORING
+                : stage;
         boolean isBackup = claim.isPresent() || refusal.isPresent() || proof.hasIndex();
         boolean isDrill = !options.isDryRun()
                 && (!original.equals(name) || options.maxAge().isPresent());
@@ -199,7 +215,17 @@ record MirrorRestore(
                 ? Instant.EPOCH
                 : walk.insist(() -> FileAge.rebuiltBefore(cluster, found.get(), claim, clock));
         FileRestore files = new FileRestore(
-                cluster.bucket(name), site, proof, plan, grants, clock, isBackup, isDrill, rebuiltBefore, options);
+                cluster.bucket(name),
+                site,
+                proof,
+                plan,
+                grants,
+                ofGaps,
+                clock,
+                isBackup,
+                isDrill,
+                rebuiltBefore,
+                options);
         CopyChoice copies = new CopyChoice(site, walk, selected, proof, files);
         if (options.time().isPresent()) {
             copies.restoreAt(options.time().get());
@@ -207,10 +233,28 @@ record MirrorRestore(
             copies.restoreCurrent();
         }
         MirrorCopy.Report report = walk.report(proof.completeAt());
-        BucketSettings after = finish(destination, plan);
+        if (replacesOriginal
+                && ofGaps != Stage.NEW
+                && selection().isAll()
+                && options.time().isEmpty()) {
+            new BackupComparison(cluster.bucket(name), found.orElseThrow(), claim, site, walk, proof)
+                    .eachLeftover(rebuiltBefore, left -> warnings.accept(left.key() + ": " + left.detail()));
+        }
+        return describe(
+                report, latest, !backup.equals(latest), plan, finish(destination, plan, report, leavesMarks), grants);
+    }
+
+    /** Adds the settings and the ACLs that differ to the report. */
+    private InnerCopy.Restored describe(
+            MirrorCopy.Report report,
+            RestorePlan.Backup latest,
+            boolean lacksLaterGrants,
+            RestorePlan plan,
+            BucketSettings after,
+            RestoredGrants grants) {
         RestorePlan whole = new RestorePlan(latest, name, after, true, false);
         Map<String, String> differing = whole.differences(after);
-        if (!backup.equals(latest)) {
+        if (lacksLaterGrants) {
             Map<String, String> forOtherReasons = plan.differences(after);
             differing.replaceAll(
                     (setting, how) -> forOtherReasons.getOrDefault(
@@ -226,10 +270,33 @@ record MirrorRestore(
     }
 
     /** Returns the settings at the end. After a selection, a new bucket still counts as new, so that a full restore can complete it. */
-    private BucketSettings finish(RestoreDestination destination, RestorePlan plan) throws IOException {
+    private BucketSettings finish(
+            RestoreDestination destination, RestorePlan plan, MirrorCopy.Report report, boolean leavesMarks)
+            throws IOException {
+        boolean isComplete = selection().isAll()
+                && report.counts().keySet().stream()
+                        .noneMatch(outcome -> outcome.needsALook() && outcome != MirrorCopy.Outcome.KEPT);
+        UnaryOperator<BucketSettings> rules = isComplete ? plan::afterFiles : plan::afterSomeFiles;
         UnaryOperator<BucketSettings> last =
-                selection().isAll() || options.appliesSettings() ? plan::afterFiles : UnaryOperator.identity();
-        return options.isDryRun() ? last.apply(plan.present()) : walk.insist(() -> destination.change(last));
+                selection().isAll() || options.appliesSettings() ? rules : UnaryOperator.identity();
+        BucketSettings after =
+                options.isDryRun() ? last.apply(plan.present()) : walk.insist(() -> destination.change(last));
+        // A time before the first copy has restored nothing, and is no decision.
+        boolean hasChosenTime = options.time().isPresent() && report.count(MirrorCopy.Outcome.RESTORED) > 0;
+        if (leavesMarks && (isComplete || hasChosenTime) && !after.notes().containsKey(RestorePlan.RESTORING)) {
+            store(Mark.RESTORED);
+        }
+        return after;
+    }
+
+    private Stage stageOf(Optional<BucketInfo> found) throws IOException {
+        return found.isEmpty()
+                ? Stage.NEW
+                : walk.insist(() -> RecoveryMarks.read(cluster, found.get())).stage();
+    }
+
+    private void store(Mark mark) throws IOException {
+        walk.insist(() -> RecoveryMarks.store(cluster, cluster.bucketInfo(name), mark));
     }
 
     private boolean mayExist(String bucket) throws IOException {

@@ -31,6 +31,7 @@ final class MirrorVerification {
     /** After so many differences that have stayed, waiting is of no use. */
     private static final int MOST_WAITS_IN_VAIN = 8;
 
+    private final KeplerCluster cluster;
     private final BucketInfo bucket;
     private final Bucket source;
     private final Site site;
@@ -51,6 +52,7 @@ final class MirrorVerification {
             Site site,
             FileWalk walk,
             boolean readsBytes) {
+        this.cluster = cluster;
         this.bucket = bucket;
         this.source = cluster.bucket(bucket.name());
         this.site = site;
@@ -67,7 +69,31 @@ final class MirrorVerification {
             if (readsBytes && walk.report(Optional.empty()).isClean()) {
                 checkAsARestoreDoes(proof);
             }
-            return walk.report(proof.completeAt());
+            walk.awaitIdle();
+            return withSettings(proof);
+        }
+    }
+
+    /** Only a revoked grant fails the check, because a restore or a promotion would bring it back. */
+    private MirrorCopy.Report withSettings(BackupProof proof) throws IOException {
+        for (int look = 1; ; look++) {
+            BucketInfo now = walk.insist(() -> cluster.bucketInfo(bucket.name()));
+            Optional<MirrorClaim> claim = walk.insist(() -> SiteCopy.claimAt(site));
+            Optional<MirrorClaim> own = claim.filter(found -> found.isOf(now));
+            BackupComparison comparison = new BackupComparison(source, now, claim, site, walk, proof);
+            if (comparison.result().differingSettings().isEmpty() || own.isEmpty()) {
+                return comparison.result();
+            } else if (look == LOOKS || waitsLeft.get() == 0) {
+                if (own.get().riskFor(now).hasRevokedGrants()) {
+                    walk.record(new MirrorCopy.Finding(
+                            SiteKeys.CLAIM,
+                            MirrorCopy.Outcome.DIFFERENT,
+                            0,
+                            "the policy or the ACL in the backup has grants that the bucket has revoked"));
+                }
+                return comparison.result();
+            }
+            walk.pause(Duration.ofSeconds(1));
         }
     }
 
@@ -194,7 +220,7 @@ final class MirrorVerification {
         } else if (file.isEmpty()) {
             return readsBytes
                     ? Optional.of(read(key, copy.get(), file))
-                            .filter(kept -> kept.outcome().needsALook())
+                            .filter(kept -> kept.outcome().needsALook() || kept.lacksMac())
                     : Optional.empty();
         } else if (!CopyCheck.isSame(site, copy.get(), file.get())) {
             return found(

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
+import io.keplerfs.follow.recovery.SettingsRisk;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.restore.StateDate;
 import io.keplerfs.text.Excerpt;
@@ -16,6 +17,7 @@ import java.util.Set;
 /** Gives a file that is there already the ACL that the plan allows, and counts the files whose ACL is not that of their copy. Thread-safe. */
 final class RestoredGrants {
     private final RestorePlan plan;
+    private final Optional<SettingsRisk> risk;
 
     @GuardedBy("this")
     private long differing;
@@ -23,8 +25,16 @@ final class RestoredGrants {
     @GuardedBy("this")
     private String example = "";
 
-    RestoredGrants(RestorePlan plan) {
+    /** @param risk has the settings under which the restored files were saved. Empty if the backup has no claim */
+    RestoredGrants(RestorePlan plan, Optional<SettingsRisk> risk) {
         this.plan = plan;
+        this.risk = risk;
+    }
+
+    /** Whether writing this copy would make a private file public without the operator's consent. */
+    boolean publishes(String key, Notes copy) {
+        return !plan.appliesSettings()
+                && risk.filter(known -> known.publishes(key, copy)).isPresent();
     }
 
     /**

@@ -1,10 +1,7 @@
 package io.keplerfs.follow.mirror;
 
-import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
-import io.keplerfs.FileInfo;
-import io.keplerfs.FileSnapshot;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
@@ -14,32 +11,56 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
+import io.keplerfs.base.encryption.KeyProof;
 import io.keplerfs.base.notes.FollowRule;
-import io.keplerfs.base.rules.CopyGrants;
+import io.keplerfs.cluster.register.value.Summary;
 import io.keplerfs.follow.feed.SystemBucket;
+import io.keplerfs.follow.recovery.RecoveryMarks;
+import io.keplerfs.follow.recovery.RecoveryMarks.Mark;
+import io.keplerfs.follow.recovery.SettingsRisk;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.restore.ComparisonText;
 import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.RestorePlan;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
-import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /** Does what an operator asks of the copy of one bucket at one site. It runs in the operator's process, and needs no follower. */
 public final class SiteCopy implements InnerCopy {
     private static final int WORKERS = 8;
+
+    /** A missing key file shows in the first encrypted copy. To check all would double the requests of a restore. */
+    private static final int SAMPLED_COPIES = 32;
+
+    /** Only adoptions that run at the same time need more than one. */
+    private static final int CLAIM_ATTEMPTS = 5;
 
     private final KeplerCluster cluster;
     private final String bucket;
     private final Site site;
     private final TargetLink link;
 
+    /** See {@link #withSettings}. */
+    private final UnaryOperator<MirrorClaim> amend;
+
     /** It closes site and link. */
     public SiteCopy(KeplerCluster cluster, String bucket, Site site, TargetLink link) {
+        this(cluster, bucket, site, link, UnaryOperator.identity());
+    }
+
+    private SiteCopy(
+            KeplerCluster cluster, String bucket, Site site, TargetLink link, UnaryOperator<MirrorClaim> amend) {
+        this.amend = amend;
         this.cluster = cluster;
         this.bucket = bucket;
         this.site = site;
@@ -72,7 +93,7 @@ public final class SiteCopy implements InnerCopy {
             throws IOException {
         return walk(
                 listener,
-                walk -> new MirrorRestore(cluster, bucket, site, walk, options, link.clock(), warnings).run());
+                walk -> new MirrorRestore(cluster, bucket, site, walk, options, link.clock(), warnings, amend).run());
     }
 
     /** A policy or a disabled KMS key may refuse a whole folder. That costs only these files, while the site lists its copies. */
@@ -86,26 +107,34 @@ public final class SiteCopy implements InnerCopy {
     }
 
     @Override
-    public void adopt(boolean force, Consumer<Finding> listener) throws IOException {
-        adopt(force, listener, key -> FileWalk.found(key, Outcome.EXTRA, "only the target has it"));
+    public InnerCopy withSettings(BucketSettings settings) {
+        return new SiteCopy(cluster, bucket, site, link, claim -> claim.withSettings(settings));
     }
 
     @Override
-    public long adoptWithoutDeletes() throws IOException {
-        if (ruleOf(source()).filter(rule -> rule.mirrorOptions().deletes()).isPresent()) {
-            return InnerCopy.super.adoptWithoutDeletes();
-        }
-        LongAdder extra = new LongAdder();
-        adopt(false, counted -> {}, key -> {
-            extra.increment();
-            return Optional.empty();
-        });
-        return extra.sum();
+    public Report compare(Consumer<Finding> listener) throws IOException {
+        return compare(source(), claimAt(site).map(amend), false, true, listener);
     }
 
-    /** @param ofExtra judges a key that only the target has */
-    private void adopt(boolean force, Consumer<Finding> listener, Function<String, Optional<Finding>> ofExtra)
+    private Report compare(
+            BucketInfo source,
+            Optional<MirrorClaim> claim,
+            boolean hasLastWord,
+            boolean readsNewer,
+            Consumer<Finding> listener)
             throws IOException {
+        Instant rebuiltBefore = FileAge.rebuiltBefore(cluster, source, claim, link.clock());
+        return walk(listener, walk -> {
+            try (BackupProof proof = new BackupProof(site, walk, Optional.empty())) {
+                return new BackupComparison(cluster.bucket(bucket), source, claim, site, walk, proof)
+                        .ofFiles(new BackupComparison.Terms(rebuiltBefore, hasLastWord, readsNewer));
+            }
+        });
+    }
+
+    @Override
+    public void adopt(Adoption how, Consumer<Finding> listener, Consumer<Report> compared) throws IOException {
+        boolean force = how == Adoption.FORCED;
         String target = link.target().name();
         BucketInfo source = source();
         Optional<String> unfit =
@@ -115,21 +144,76 @@ public final class SiteCopy implements InnerCopy {
         }
         MirrorClaim.requireNoneIn(cluster.bucket(bucket));
         requireNoOtherMirror();
-        if (!force) {
+        Optional<MirrorClaim> claim = claimAt(site).map(amend);
+        if (force) {
+            compareIfPossible(source, claim, listener).ifPresent(compared);
+        } else {
             requireNoLaterPromotion(source);
-            requireNoLoss(FileAge.rebuiltBefore(cluster, source, claimAt(site), link.clock()), listener, ofExtra);
-            requireNoLaxerSettings(source);
+            boolean hasLastWord = how != Adoption.CHECKED || (claim.isPresent() && isCurrent(source, claim.get()));
+            Report report = compare(source, claim, hasLastWord, false, listener);
+            compared.accept(report);
+            requireNoLostFile(
+                    report,
+                    how != Adoption.FURTHER_WITHOUT_DELETES
+                            || ruleOf(source)
+                                    .filter(rule -> rule.mirrorOptions().deletes())
+                                    .isPresent());
+            if (claim.isPresent()) {
+                requireNoLostSetting(claim.get().riskFor(source), hasLastWord);
+            }
         }
         revokeGrantsIfLive(source, listener);
         SystemBucket.create(cluster);
-        boolean isMirrored = ruleOf(source).isPresent();
-        if (isMirrored) {
+        if (claim.filter(found -> found.isOf(source)).isEmpty()) {
+            endRestore(source);
+        }
+        if (ruleOf(source).isPresent()) {
             // First, because a cursor that has expired would stop the mirror again.
             ClusterAdmin.of(cluster).mirrors().restart(bucket, target, Mirrors.Start.ALL);
         }
         claim(source, force);
-        if (isMirrored) {
+        // Another command may have added the mirror meanwhile.
+        if (ruleOf(source()).isPresent()) {
             ClusterAdmin.of(cluster).mirrors().resume(bucket, target);
+        }
+    }
+
+    /** Force is the way out if files cannot be compared. */
+    private Optional<Report> compareIfPossible(
+            BucketInfo source, Optional<MirrorClaim> claim, Consumer<Finding> listener) throws IOException {
+        try {
+            return Optional.of(compare(source, claim, false, false, listener));
+        } catch (IOException failure) {
+            if (Thread.currentThread().isInterrupted()) {
+                throw failure;
+            }
+            listener.accept(new Finding(
+                    SiteKeys.CLAIM, Outcome.FAILED, 0, "the comparison is incomplete: " + failure.getMessage(), true));
+            return Optional.empty();
+        }
+    }
+
+    private boolean isCurrent(BucketInfo source, MirrorClaim claim) throws IOException {
+        if (!claim.isOf(source)) {
+            return false;
+        }
+        MirrorRuns runs = storedRuns().read();
+        return runs.doubt().isEmpty()
+                && runs.has(claim.mark())
+                && claim.forcedEpoch()
+                        == ClusterAdmin.of(cluster).views().status().forcedEpoch();
+    }
+
+    private MirrorRuns.Stored storedRuns() {
+        return MirrorRuns.Stored.in(cluster, bucket, link.target().name());
+    }
+
+    private void endRestore(BucketInfo source) throws IOException {
+        RecoveryMarks.store(cluster, source, Mark.RESTORED);
+        try {
+            new RestoreDestination(cluster, bucket).change(now -> now.withoutNote(RestorePlan.RESTORING));
+        } catch (ForbiddenException mayNotChangeSettings) {
+            // The stored mark outweighs the note.
         }
     }
 
@@ -206,84 +290,68 @@ public final class SiteCopy implements InnerCopy {
         }
     }
 
+    /** Of two adoptions at the same time, one can write the last claim and the other the last runs. So each checks that both fit. */
     private void claim(BucketInfo source, boolean force) throws IOException {
+        for (int attempt = 1; attempt <= CLAIM_ATTEMPTS; attempt++) {
+            try {
+                claimOnce(source, force);
+            } catch (PreconditionFailedException otherWriter) {
+                if (claimAt(site).filter(claim -> claim.isOf(source)).isEmpty()) {
+                    throw otherWriter;
+                }
+            }
+            Optional<MirrorClaim> written = claimAt(site);
+            if (written.isPresent() && storedRuns().read().has(written.get().mark())) {
+                return;
+            }
+            link.clock().pauseCall(Duration.ofMillis(link.random().nextInt(1000)));
+        }
+        throw new PreconditionFailedException(
+                "another command keeps adopting this backup. Repeat this one when that has ended");
+    }
+
+    private void claimOnce(BucketInfo source, boolean force) throws IOException {
         Optional<Site.Entry> before = site.stat(SiteKeys.CLAIM, Optional.empty());
         MirrorClaim.Coverage coverage = claimAt(site).map(MirrorClaim::coverage).orElse(MirrorClaim.Coverage.NONE);
         long forcedEpoch = ClusterAdmin.of(cluster).views().status().forcedEpoch();
         MirrorRuns runs =
                 MirrorRuns.adopting(link.random().nextLong(), link.clock().wall());
-        MirrorRuns.Stored.in(cluster, bucket, link.target().name()).change(forgotten -> runs);
+        storedRuns().change(forgotten -> runs);
         MirrorClaim.of(source, runs.last(), 1, forcedEpoch, force ? coverage.incomplete() : coverage)
                 .write(site, before, link.clock().wall());
     }
 
-    private void requireNoLoss(
-            Instant rebuiltBefore, Consumer<Finding> listener, Function<String, Optional<Finding>> ofExtra)
-            throws IOException {
-        Report report = walk(listener, walk -> {
-            walk.eachCopy(site, (key, copy) -> () -> lossOf(key, copy, rebuiltBefore, ofExtra));
-            return walk.report(Optional.empty());
-        });
-        if (!report.isClean()) {
-            throw new PreconditionFailedException(
-                    "the target has " + report.count(Outcome.EXTRA) + " files that "
-                            + bucket + " lacks, " + report.count(Outcome.DIFFERENT) + " that are newer than those of "
-                            + bucket
-                            + ", and " + report.count(Outcome.FAILED)
-                            + " that could not be compared. The mirror would delete or"
-                            + " replace them. With --no-deletes, it only replaces. Fetch them with 'kepler mirror restore "
-                            + link.target().name() + " " + bucket
-                            + "', or give them up with --force. After a restore with --to, fetching them brings back the later state");
+    private void requireNoLostFile(Report report, boolean deletes) throws PreconditionFailedException {
+        long extra = deletes ? report.count(Outcome.EXTRA) : 0;
+        if (extra + report.count(Outcome.DIFFERENT) + report.count(Outcome.FAILED) > 0) {
+            throw new PreconditionFailedException("the target has " + extra + " files that " + bucket + " lacks, "
+                    + report.count(Outcome.DIFFERENT) + " that are newer than those of " + bucket
+                    + " or have another ACL, and "
+                    + report.count(Outcome.FAILED) + " that could not be compared. The mirror would delete or"
+                    + " replace them. With --no-deletes, it only replaces. "
+                    + ComparisonText.howToFetch(bucket, link.target().name())
+                    + ", adding --overwrite to replace a file, or --apply-settings to take its ACL and the settings of the backup,"
+                    + " which can make files public. Give up the others with --force."
+                    + " After a restore with --to, fetching them brings back the later state");
         }
     }
 
-    /** The claim is the only record of the settings of a lost bucket. */
-    private void requireNoLaxerSettings(BucketInfo source) throws IOException {
-        Set<String> stricter = claimAt(site)
-                .map(claim -> RestorePlan.stricter(
-                        CopyGrants.withNarrowerPolicy(bucket, claim.settings(), source.settings()), source.settings()))
-                .orElse(Set.of());
-        if (!stricter.isEmpty()) {
-            throw new PreconditionFailedException("the backup has stricter settings than " + bucket + ": "
-                    + String.join(", ", stricter)
-                    + ". The mirror would replace its only record of them. Take them with 'kepler mirror restore "
-                    + link.target().name() + " " + bucket + " --apply-settings', or give them up with --force. "
-                    + RestorePlan.RISK_OF_APPLYING
-                    + ". After a restore with --to, repeat that option, or the later files come back");
+    /** The claim is the only record of the settings of a lost bucket. A restore to a time leaves out rules and later grants on purpose. */
+    private void requireNoLostSetting(SettingsRisk risk, boolean hasLastWord) throws IOException {
+        Set<String> lost = hasLastWord
+                        || risk.erased().isEmpty()
+                        || RecoveryMarks.NONE
+                                .withFilesOf(cluster.bucket(bucket))
+                                .has(Mark.FILE_OF_A_TIME)
+                ? risk.stricter()
+                : risk.erased();
+        if (!lost.isEmpty()) {
+            throw new PreconditionFailedException("the backup has "
+                    + (risk.stricter().isEmpty() ? "other" : "stricter") + " settings than " + bucket + ": "
+                    + String.join(", ", lost)
+                    + ". The mirror would replace its only record of them. Give them up with --force, or take them: "
+                    + ComparisonText.howToTakeSettings(bucket, link.target().name()));
         }
-    }
-
-    private Optional<Finding> lossOf(
-            String key, Site.Listed listed, Instant rebuiltBefore, Function<String, Optional<Finding>> ofExtra)
-            throws IOException {
-        Optional<Site.Entry> copy = site.stat(listed.key(), Optional.empty());
-        Optional<FileSnapshot> file = StoredContent.find(cluster.bucket(bucket), key);
-        if (copy.isEmpty()) {
-            return Optional.empty();
-        } else if (file.isEmpty()) {
-            return ofExtra.apply(key);
-        }
-        Bucket files = cluster.bucket(bucket);
-        FileInfo info = file.get().info();
-        if (RestoredGrants.mayBeRevoked(info, copy.get(), rebuiltBefore)
-                && !KeyCopy.isOfVersion(copy.get(), info)
-                && !RestoredGrants.withoutRevoked(info, copy.get(), site.open(copy.get()), rebuiltBefore)
-                        .equals(info.notes())) {
-            return FileWalk.found(key, Outcome.DIFFERENT, "the rebuilt file has grants that its copy lacks");
-        }
-        FileAge age = KeyCopy.isOfVersion(copy.get(), info)
-                        || FileAge.isChosenOver(files, rebuiltBefore, info, copy.get(), listed.arrivedAt())
-                ? FileAge.NEWER
-                : FileAge.of(files, rebuiltBefore, info, copy.get(), listed.arrivedAt());
-        if (age == FileAge.NEWER || CopyCheck.hasSameContent(files, copy.get(), site.open(copy.get()), file.get())) {
-            return Optional.empty();
-        }
-        return FileWalk.found(
-                key,
-                Outcome.DIFFERENT,
-                age == FileAge.OLDER
-                        ? "the target has a newer version"
-                        : "the target has another version, which may be newer");
     }
 
     private Optional<FollowRule> ruleOf(BucketInfo source) {
@@ -292,9 +360,61 @@ public final class SiteCopy implements InnerCopy {
 
     @Override
     public Optional<BucketInfo> owner() throws IOException {
-        return walk(none -> {}, walk -> walk.insist(() -> claimAt(site)))
-                .map(claim ->
-                        new BucketInfo(claim.bucket(), Instant.ofEpochMilli(claim.createdMillis()), claim.settings()));
+        return walk(none -> {}, walk -> walk.insist(() -> claimAt(site))).map(SiteCopy::ownerIn);
+    }
+
+    private static BucketInfo ownerIn(MirrorClaim claim) {
+        return new BucketInfo(claim.bucket(), Instant.ofEpochMilli(claim.createdMillis()), claim.settings());
+    }
+
+    @Override
+    public Optional<Summary> summary() throws IOException {
+        Optional<BucketInfo> found = new RestoreDestination(cluster, bucket).find();
+        return walk(none -> {}, walk -> {
+            Instant writtenAt = walk.insist(() -> site.stat(SiteKeys.CLAIM, Optional.empty()))
+                    .flatMap(Site.Entry::origin)
+                    .map(Origin::writtenAt)
+                    .orElse(Instant.EPOCH);
+            Optional<MirrorClaim> claim = walk.insist(() -> claimAt(site));
+            if (claim.isEmpty()) {
+                return Optional.empty();
+            }
+            Optional<Instant> completeAt = BackupProof.ageOf(site, walk, claim.get());
+            return Optional.of(new Summary(
+                    ownerIn(claim.get()),
+                    completeAt.filter(writtenAt::isBefore).orElse(writtenAt),
+                    completeAt,
+                    found.isPresent() && isCurrent(found.get(), claim.get())));
+        });
+    }
+
+    @Override
+    public Optional<Finding> sampleUndecryptable() throws IOException {
+        List<String> keys = site.list(Optional.empty()).files().stream()
+                .flatMap(listed -> SiteKeys.ofFile(listed.key()).stream())
+                .limit(SAMPLED_COPIES)
+                .toList();
+        Queue<Finding> failed = new ArrayDeque<>();
+        walk(failed::add, walk -> {
+            keys.forEach(key -> walk.submit(key, () -> undecryptable(key)));
+            return walk.report(Optional.empty());
+        });
+        return failed.stream().min(Comparator.comparing(Finding::key));
+    }
+
+    private Optional<Finding> undecryptable(String key) throws IOException {
+        Optional<Site.Entry> copy = site.stat(SiteKeys.ofCopy(key), Optional.empty());
+        try {
+            return copy.isEmpty()
+                    ? Optional.empty()
+                    : KeyProof.obstacle(
+                                    cluster.bucket(bucket),
+                                    key,
+                                    site.open(copy.get()).description().notes())
+                            .flatMap(obstacle -> FileWalk.found(key, Outcome.FAILED, obstacle));
+        } catch (NotFoundException oldNodeNeedsTheBucket) {
+            return Optional.empty();
+        }
     }
 
     @Override

@@ -141,4 +141,20 @@ class SavedConfigTest {
         assertThatThrownBy(() -> ConfigEnvelope.seal("", "short", 1, new Random(1)))
                 .hasMessageContaining("at least 16");
     }
+
+    @Test
+    void theLineAndTheTextOfAPassphraseFileOpenEachOthersExports() throws IOException {
+        String text = ConfigEnvelope.seal(ConfigJson.CONFIG.text(CONFIG), PASSPHRASE + "\n", 1, new Random(1));
+        assertThat(load(text.getBytes(UTF_8), PASSPHRASE)).isEqualTo(CONFIG);
+        assertThat(load(fixture().getBytes(UTF_8), "# of the backup\r\n" + PASSPHRASE + "\r\n"))
+                .isEqualTo(CONFIG);
+    }
+
+    @Test
+    void aMarkerLineIsFoundAcrossTwoReads() throws IOException {
+        for (int before = 7000; before < 8300; before += 17) {
+            assertThat(load(("x".repeat(before) + fixture()).getBytes(UTF_8), PASSPHRASE))
+                    .isEqualTo(CONFIG);
+        }
+    }
 }

@@ -6,6 +6,7 @@ import io.keplerfs.BucketSettings;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.follow.recovery.RecoveryMarks;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.restore.RestorePlan;
 import java.io.IOException;
@@ -50,7 +51,8 @@ public final class FileBackup {
                             site,
                             proof,
                             plan,
-                            new RestoredGrants(plan),
+                            new RestoredGrants(plan, Optional.empty()),
+                            RecoveryMarks.Stage.NEW,
                             clock,
                             true,
                             false,

@@ -300,8 +300,7 @@ class MirrorDeliveryTest {
 
         assertThatThrownBy(() -> mirror.cursorExpired(false, "a view was forced"))
                 .isInstanceOf(OperatorNeededException.class);
-        assertThatThrownBy(() -> two.begin(2))
-                .hasMessageContaining("because a view was forced. 'kepler mirror restore");
+        assertThatThrownBy(() -> two.begin(2)).hasMessageContaining("because a view was forced. 'kepler mirror adopt");
     }
 
     @Test

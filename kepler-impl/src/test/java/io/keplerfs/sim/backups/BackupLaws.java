@@ -6,6 +6,7 @@ import com.google.common.collect.Maps;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Hold;
 import io.keplerfs.Notes;
+import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.sim.backups.BackupDraw.Destination;
 import io.keplerfs.sim.backups.BackupDraw.Keys;
 import io.keplerfs.sim.backups.BackupDraw.Tool;
@@ -46,6 +47,8 @@ import java.util.concurrent.CompletableFuture;
  *   <li>A busy file is backed up like any other. {@link BusyBackup} checks that.
  *   <li>Cost follows the new bytes. {@link LogCost} checks that.
  *   <li>Only the users' files are restored.
+ *   <li>After an exit code of 0, each difference between the bucket and what its users had last decided was printed, or is newer than
+ *       the printed age of the backup. {@link SecondAttempts} checks that.
  * </ol>
  *
  * <p>{@link BackupLawsTest} also tells the stories that {@linkplain BackupDraw#fitsAnyPlan fit no plan}, without faults.
@@ -159,6 +162,10 @@ public final class BackupLaws implements Workload {
         private void checkSettings() {
             BucketSettings backup = seen.latest().settings();
             Map<String, String> notes = decided(after.settings());
+            require(
+                    1,
+                    !report.isClean() || !after.settings().notes().containsKey(RestorePlan.RESTORING),
+                    "the bucket is still restoring");
             boolean isBlank =
                     draw.destination() == Destination.MISSING || draw.destination() == Destination.JUST_CREATED;
             if (isBlank && draw.tool() == Tool.RESTORE) {
@@ -189,7 +196,10 @@ public final class BackupLaws implements Workload {
         /** Leaves out the notes that a cluster writes by itself. */
         private static Map<String, String> decided(BucketSettings settings) {
             return Maps.filterKeys(
-                    settings.notes(), note -> !note.equals(ExpiryNote.ROUND) && !note.equals("kepler.expired"));
+                    settings.notes(),
+                    note -> !note.equals(ExpiryNote.ROUND)
+                            && !note.equals("kepler.expired")
+                            && !note.equals(RestorePlan.RESTORING));
         }
 
         private void checkOwnKeys() {

@@ -30,6 +30,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -51,7 +52,8 @@ class BackupLawsTest {
         ONE_TOOL,
         SEQUENCE,
         BUSY,
-        COST;
+        COST,
+        SECOND_ATTEMPTS;
 
         /** Each seed tells the story of one tool, and this one. */
         static Story besides(long seed) {
@@ -63,7 +65,13 @@ class BackupLawsTest {
     @Tag("promise")
     @Tag("seeds")
     void allFourToolsObeyTheTenLaws(@TempDir Path home) {
-        runSeeds("kepler", 30, home);
+        runSeeds("kepler", 30, home, seed -> Stream.of(Story.ONE_TOOL, Story.besides(seed)));
+    }
+
+    @Test
+    @Tag("seeds")
+    void aCommandThatSucceedsHasPrintedEachDifference(@TempDir Path home) {
+        runSeeds("kepler", 40, home, seed -> Stream.of(Story.SECOND_ATTEMPTS));
     }
 
     /** A drawn plan has the laws in every second seed. This one always has them, and no fault that destroys a file. */
@@ -101,16 +109,16 @@ class BackupLawsTest {
                         || Stream.of(System.getenv("PATH").split(File.pathSeparator, -1))
                                 .anyMatch(folder -> Files.isExecutable(Path.of(folder, "minio"))),
                 "needs minio on the path. '.ci/install minio' puts it into target/minio/bin");
-        runSeeds("minio", 8, home);
+        runSeeds("minio", 8, home, seed -> Stream.of(Story.ONE_TOOL, Story.besides(seed), Story.SECOND_ATTEMPTS));
     }
 
-    private static void runSeeds(String server, int seeds, Path home) {
+    private static void runSeeds(String server, int seeds, Path home, LongFunction<Stream<Story>> stories) {
         Map<String, Long> counts = new TreeMap<>();
         List<String> failures = with(
                 server,
                 home,
                 s3 -> Seeds.range(Seeds.count(seeds))
-                        .mapToObj(seed -> Stream.of(Story.ONE_TOOL, Story.besides(seed))
+                        .mapToObj(seed -> stories.apply(seed)
                                 .flatMap(story ->
                                         run(story, seed, s3, server.equals("minio") ? List.of("S3") : List.of(), counts)
                                                 .stream())
@@ -226,11 +234,12 @@ class BackupLawsTest {
 
     private static List<String> tell(Story kind, World world, String bucket, LoopbackS3Server s3, List<String> choices)
             throws IOException {
-        boolean hasS3 = choices.contains("S3") || world.random.nextInt(4) == 0;
+        boolean hasS3 = choices.contains("S3") || world.random.nextInt(kind == Story.SECOND_ATTEMPTS ? 16 : 4) == 0;
         try (MirroredBucket scene =
                 new MirroredBucket(world, bucket, Optional.of(s3).filter(any -> hasS3))) {
             switch (kind) {
                 case SEQUENCE -> new ToolSequence(scene).tell();
+                case SECOND_ATTEMPTS -> new SecondAttempts(scene).tell();
                 case BUSY -> new BusyBackup(scene).tell();
                 default -> new LogCost(scene).tell();
             }

@@ -51,7 +51,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Loses a cluster in virtual time, and brings it back from its configuration and its mirror. */
@@ -413,8 +412,8 @@ class ConfigBackupTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"further, WAIT", "a, FAIL"})
-    void aCopyWithoutProofFillsNoGapAfterARestoreToAnEarlierTime(String key, Action expected) {
+    @ValueSource(strings = {"further", "a"})
+    void aCopyWithoutProofFillsNoGapAfterARestoreToAnEarlierTime(String key) {
         tell(19, story -> {
             story.clusters.pause(Duration.ofSeconds(10));
             MirrorCopy.RestoreOptions earlier =
@@ -428,7 +427,7 @@ class ConfigBackupTest {
 
             assertThat(story.fresh.bucket("photos").find("further")).isEmpty();
             assertThat(story.fresh.bucket("photos").get("a")).asString(UTF_8).isEqualTo("a");
-            assertThat(subjects(steps, expected)).contains(expected == Action.WAIT ? "bucket photos" : "file photos/a");
+            assertThat(subjects(steps, Action.WAIT)).contains("bucket photos", "file photos/" + key);
         });
     }
 
@@ -476,6 +475,31 @@ class ConfigBackupTest {
                         .isEqualTo(key);
             }
             assertThat(story.fresh.bucket("photos").find("further")).isEmpty();
+        });
+    }
+
+    @Test
+    void aLaterExportClosesTheRestoredBucket() {
+        tell(22, story -> {
+            story.old.changeBucket("photos", settings -> settings.withNote(S3Notes.POLICY, policy("Allow", "photos")));
+            story.mirror.send(FILES);
+            story.clusters.pause(Duration.ofSeconds(1));
+            story.old.changeBucket("photos", settings -> settings.withoutNote(S3Notes.POLICY));
+            SavedConfig saved = story.export(story.old);
+            assertThat(subjects(story.apply(saved, RESTORE), Action.KEEP)).containsExactly("policy of photos");
+            story.assertHas(saved);
+        });
+    }
+
+    @Test
+    void aDryRunFindsThatTheKeyFileIsMissing() {
+        tell(23, story -> {
+            story.old.changeBucket("photos", BucketSettings::withEncryption);
+            story.writeLater("a");
+            KeplerCluster keyless = story.clusters.connect(story.clusters.newCluster(1, false));
+            assertThat(subjects(story.export(story.old).compare(keyless, RESTORE), Action.FAIL))
+                    .containsExactly("file photos/a");
+            assertThat(keyless.buckets()).isEmpty();
         });
     }
 

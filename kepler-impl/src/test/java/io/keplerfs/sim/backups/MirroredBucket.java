@@ -101,6 +101,21 @@ final class MirroredBucket implements AutoCloseable {
         return new SiteCopy(cluster, into, shown, link);
     }
 
+    Target target() {
+        return link.target();
+    }
+
+    /** The result has its own connection, which the caller closes. Without nodes, the site is the S3 server. */
+    SiteCopy openCopy(KeplerCluster cluster, Optional<World> nodes) throws IOException {
+        TargetLink own =
+                new TargetLink(target(), clusters, Thread::new, link::newWorkers, new Random(random.nextLong()));
+        return new SiteCopy(
+                cluster,
+                name,
+                nodes.isPresent() ? new KeplerSite(clusters.connect(nodes.get()), name) : new S3Site(own, name),
+                own);
+    }
+
     /** Returns the findings that need a look. */
     List<MirrorCopy.Finding> restore(KeplerCluster cluster, String into, Site shown, MirrorCopy.RestoreOptions options)
             throws IOException {

@@ -15,6 +15,7 @@ import io.keplerfs.admin.MirrorCopy.Outcome;
 import io.keplerfs.admin.MirrorCopy.RestoreOptions;
 import io.keplerfs.follow.mirror.KeplerSite;
 import io.keplerfs.follow.mirror.Site;
+import io.keplerfs.follow.mirror.SiteKeys;
 import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.sim.plans.SeedRuns;
 import io.keplerfs.sim.whole.World;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
@@ -322,6 +324,43 @@ class RecoveryStoriesTest {
             assertThat(target().bucket("other").versions().list(KEY))
                     .filteredOn(version -> version.file().notes().pairs().containsKey(S3Notes.ACL))
                     .hasSize(hasLevelSix ? 0 : 1);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aPrivateFileBecomesPublicOnlyWithConsent(boolean wasPublic) {
+        simulate(() -> {
+            scene.source.changeBucket(NAME, now -> granting(wasPublic ? "d" : "", now));
+            RestoreOptions then = save("text");
+            scene.bucket.delete(KEY);
+            scene.source.changeBucket(NAME, now -> granting("ad", now));
+            send();
+
+            assertThat(findingOf(scene.source, then).outcome())
+                    .isEqualTo(wasPublic ? Outcome.RESTORED : Outcome.FAILED);
+            assertThat(scene.bucket.exists(KEY)).isEqualTo(wasPublic);
+            assertThat(restore(scene.source, then.withApplySettings(true))).isEmpty();
+            assertThat(scene.bucket.exists(KEY)).isTrue();
+        });
+    }
+
+    @Test
+    void anAdoptionThatAnotherOneOvertakesLeavesTheMirrorRunning() {
+        simulate(() -> {
+            save("text");
+            AtomicInteger callsLeft = new AtomicInteger();
+            Site overtaken = WatchedSite.of(scene.site, (call, key) -> {
+                if (key.equals(SiteKeys.CLAIM) && callsLeft.decrementAndGet() == 0) {
+                    adopt(scene.source);
+                }
+            });
+            for (int calls = 1; callsLeft.get() <= 0; calls++) {
+                callsLeft.set(calls);
+                scene.copy(scene.source, NAME, overtaken).adopt(false, finding -> {});
+                scene.bucket.put(KEY, new byte[calls]);
+                assertThat(scene.mirrorFrom(scene.sourceNodes).send(KEYS)).isEqualTo(calls);
+            }
         });
     }
 

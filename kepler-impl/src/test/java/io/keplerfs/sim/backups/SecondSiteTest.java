@@ -156,6 +156,18 @@ class SecondSiteTest {
     }
 
     @Test
+    void theOldMirrorAddsNoLoneFileToAPromotedBucket() {
+        simulate(1, NAME, true, () -> {
+            mirror.send(KEYS);
+            promote(NAME, false, finding -> {});
+            Map<String, String> promoted = files(second);
+            first.bucket(NAME).put("late", new byte[1]);
+            assertThatThrownBy(() -> mirror.send(List.of("late"))).hasMessageContaining(SiteKeys.CLAIM);
+            assertThat(files(second)).isEqualTo(promoted);
+        });
+    }
+
+    @Test
     void theOldMirrorLeavesAPromotedBucketAloneThatIsEmpty() {
         simulate(1, NAME, true, () -> {
             promote(NAME, false, finding -> {});

@@ -1,6 +1,7 @@
 package io.keplerfs.sim.whole;
 
 import com.google.common.base.Throwables;
+import com.google.common.util.concurrent.MoreExecutors;
 import io.keplerfs.Bucket;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
@@ -86,7 +87,8 @@ public final class SimFollowers {
     }
 
     public TargetLink linkOf(SimProcess life, Target target) {
-        return new TargetLink(target, clockOf(life), Thread::new, life.random());
+        return new TargetLink(
+                target, clockOf(life), Thread::new, count -> MoreExecutors.newDirectExecutorService(), life.random());
     }
 
     private void hold(Lease lease, BucketFollower.Setup setup) throws InterruptedException {

@@ -1,0 +1,184 @@
+package io.keplerfs.follow.mirror;
+
+import static io.keplerfs.follow.mirror.FileWalk.found;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.BucketInfo;
+import io.keplerfs.CopyAccess;
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileSnapshot;
+import io.keplerfs.ListOptions;
+import io.keplerfs.ListPage;
+import io.keplerfs.Notes;
+import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.admin.MirrorCopy.Finding;
+import io.keplerfs.admin.MirrorCopy.Outcome;
+import io.keplerfs.restore.RestorePlan;
+import io.keplerfs.restore.StateDate;
+import io.keplerfs.text.S3Notes;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * Compares a bucket with its backup, and changes nothing. The result has files, ACLs, settings and the age of the backup.
+ *
+ * <ul>
+ *   <li>{@code EXTRA}, {@code DIFFERENT} and {@code FAILED}: a mirror would erase something that only the backup has, or may do so.
+ *   <li>{@code MISSING}: the backup has lost something.
+ *   <li>{@code KEPT}: the bucket has a file that is newer than its copy, or whose copy is not proven.
+ *   <li>{@code EQUAL} with a remark: any other difference.
+ * </ul>
+ */
+record BackupComparison(
+        Bucket files, BucketInfo bucket, Optional<MirrorClaim> claim, Site site, FileWalk walk, BackupProof proof) {
+
+    /**
+     * How files are judged.
+     *
+     * @param rebuiltBefore see {@link FileAge#rebuiltBefore}
+     * @param hasLastWord whether the ACLs of the bucket are known to be later than those of the backup
+     * @param readsNewer whether it names the files that are newer than their copies, for which it must read them
+     */
+    record Terms(Instant rebuiltBefore, boolean hasLastWord, boolean readsNewer) {}
+
+    private interface Check {
+        Optional<Finding> of(String key, Site.Entry copy, Instant arrivedAt) throws IOException;
+    }
+
+    /** For a bucket that is to become the source of the backup. */
+    MirrorCopy.Report ofFiles(Terms terms) throws IOException {
+        eachCopy((key, copy, arrivedAt) -> ofFile(key, copy, arrivedAt, terms));
+        if (!terms.hasLastWord) {
+            eachLeftover(terms.rebuiltBefore, walk::record);
+        }
+        return result();
+    }
+
+    /** For a bucket that is the backup, and is to be promoted. */
+    MirrorCopy.Report ofCopies() throws IOException {
+        eachCopy((key, copy, arrivedAt) -> {
+            Optional<String> obstacle = copy.origin().isEmpty()
+                    ? Optional.empty()
+                    : CopySeal.check(files, key, copy, site.open(copy)).obstacle();
+            return obstacle.isPresent() ? found(key, Outcome.FAILED, obstacle.get()) : doubt(key, copy);
+        });
+        return result();
+    }
+
+    /** Adds the settings and the age to what the walk has found. */
+    MirrorCopy.Report result() {
+        MirrorCopy.Report found = walk.report(proof.completeAt());
+        Map<String, String> settings = claim.map(saved -> RestorePlan.compare(saved.settings(), bucket.settings()))
+                .orElse(Map.of());
+        return new MirrorCopy.Report(found.counts(), found.bytes(), found.completeAt(), settings, List.of());
+    }
+
+    private void eachCopy(Check check) throws IOException {
+        if (claim.isPresent()) {
+            proof.load(claim.map(MirrorClaim::coverage));
+        }
+        walk.eachCopy(site, (key, listed) -> () -> {
+            proof.see(key);
+            Optional<Site.Entry> copy = site.stat(listed.key(), Optional.empty());
+            return copy.isEmpty() ? Optional.empty() : check.of(key, copy.get(), listed.arrivedAt());
+        });
+        walk.awaitIdle();
+        proof.eachUnseen(line -> walk.submit(
+                line.key(),
+                () -> files.exists(line.key())
+                        ? Optional.empty()
+                        : found(
+                                line.key(),
+                                Outcome.MISSING,
+                                "the original bucket had it, and the backup has no copy")));
+    }
+
+    /** Names each file that a tool has brought back, and that the original bucket no longer had at the time of the backup. */
+    void eachLeftover(Instant rebuiltBefore, Consumer<Finding> listener) throws IOException {
+        for (Optional<String> next = proof.completeAt().map(any -> ""); next.isPresent(); ) {
+            ListOptions options = ListingComparison.after(next.get());
+            ListPage page = walk.insist(() -> files.listPage(options));
+            for (FileInfo file : page.files()) {
+                StateDate state = StateDate.of(file, rebuiltBefore);
+                if (state.writer() != StateDate.Writer.USER
+                        && state.time().isBefore(proof.completeAt().orElseThrow())
+                        && !proof.expects(file.key())) {
+                    listener.accept(
+                            new Finding(
+                                    file.key(),
+                                    Outcome.EQUAL,
+                                    0,
+                                    "an earlier restore has written it, and the backup no longer has it, so it may have been deleted"));
+                }
+            }
+            next = page.next();
+        }
+    }
+
+    private Optional<Finding> ofFile(String key, Site.Entry copy, Instant arrivedAt, Terms terms) throws IOException {
+        Optional<FileSnapshot> file = StoredContent.find(files, key);
+        if (file.isEmpty()) {
+            return found(key, Outcome.EXTRA, "only the target has it");
+        }
+        FileInfo info = file.get().info();
+        if (KeyCopy.isOfVersion(copy, info)) {
+            return Optional.empty();
+        } else if (RestoredGrants.mayBeRevoked(info, copy, terms.rebuiltBefore)
+                && !RestoredGrants.withoutRevoked(info, copy, site.open(copy), terms.rebuiltBefore)
+                        .equals(info.notes())) {
+            return found(key, Outcome.DIFFERENT, "the rebuilt file has grants that its copy lacks");
+        }
+        FileAge age = FileAge.of(files, terms.rebuiltBefore, info, copy, arrivedAt);
+        boolean isNewer = age == FileAge.NEWER;
+        if ((isNewer && !terms.readsNewer) || CopyCheck.hasSameContent(files, copy, site.open(copy), file.get())) {
+            Optional<Finding> ofAcl = ofAcl(info, copy, terms);
+            return ofAcl.isPresent() ? ofAcl : doubt(key, copy).flatMap(why -> found(key, Outcome.KEPT, why.detail()));
+        } else if (isNewer) {
+            return found(key, Outcome.KEPT, "the bucket has a newer file with this key");
+        } else if (FileAge.isChosenOver(files, terms.rebuiltBefore, info, copy, arrivedAt)) {
+            return found(key, Outcome.KEPT, "it was restored to an earlier time, and the target has a later version");
+        }
+        return found(
+                key,
+                Outcome.DIFFERENT,
+                age == FileAge.OLDER
+                        ? "the target has a newer version"
+                        : "the target has another version, which may be newer");
+    }
+
+    /** An ACL has no date. It counts as a decision if a user has written the file after its copy, or has chosen its time. */
+    private Optional<Finding> ofAcl(FileInfo file, Site.Entry copy, Terms terms) throws IOException {
+        if (claim.isEmpty() || copy.origin().isEmpty() || KeyCopy.looksLike(copy, file)) {
+            return Optional.empty();
+        }
+        StateDate state = StateDate.of(file, terms.rebuiltBefore);
+        if (state.writer() == StateDate.Writer.USER
+                && state.time().isAfter(copy.origin().get().writtenAt())) {
+            return Optional.empty();
+        }
+        Notes saved = site.open(copy).description().notes();
+        Set<String> own = S3Notes.grantsIn(file.notes().pairs());
+        if (own.equals(S3Notes.grantsIn(saved.pairs()))) {
+            return Optional.empty();
+        }
+        Notes counting = CopyAccess.between(
+                        claim.get().bucket(), claim.get().settings(), bucket.name(), bucket.settings())
+                .notesOf(saved);
+        // An owner that has gone back in time may also have missed a revocation.
+        boolean isErased = !terms.hasLastWord
+                && state.writer() != StateDate.Writer.MIRROR_RESTORE_TO_A_TIME
+                && (claim.get().isOf(bucket) || !own.containsAll(S3Notes.grantsIn(counting.pairs())));
+        return found(file.key(), isErased ? Outcome.DIFFERENT : Outcome.EQUAL, "its copy has another ACL");
+    }
+
+    private Optional<Finding> doubt(String key, Site.Entry copy) throws IOException {
+        return copy.origin().isEmpty()
+                ? Optional.empty()
+                : proof.doubt(key, copy.origin().get());
+    }
+}
