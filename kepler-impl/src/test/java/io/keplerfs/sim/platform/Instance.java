@@ -148,7 +148,7 @@ final class Instance extends WholeNode {
 
     private void startApplication() {
         if (readsAtStart) {
-            run.traffic.readAny(this);
+            run.traffic.readAtStart(this);
         }
         provideBucket();
         probe();

@@ -206,12 +206,10 @@ final class Pipeline {
         judge.law = Law.RETURN;
         boolean isPrompt = !world.oneIn(3);
         boolean mustServe = isPrompt && step.database() == PlatformPlan.Database.FINE && !judge.hasSeenKills();
-        if (mustServe) {
-            judge.endOutage();
-        }
+
         for (Instance disk : shuffled(old)) {
             world.pass(world.upTo(isPrompt ? 1_500 : 40_000));
-            platform.start(disk, true).readsAtStart = true;
+            platform.start(disk, true).readsAtStart = mustServe;
         }
     }
 

@@ -131,7 +131,17 @@ final class Traffic {
         return content;
     }
 
-    void readAny(Instance instance) {
+    /** The read of startup code must wait for the other instances, so no outage excuses its failure. */
+    void readAtStart(Instance instance) {
+        Stored file = world.anyOf(stored.stream().filter(any -> !any.isFast()).toList());
+        world.when(instance.serve(cluster -> cluster.bucket(World.BUCKET).getAsync(file.key())), (bytes, failure) -> {
+            if (!Arrays.equals(bytes, file.content())) {
+                run.judge.broken("the startup code of " + instance + " does not get " + file.key() + ": " + failure);
+            }
+        });
+    }
+
+    private void readAny(Instance instance) {
         List<Stored> visible = stored.stream().filter(file -> !file.isFast()).toList();
         if (!visible.isEmpty()) {
             read(instance, world.anyOf(visible));
