@@ -2,6 +2,8 @@ package io.keplerfs.sim.backups;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.collect.HashMultimap;
+import com.google.common.collect.SetMultimap;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.KeplerCluster;
@@ -38,7 +40,7 @@ final class UserDecisions {
 
     private final MirroredBucket scene;
     private final Map<String, Decision> last = new TreeMap<>();
-    private final Map<String, String> excused = new TreeMap<>();
+    private final SetMultimap<String, String> excused = HashMultimap.create();
 
     /** The subjects that were decided at the site which is being recovered. */
     private final Set<String> local = new TreeSet<>();
@@ -96,7 +98,7 @@ final class UserDecisions {
 
     private void record(String subject, String value, boolean isLocal) {
         last.put(subject, new Decision(value, scene.clusters.wall()));
-        excused.remove(subject);
+        excused.removeAll(subject);
         if (isLocal) {
             local.add(subject);
         }
@@ -146,7 +148,7 @@ final class UserDecisions {
             scene.require(
                     11,
                     value.equals(decided.value)
-                            || value.equals(excused.get(subject))
+                            || excused.containsEntry(subject, value)
                             || !(isWhole || local.contains(subject)),
                     subject + " is '" + value + "' in spite of " + decided + transcript);
         });
