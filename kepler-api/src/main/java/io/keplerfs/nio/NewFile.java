@@ -18,6 +18,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Creates a file that its open has not found. A {@linkplain OpenRequest#isPlain plain writer} creates it with its first store, and every
@@ -216,13 +217,15 @@ final class NewFile {
         BucketPath path = next.path();
         BucketFileSystem files = path.getFileSystem();
         OverwriteRule asStalled = new OverwriteRule(OverwriteRule.Row.REPLACE, true, false);
+        AtomicInteger lostRaces = new AtomicInteger();
         return files.repeats().untilWon(path, () -> {
             // The lookup comes first. If the reservation outlasts it, the file is not that of a later copy.
             Optional<FileInfo> current = FileTree.findFileToChange(path);
             // The caller of an earlier copy expects a file, so that copy fills the name until the later one ends.
             boolean hasName = reservation.isStillHeld()
                     || (current.isEmpty() && files.reservations().isHeldByCopy(path.key()));
-            Optional<FileInfo> stored = hasName ? next.tryStore(draft, asStalled, current) : Optional.empty();
+            Optional<FileInfo> stored =
+                    hasName ? next.tryStore(draft, asStalled, current, lostRaces.getAndIncrement()) : Optional.empty();
             boolean isOvertaken = hasName && stored.isEmpty();
             return isOvertaken ? Optional.empty() : Optional.of(stored);
         });

@@ -27,6 +27,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * One store of an open file: its condition, and what the new version keeps of the old one.
@@ -60,10 +61,15 @@ record NextVersion(
      * @param looksUp false if the first attempt assumes the version that was seen
      */
     FileInfo store(Draft draft, OverwriteRule rule, boolean looksUp) throws IOException {
-        Optional<FileInfo> first = looksUp ? Optional.empty() : tryStore(draft, rule, seen);
+        Optional<FileInfo> first = looksUp ? Optional.empty() : tryStore(draft, rule, seen, 0);
+        AtomicInteger lostRaces = new AtomicInteger(looksUp ? 0 : 1);
         return first.isPresent()
                 ? first.get()
-                : repeats().untilWon(path, () -> tryStore(draft, rule, lookUp(rule.alwaysWins(draft))));
+                : repeats()
+                        .untilWon(
+                                path,
+                                () -> tryStore(
+                                        draft, rule, lookUp(rule.alwaysWins(draft)), lostRaces.getAndIncrement()));
     }
 
     private Optional<FileInfo> lookUp(boolean isForAttributes) throws IOException {
@@ -80,14 +86,16 @@ record NextVersion(
     }
 
     /** Empty if the name no longer has that version, and the rule must judge the next one. */
-    Optional<FileInfo> tryStore(Draft draft, OverwriteRule rule, Optional<FileInfo> current) throws IOException {
+    Optional<FileInfo> tryStore(Draft draft, OverwriteRule rule, Optional<FileInfo> current, int lostRaces)
+            throws IOException {
+        boolean hasCondition = rule.needsCondition(draft, lostRaces);
         try {
             Verdict verdict = follows(current) ? Verdict.STORE : rule.judge(draft, current);
             return Optional.of(
                     switch (verdict) {
                         case STORE -> {
                             PutOptions options = optionsAfter(current, truncated);
-                            yield put(draft, rule.alwaysWins(draft) ? options : ifStill(current, options));
+                            yield put(draft, hasCondition ? ifStill(current, options) : options);
                         }
                         case MERGE -> patch(current.orElseThrow(), draft::writeOver);
                         case KEEP -> withAttributes(current.orElseThrow());
@@ -96,7 +104,7 @@ record NextVersion(
                                     path + " no longer has the version that was opened"));
                     });
         } catch (PreconditionFailedException overtaken) {
-            if (rule.row() == Row.EDIT || rule.alwaysWins(draft)) {
+            if (rule.row() == Row.EDIT || !hasCondition) {
                 throw conflict(overtaken);
             }
             return Optional.empty();

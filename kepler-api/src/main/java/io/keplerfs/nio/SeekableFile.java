@@ -214,13 +214,16 @@ final class SeekableFile extends OpenFile {
         // Files.write of an array is never a fragment, and the lookup of its open is still fresh.
         boolean isAtHand = request().isPlain(seen()) && NewFile.isCalledWithWholeContent();
         boolean isStalled = !isAtHand && nanoTime() - beganNanos >= OverwriteRule.STALLED_AFTER.toNanos();
+        boolean hasCut = hasTruncated || sizeOf(seen()) > draft().sizeBytes();
+        OverwriteRule rule = new OverwriteRule(row, isStalled, hasCut);
+        // The condition of a store to a new name finds another file by itself.
         boolean looksUp = switch (row) {
-            case REPLACE -> !isAtHand && (seen().isPresent() || !NewFile.isCalledByWrite());
+            case REPLACE ->
+                !isAtHand && (seen().isPresent() || (rule.alwaysWins(draft()) && !NewFile.isCalledByWrite()));
             case CREATE -> !draft().isSmall();
             case EDIT -> !isAtHand && seen().isPresent();
         };
-        boolean hasCut = hasTruncated || sizeOf(seen()) > draft().sizeBytes();
-        return nextVersion(changes).store(draft(), new OverwriteRule(row, isStalled, hasCut), looksUp);
+        return nextVersion(changes).store(draft(), rule, looksUp);
     }
 
     private long nanoTime() {

@@ -293,7 +293,8 @@ final class OpenFilesModel {
 
     /**
      * Whether the call is the one that a bucket is known to get wrong. An idle channel truncates a file that others have written and then
-     * moved, and cuts nothing. It cannot tell that from a harmless truncation after a delete, which must not fail.
+     * moved, and cuts nothing. It cannot tell that from a harmless truncation after a delete, which must not fail. A truncation that
+     * could cut the next file of the name does not count.
      */
     boolean cutsOutOfSight(FileCall step) {
         Handle h = handles.get(step.slot());
@@ -303,7 +304,8 @@ final class OpenFilesModel {
                 && h.inode != names[h.name]
                 && hasName(h.inode)
                 && get(h.inode).writtenAt > h.wroteAt
-                && step.number() < get(h.inode).bytes.length();
+                && step.number() < get(h.inode).bytes.length()
+                && step.number() >= get(names[h.name]).bytes.length();
     }
 
     void call(FileCall step, Outcome outcome) {

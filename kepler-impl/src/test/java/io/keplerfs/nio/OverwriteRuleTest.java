@@ -3,6 +3,7 @@ package io.keplerfs.nio;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardCopyOption.COPY_ATTRIBUTES;
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
@@ -11,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.FluentIterable;
 import io.keplerfs.work.PartBuffer;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.FileChannel;
@@ -18,8 +20,10 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -55,6 +59,44 @@ class OverwriteRuleTest {
         mine = INSTANCES.before("put", () -> Files.writeString(theirs, "whole")).resolve("f");
         stalledWith(own.getBytes(UTF_8)).close();
         assertThat(theirs).hasContent(expected);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aBusyAppenderDoesNotStarveAReplace(boolean isCopy) throws IOException {
+        AtomicInteger puts = new AtomicInteger();
+        mine = INSTANCES
+                .next((name, arguments, call) -> {
+                    if (name.equals("put") && arguments[0].equals("f")) {
+                        assertThat(puts.incrementAndGet()).isLessThanOrEqualTo(4);
+                        Files.writeString(theirs, "line", CREATE, APPEND);
+                    }
+                    return call.run();
+                })
+                .resolve("f");
+        byte[] own = "own".getBytes(UTF_8);
+        if (isCopy) {
+            Files.copy(new ByteArrayInputStream(own), mine, REPLACE_EXISTING);
+        } else {
+            stalledWith(own).close();
+        }
+        assertThat(puts).hasPositiveValue();
+        assertThat(theirs).hasContent("own");
+    }
+
+    @Test
+    void aSlowStreamStoresANewFileWithOneRequest() throws IOException {
+        List<String> calls = new ArrayList<>();
+        mine = INSTANCES
+                .next((name, arguments, call) -> {
+                    calls.add(name);
+                    return call.run();
+                })
+                .resolve("f");
+        OutputStream out = stalledWith(new byte[1]);
+        calls.clear();
+        out.close();
+        assertThat(calls).containsExactly("put");
     }
 
     @Test

@@ -34,6 +34,9 @@ public record OverwriteRule(Row row, boolean isStalled, boolean hasCut) {
     /** A sender rarely tries again sooner. A quicker writer saves the condition, which costs a round trip. */
     public static final Duration STALLED_AFTER = Duration.ofSeconds(2);
 
+    /** A retry overtakes a writer once. A busy file can do so for ever, and each attempt sends the draft again. */
+    private static final int MOST_LOST_RACES = 3;
+
     public enum Row {
         REPLACE,
         CREATE,
@@ -52,7 +55,12 @@ public record OverwriteRule(Row row, boolean isStalled, boolean hasCut) {
 
     /** Whether the verdict is to store, whichever file has the name. Such a store needs no condition. */
     public boolean alwaysWins(Draft draft) {
-        return row == Row.REPLACE && !isStalled && !draft.hasHoles();
+        return !needsCondition(draft, 0);
+    }
+
+    /** Whether a store may replace only the version that was judged. */
+    public boolean needsCondition(Draft draft, int lostRaces) {
+        return row != Row.REPLACE || draft.hasHoles() || (isStalled && lostRaces < MOST_LOST_RACES);
     }
 
     /** Judges a draft whose name now has another version, or no file. */
