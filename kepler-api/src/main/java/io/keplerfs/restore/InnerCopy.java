@@ -45,7 +45,9 @@ public interface InnerCopy extends MirrorCopy {
         /** As {@link #FURTHER}. The files that only the target has stay there, because the mirror will send no deletes. */
         FURTHER_WITHOUT_DELETES,
         /** Everything. */
-        FORCED
+        FORCED,
+        /** Everything, without the comparison and its requests for each file. */
+        UNCOMPARED
     }
 
     /**
@@ -57,7 +59,7 @@ public interface InnerCopy extends MirrorCopy {
 
     @Override
     default void adopt(boolean force, Consumer<Finding> listener) throws IOException {
-        adopt(force ? Adoption.FORCED : Adoption.CHECKED, listener, report -> {});
+        adopt(force ? Adoption.UNCOMPARED : Adoption.CHECKED, listener, report -> {});
     }
 
     /** Makes the comparison of an adoption, and also names the files that are newer than their copies. It changes nothing. */
@@ -79,7 +81,10 @@ public interface InnerCopy extends MirrorCopy {
     /** Looks among the first copies for one that the cluster cannot decrypt. The bucket need not exist. */
     Optional<Finding> sampleUndecryptable() throws IOException;
 
-    /** A view that takes these for the settings of the backup. It shares the connection of this object. */
+    /**
+     * The view of an apply, which shares the connection of this object. It takes these for the settings of the backup, and its restore is
+     * incomplete while a file is kept.
+     */
     InnerCopy withSettings(BucketSettings settings);
 
     /** The bucket whose copies the target holds, with the settings of its backup. Empty if the target has no readable claim. */

@@ -156,12 +156,16 @@ public final class RestorePlan {
         return backup.hasOriginal ? withAcl(fresh, acl -> CopyAccess.withoutNewGrants(acl, Optional.empty())) : fresh;
     }
 
+    /** Whether an earlier restore has set the destination up, and has run to its end with failures. */
+    public boolean followsAFullPass() {
+        return backup.tool == Tool.MIRROR_RESTORE
+                && ONLY_FILES.equals(found.notes().get(RESTORING));
+    }
+
     /** Whether nobody has decided anything about the destination but an interrupted restore. */
     private boolean isUndecided(boolean hasFiles) {
         boolean isResumed = found.notes().containsKey(RESTORING);
-        boolean isSetUp = backup.tool == Tool.MIRROR_RESTORE
-                && ONLY_FILES.equals(found.notes().get(RESTORING));
-        return !isSetUp
+        return !followsAFullPass()
                 && original.expiry().containsAll(found.expiry())
                 && (isResumed || (!hasFiles && found.versioning() == Versioning.OFF))
                 && differingNotes(isResumed ? fresh() : BucketSettings.DEFAULTS, found)

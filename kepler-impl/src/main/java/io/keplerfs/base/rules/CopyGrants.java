@@ -119,6 +119,40 @@ public enum CopyGrants implements UnaryOperator<Notes> {
         }
     }
 
+    /** The settings with the stricter access block and ownership of both, and with the other's denials if those include their own. */
+    public static BucketSettings withProtectionsOf(String bucket, BucketSettings settings, BucketSettings other) {
+        BucketRules own = BucketRules.of(settings);
+        BucketRules others = BucketRules.of(other);
+        BucketSettings next = settings;
+        try {
+            PublicAccessBlock block = own.block().union(others.block());
+            if (!block.equals(own.block())) {
+                next = block.equals(others.block())
+                        ? withNoteOf(other, S3Notes.BLOCK, next)
+                        : next.withNote(S3Notes.BLOCK, block.toXml().toString());
+            }
+            if (own.ownership().aclsCount() && !others.ownership().aclsCount()) {
+                next = withNoteOf(other, S3Notes.OWNERSHIP, next);
+            }
+            if (others.policy(bucket).denies()) {
+                List<JsonElement> allowed = statementsOf(withoutGrants(bucket, other));
+                if (!own.policy(bucket).denies()
+                        || allowed.containsAll(statementsOf(withoutGrants(bucket, settings)))) {
+                    allowed.addAll(statementsOf(settings));
+                    next = withNoteOf(withStatementsAmong(allowed, other), S3Notes.POLICY, next);
+                }
+            }
+            return next;
+        } catch (MalformedXmlException | MalformedPolicyException | JsonParseException unknown) {
+            return next;
+        }
+    }
+
+    private static BucketSettings withNoteOf(BucketSettings source, String note, BucketSettings target) {
+        String value = source.notes().get(note);
+        return value == null ? target.withoutNote(note) : target.withNote(note, value);
+    }
+
     /** The settings of a backup with the policy of the bucket, if that is the backup's policy less some of its grants. */
     public static BucketSettings withNarrowerPolicy(String name, BucketSettings backup, BucketSettings bucket) {
         try {

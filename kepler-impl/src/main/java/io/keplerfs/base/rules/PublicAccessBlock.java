@@ -29,6 +29,14 @@ public record PublicAccessBlock(
         return new PublicAccessBlock(blocksAcls, true, blocksPolicy, restrictsPolicy);
     }
 
+    PublicAccessBlock union(PublicAccessBlock other) {
+        return new PublicAccessBlock(
+                blocksAcls || other.blocksAcls,
+                ignoresAcls || other.ignoresAcls,
+                blocksPolicy || other.blocksPolicy,
+                restrictsPolicy || other.restrictsPolicy);
+    }
+
     public Xml toXml() {
         return Xml.of(ROOT)
                 .with("BlockPublicAcls", blocksAcls)

@@ -132,21 +132,25 @@ record BucketRecovery(
         return bucket.createdAt().equals(backup.owner().createdAt());
     }
 
-    /** An adoption would also end a pause, so a mirror that an operator has paused is only compared. */
+    /** It never adopts, because the cluster may have missed deletes and revocations, or may be the clone of one that still runs. */
     private void checkOwn(Follower mirror, Summary backup) throws IOException {
-        String bucket = backup.owner().name();
-        if (!backup.isCurrent()) {
-            boolean runs = FollowRule.in(cluster.bucketInfo(bucket).settings(), mirror.target())
-                    .filter(FollowRule::paused)
-                    .isEmpty();
-            atTarget(
-                    bucket,
-                    mirror.target(),
-                    copy -> Optional.of(
-                            compare(bucket, mirror.target(), false, copy).isClean()
-                                    && runs
-                                    && adopt(mirror.target(), backup, Adoption.CHECKED, copy)));
+        if (backup.isCurrent()) {
+            return;
         }
+        String bucket = backup.owner().name();
+        String target = mirror.target();
+        atTarget(bucket, target, copy -> Optional.of(compare(bucket, target, false, true, copy)))
+                .filter(MirrorCopy.Report::isClean)
+                .ifPresent(report -> {
+                    reportSettings(bucket, target, report);
+                    steps.report(
+                            Action.WAIT,
+                            "bucket " + bucket,
+                            "it may have missed deletes or settings that have reached its backup. "
+                                    + ComparisonText.age(report.completeAt()) + ". Repeat those changes, and then run "
+                                    + adoption(bucket, target)
+                                    + "', unless this cluster is the clone of one that still runs");
+                });
     }
 
     private Optional<BucketSettings> recover(
@@ -159,33 +163,44 @@ record BucketRecovery(
         if (marks.has(Mark.OPENED)) {
             restored.add(bucket);
         }
-        if (!lost.isEmpty()) {
-            steps.report(
-                    Action.WAIT,
-                    "bucket " + bucket,
-                    "it is in use, and its backup has " + (risk.stricter().isEmpty() ? "other" : "stricter")
-                            + " settings: " + String.join(", ", lost) + ". "
-                            + ComparisonText.howToTakeSettings(bucket, target)
-                            + ". Once the bucket has its files, " + adoption(bucket, target)
-                            + " --force' gives these settings up");
+        if (!risk.stricter().isEmpty()) {
+            waitForSettings(bucket, target, "stricter", lost);
             return Optional.empty();
         }
         InnerCopy copy = plain.withSettings(risk.backup());
         boolean hasFiles;
         if (marks.stage() == Stage.LIVE) {
-            MirrorCopy.Report compared = compare(bucket, target, isOfATime, copy);
+            MirrorCopy.Report compared = compare(bucket, target, isOfATime, false, copy);
             hasFiles = compared.isClean();
-            if (hasFiles || (!isOfATime && compared.count(Outcome.KEPT) == 0)) {
+            // The mark of a file does not tell how far its restore has come.
+            boolean wasComplete = marks.has(Mark.RESTORED) || marks.has(Mark.PROMOTED);
+            if (hasFiles || (wasComplete && !isOfATime && compared.count(Outcome.KEPT) == 0)) {
                 restored.add(bucket);
             }
         } else {
             hasFiles = restore(target, backup, marks.stage(), risk.backup(), copy);
         }
-        if (!hasFiles || !adopt(target, backup, Adoption.CHECKED, copy)) {
+        if (!lost.isEmpty()) {
+            if (hasFiles) {
+                restored.add(bucket);
+            }
+            waitForSettings(bucket, target, "other", lost);
+            return Optional.empty();
+        } else if (!hasFiles || !adopt(target, backup, Adoption.CHECKED, copy)) {
             return Optional.empty();
         }
         return Optional.of(
                 steps.isDryRun() ? risk.bucket() : cluster.bucketInfo(bucket).settings());
+    }
+
+    private void waitForSettings(String bucket, String target, String kind, Set<String> settings) {
+        steps.report(
+                Action.WAIT,
+                "bucket " + bucket,
+                "it is in use, and its backup has " + kind + " settings: " + String.join(", ", settings) + ". "
+                        + ComparisonText.howToTakeSettings(bucket, target)
+                        + ". Once the bucket has its files, " + adoption(bucket, target)
+                        + " --force' gives these settings up");
     }
 
     /** The bucket takes the settings of its backup. A later export only closes it: it removes grants, and adds what opens nothing. */
@@ -195,7 +210,8 @@ record BucketRecovery(
         BucketSettings exported = saved.info().settings();
         if (exportedAt.isAfter(backup.settingsAt()) && !exported.equals(claimed)) {
             BucketSettings closed = new SettingsMerge(bucket, exported, false)
-                    .into(CopyGrants.withoutLaterGrants(bucket, claimed, exported));
+                    .into(CopyGrants.withoutLaterGrants(
+                            bucket, CopyGrants.withProtectionsOf(bucket, claimed, exported), exported));
             SettingsRisk risk = afterRestore(bucket, closed, stage);
             Set<String> changed = RestorePlan.compare(claimed, closed).keySet();
             if (Collections.disjoint(
@@ -232,11 +248,13 @@ record BucketRecovery(
     }
 
     /** A file that a client has deleted looks like one that was never restored, so the operator decides. */
-    private MirrorCopy.Report compare(String bucket, String target, boolean isOfATime, InnerCopy copy)
-            throws IOException {
+    private MirrorCopy.Report compare(
+            String bucket, String target, boolean isOfATime, boolean namesRemarks, InnerCopy copy) throws IOException {
         MirrorCopy.Report report = naming(
                 bucket,
-                one -> Optional.of(Action.WAIT).filter(any -> one.outcome().needsALook()),
+                one -> one.outcome().needsALook()
+                        ? Optional.of(Action.WAIT)
+                        : Optional.of(Action.KEEP).filter(any -> namesRemarks),
                 copy::compare);
         if (!report.isClean()) {
             reportSettings(bucket, target, report);

@@ -98,22 +98,25 @@ record BackupComparison(
                                 "the original bucket had it, and the backup has no copy")));
     }
 
-    /** Names each file that a tool has brought back, and that the original bucket no longer had at the time of the backup. */
+    /** Names each file that a tool or a snapshot has brought back, and that the original bucket no longer had at the time of the backup. */
     void eachLeftover(Instant rebuiltBefore, Consumer<Finding> listener) throws IOException {
         for (Optional<String> next = proof.completeAt().map(any -> ""); next.isPresent(); ) {
             ListOptions options = ListingComparison.after(next.get());
             ListPage page = walk.insist(() -> files.listPage(options));
             for (FileInfo file : page.files()) {
                 StateDate state = StateDate.of(file, rebuiltBefore);
-                if (state.writer() != StateDate.Writer.USER
+                boolean isRestored = state.writer() != StateDate.Writer.USER;
+                if ((isRestored || claim.filter(found -> found.isOf(bucket)).isPresent())
                         && state.time().isBefore(proof.completeAt().orElseThrow())
                         && !proof.expects(file.key())) {
-                    listener.accept(
-                            new Finding(
-                                    file.key(),
-                                    Outcome.EQUAL,
-                                    0,
-                                    "an earlier restore has written it, and the backup no longer has it, so it may have been deleted"));
+                    listener.accept(new Finding(
+                            file.key(),
+                            Outcome.EQUAL,
+                            0,
+                            (isRestored
+                                            ? "an earlier restore has written it, and the backup no longer has it"
+                                            : "it is older than the backup, which lacks it")
+                                    + ", so it may have been deleted"));
                 }
             }
             next = page.next();

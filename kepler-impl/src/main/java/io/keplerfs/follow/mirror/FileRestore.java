@@ -145,10 +145,11 @@ record FileRestore(
                     "it was deleted at " + marker.get().file().modifiedAt());
         } else if (stage == Stage.LIVE) {
             return OldReleases.detailOfUndoneDelete("it was lost or deleted");
+        } else if (plan.present().versioning() == BucketSettings.Versioning.ON) {
+            return "";
         }
-        return plan.present().versioning() == BucketSettings.Versioning.ON
-                ? ""
-                : "it was not restored before, or a client has deleted it since";
+        String doubt = "it was not restored before, or a client has deleted it since";
+        return plan.followsAFullPass() ? OldReleases.detailOfUndoneDelete(doubt) : doubt;
     }
 
     /** Replacing a later state is a decision of the user. The file gets the present date, so that no other restore undoes it. */

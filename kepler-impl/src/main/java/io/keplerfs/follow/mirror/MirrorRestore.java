@@ -21,6 +21,8 @@ import io.keplerfs.restore.RestorePlan;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,7 +38,7 @@ record MirrorRestore(
         MirrorCopy.RestoreOptions options,
         FollowClock clock,
         Consumer<String> warnings,
-        UnaryOperator<MirrorClaim> amend) {
+        Optional<BucketSettings> settingsOfApply) {
     InnerCopy.Restored run() throws IOException {
         if (options.time().isPresent() && !walk.insist(site::keepsVersions)) {
             throw new InvalidRequestException(site.whyNoVersions() + ", so no earlier state can be restored");
@@ -105,28 +107,56 @@ record MirrorRestore(
         return destination.plan(limited, false).isNew() ? limited : latest;
     }
 
-    /** Returns the settings of that time, as far as they matter. Later grants stay, because clients may depend on them. */
-    private BucketSettings warnOfLaterGrants(BucketSettings present, Instant time) throws InterruptedIOException {
+    /**
+     * Returns the settings of that time, as far as they matter, or else the next that are known. Later grants stay, because clients may
+     * depend on them.
+     */
+    private Optional<BucketSettings> warnOfLaterGrants(BucketSettings present, Instant time)
+            throws InterruptedIOException {
         if (CopyGrants.withoutGrants(name, present).equals(present)) {
-            return present;
+            return Optional.of(present);
         }
-        BucketSettings earlier;
+        Optional<MirrorClaim> then = Optional.empty();
+        Optional<MirrorClaim> nearest;
         try {
-            earlier =
-                    walk.insist(() -> claimAt(time)).map(MirrorClaim::settings).orElse(BucketSettings.DEFAULTS);
+            then = walk.insist(() -> claimAt(time));
+            nearest = then.isPresent() ? then : walk.insist(() -> firstClaimAfter(time));
         } catch (InterruptedIOException interrupted) {
             throw interrupted;
         } catch (IOException unknown) {
-            // The files do not need the old claim. Without it, each grant counts as a later one.
-            earlier = BucketSettings.DEFAULTS;
+            // The files do not need the old claim. Without it, each grant gets the warning.
+            nearest = Optional.empty();
         }
+        BucketSettings earlier = then.map(MirrorClaim::settings).orElse(BucketSettings.DEFAULTS);
         if (!CopyGrants.withoutLaterGrants(name, present, earlier).equals(present)) {
             warnings.accept(
                     "the policy or the ACL of " + name + " grants access that may not have been in effect at " + time
                             + ", so this restore can make private files public. To prevent that, remove those grants,"
                             + " or restore into a new bucket, in both cases without --apply-settings");
         }
-        return earlier;
+        return nearest.map(MirrorClaim::settings);
+    }
+
+    /** A claim is replaced every few hours, so it expires or is archived before a file of its time that was deleted later. */
+    private Optional<MirrorClaim> firstClaimAfter(Instant time) throws IOException {
+        Deque<Site.Listed> oldestFirst = new ArrayDeque<>();
+        Site.forEach(next -> site.listBelow(SiteKeys.CLAIM, true, next), version -> {
+            if (version.key().equals(SiteKeys.CLAIM)
+                    && !version.marker()
+                    && version.arrivedAt().isAfter(time)) {
+                oldestFirst.addFirst(version);
+            }
+        });
+        for (Site.Listed version : oldestFirst) {
+            try {
+                return claimIn(version);
+            } catch (IOException failure) {
+                if (!SiteIndexObjects.isRefusal(failure)) {
+                    throw failure;
+                }
+            }
+        }
+        return Optional.empty();
     }
 
     /** Empty also if the site refuses that version, because the files are worth restoring without it. */
@@ -189,7 +219,8 @@ record MirrorRestore(
         RestorePlan.Backup latest = new RestorePlan.Backup(
                 RestorePlan.Tool.MIRROR_RESTORE,
                 original,
-                claim.map(amend).map(MirrorClaim::settings),
+                claim.map(read ->
+                        settingsOfApply.map(read::withSettings).orElse(read).settings()),
                 options.time().isPresent(),
                 hasOriginal);
         RestorePlan.Backup backup = walk.insist(() -> withoutLaterGrants(latest, destination));
@@ -200,10 +231,12 @@ record MirrorRestore(
             store(Mark.BEGUN);
         }
         Optional<BucketSettings> saved = options.time().isPresent()
-                ? Optional.of(warnOfLaterGrants(plan.present(), options.time().get()))
-                : claim.map(MirrorClaim::settings);
+                ? warnOfLaterGrants(plan.present(), options.time().get())
+                : Optional.empty();
         RestoredGrants grants = new RestoredGrants(
-                plan, claim.flatMap(any -> saved).map(then -> new SettingsRisk(original, then, name, plan.present())));
+                plan,
+                claim.map(read -> saved.orElse(read.settings()))
+                        .map(then -> new SettingsRisk(original, then, name, plan.present())));
         // Clients may also have used a bucket that was rebuilt, or that an application has set up.
         Stage ofGaps = stage == Stage.NEW && found.isPresent() && walk.insist(() -> destination.hasFiles(""))
                 ? Stage.RESTORING
@@ -273,9 +306,11 @@ record MirrorRestore(
     private BucketSettings finish(
             RestoreDestination destination, RestorePlan plan, MirrorCopy.Report report, boolean leavesMarks)
             throws IOException {
+        // An apply advises moving a kept file away, so its repetition must still restore the copy.
         boolean isComplete = selection().isAll()
                 && report.counts().keySet().stream()
-                        .noneMatch(outcome -> outcome.needsALook() && outcome != MirrorCopy.Outcome.KEPT);
+                        .noneMatch(outcome -> outcome.needsALook()
+                                && (outcome != MirrorCopy.Outcome.KEPT || settingsOfApply.isPresent()));
         UnaryOperator<BucketSettings> rules = isComplete ? plan::afterFiles : plan::afterSomeFiles;
         UnaryOperator<BucketSettings> last =
                 selection().isAll() || options.appliesSettings() ? rules : UnaryOperator.identity();

@@ -13,7 +13,6 @@ import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.base.encryption.KeyProof;
 import io.keplerfs.base.notes.FollowRule;
-import io.keplerfs.cluster.register.value.Summary;
 import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.follow.recovery.RecoveryMarks;
 import io.keplerfs.follow.recovery.RecoveryMarks.Mark;
@@ -33,7 +32,6 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
 
 /** Does what an operator asks of the copy of one bucket at one site. It runs in the operator's process, and needs no follower. */
 public final class SiteCopy implements InnerCopy {
@@ -51,16 +49,20 @@ public final class SiteCopy implements InnerCopy {
     private final TargetLink link;
 
     /** See {@link #withSettings}. */
-    private final UnaryOperator<MirrorClaim> amend;
+    private final Optional<BucketSettings> settingsOfApply;
 
     /** It closes site and link. */
     public SiteCopy(KeplerCluster cluster, String bucket, Site site, TargetLink link) {
-        this(cluster, bucket, site, link, UnaryOperator.identity());
+        this(cluster, bucket, site, link, Optional.empty());
     }
 
     private SiteCopy(
-            KeplerCluster cluster, String bucket, Site site, TargetLink link, UnaryOperator<MirrorClaim> amend) {
-        this.amend = amend;
+            KeplerCluster cluster,
+            String bucket,
+            Site site,
+            TargetLink link,
+            Optional<BucketSettings> settingsOfApply) {
+        this.settingsOfApply = settingsOfApply;
         this.cluster = cluster;
         this.bucket = bucket;
         this.site = site;
@@ -93,7 +95,8 @@ public final class SiteCopy implements InnerCopy {
             throws IOException {
         return walk(
                 listener,
-                walk -> new MirrorRestore(cluster, bucket, site, walk, options, link.clock(), warnings, amend).run());
+                walk -> new MirrorRestore(cluster, bucket, site, walk, options, link.clock(), warnings, settingsOfApply)
+                        .run());
     }
 
     /** A policy or a disabled KMS key may refuse a whole folder. That costs only these files, while the site lists its copies. */
@@ -108,12 +111,16 @@ public final class SiteCopy implements InnerCopy {
 
     @Override
     public InnerCopy withSettings(BucketSettings settings) {
-        return new SiteCopy(cluster, bucket, site, link, claim -> claim.withSettings(settings));
+        return new SiteCopy(cluster, bucket, site, link, Optional.of(settings));
+    }
+
+    private MirrorClaim amend(MirrorClaim claim) {
+        return settingsOfApply.map(claim::withSettings).orElse(claim);
     }
 
     @Override
     public Report compare(Consumer<Finding> listener) throws IOException {
-        return compare(source(), claimAt(site).map(amend), false, true, listener);
+        return compare(source(), claimAt(site).map(this::amend), false, true, listener);
     }
 
     private Report compare(
@@ -134,7 +141,7 @@ public final class SiteCopy implements InnerCopy {
 
     @Override
     public void adopt(Adoption how, Consumer<Finding> listener, Consumer<Report> compared) throws IOException {
-        boolean force = how == Adoption.FORCED;
+        boolean force = how == Adoption.FORCED || how == Adoption.UNCOMPARED;
         String target = link.target().name();
         BucketInfo source = source();
         Optional<String> unfit =
@@ -144,10 +151,10 @@ public final class SiteCopy implements InnerCopy {
         }
         MirrorClaim.requireNoneIn(cluster.bucket(bucket));
         requireNoOtherMirror();
-        Optional<MirrorClaim> claim = claimAt(site).map(amend);
-        if (force) {
+        Optional<MirrorClaim> claim = claimAt(site).map(this::amend);
+        if (how == Adoption.FORCED) {
             compareIfPossible(source, claim, listener).ifPresent(compared);
-        } else {
+        } else if (!force) {
             requireNoLaterPromotion(source);
             boolean hasLastWord = how != Adoption.CHECKED || (claim.isPresent() && isCurrent(source, claim.get()));
             Report report = compare(source, claim, hasLastWord, false, listener);
@@ -159,7 +166,8 @@ public final class SiteCopy implements InnerCopy {
                                     .filter(rule -> rule.mirrorOptions().deletes())
                                     .isPresent());
             if (claim.isPresent()) {
-                requireNoLostSetting(claim.get().riskFor(source), hasLastWord);
+                requireNoLostSetting(
+                        claim.get().riskFor(source), hasLastWord, claim.get().isOf(source));
             }
         }
         revokeGrantsIfLive(source, listener);
@@ -337,12 +345,13 @@ public final class SiteCopy implements InnerCopy {
     }
 
     /** The claim is the only record of the settings of a lost bucket. A restore to a time leaves out rules and later grants on purpose. */
-    private void requireNoLostSetting(SettingsRisk risk, boolean hasLastWord) throws IOException {
+    private void requireNoLostSetting(SettingsRisk risk, boolean hasLastWord, boolean ownsBackup) throws IOException {
         Set<String> lost = hasLastWord
                         || risk.erased().isEmpty()
-                        || RecoveryMarks.NONE
-                                .withFilesOf(cluster.bucket(bucket))
-                                .has(Mark.FILE_OF_A_TIME)
+                        || (!ownsBackup
+                                && RecoveryMarks.NONE
+                                        .withFilesOf(cluster.bucket(bucket))
+                                        .has(Mark.FILE_OF_A_TIME))
                 ? risk.stricter()
                 : risk.erased();
         if (!lost.isEmpty()) {

@@ -2,6 +2,7 @@ package io.keplerfs.sim.backups;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.mockito.AdditionalAnswers.delegatesTo;
 import static org.mockito.ArgumentMatchers.any;
 import static org.mockito.ArgumentMatchers.eq;
@@ -25,6 +26,8 @@ import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
 import io.keplerfs.admin.User;
 import io.keplerfs.base.notes.FollowRule;
+import io.keplerfs.base.rules.ObjectOwnership;
+import io.keplerfs.base.rules.PublicAccessBlock;
 import io.keplerfs.follow.config.ClusterConfig;
 import io.keplerfs.follow.config.SavedConfig;
 import io.keplerfs.follow.feed.SystemBucket;
@@ -33,7 +36,9 @@ import io.keplerfs.follow.mirror.ManualMirror;
 import io.keplerfs.follow.mirror.MirrorPromotion;
 import io.keplerfs.follow.mirror.Site;
 import io.keplerfs.follow.mirror.SiteCopy;
+import io.keplerfs.follow.recovery.RecoveryMarks;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.inner.OldReleases;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.plans.SeedRuns;
@@ -43,6 +48,7 @@ import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -503,6 +509,135 @@ class ConfigBackupTest {
         });
     }
 
+    @Test
+    void aClusterThatHasGoneBackIsOnlyCompared() {
+        tell(24, story -> {
+            story.writeLater("a");
+            story.old.bucket("photos").put("deleted", new byte[1]);
+            story.writeLater("b");
+            story.forgetWhatWasSent();
+            List<Difference> steps = story.export(story.old).apply(story.old, RESTORE, any -> {});
+            assertThat(story.copy(story.old).summary().orElseThrow().isCurrent())
+                    .isFalse();
+            assertThat(subjects(steps, Action.WAIT)).containsExactly("bucket photos");
+            assertThat(subjects(steps, Action.KEEP)).containsExactly("file photos/deleted");
+        });
+    }
+
+    @Test
+    void anEarlyFileThatIsMovedAwayMakesRoomForItsCopy() {
+        tell(12, story -> {
+            SavedConfig saved = story.export(story.old);
+            story.clusters.pause(Duration.ofMinutes(5));
+            story.fresh.createBucket(
+                    "photos",
+                    RestorePlan.portable(story.old.bucketInfo("photos").settings()));
+            story.fresh.bucket("photos").put("a", new byte[2]);
+            assertThat(subjects(story.apply(saved, RESTORE), Action.WAIT)).contains("file photos/a");
+            story.fresh.bucket("photos").move("a", "early");
+            assertThat(story.apply(saved, RESTORE)).noneMatch(Difference::needsALook);
+            story.assertHas(saved);
+        });
+    }
+
+    @Test
+    void aLaterExportTightensProtectionsAndKeepsCommonGrants() {
+        tell(25, story -> {
+            String grant = policy("Allow", "photos");
+            String both = grant.replace("[", "[" + policy("Deny", "photos/c").replaceAll(".*\\[|].*", "") + ",");
+            story.old.changeBucket(
+                    "photos",
+                    now -> now.withNote(S3Notes.POLICY, grant)
+                            .withNote(
+                                    S3Notes.BLOCK,
+                                    new PublicAccessBlock(true, false, false, false)
+                                            .toXml()
+                                            .toString())
+                            .withNote(
+                                    S3Notes.OWNERSHIP,
+                                    ObjectOwnership.OBJECT_WRITER.toXml().toString()));
+            story.mirror.send(FILES);
+            story.clusters.pause(Duration.ofSeconds(1));
+            story.old.changeBucket(
+                    "photos",
+                    now -> now.withNote(S3Notes.POLICY, both)
+                            .withNote(
+                                    S3Notes.BLOCK,
+                                    new PublicAccessBlock(true, true, false, false)
+                                            .toXml()
+                                            .toString())
+                            .withNote(
+                                    S3Notes.OWNERSHIP,
+                                    ObjectOwnership.BUCKET_OWNER_ENFORCED
+                                            .toXml()
+                                            .toString()));
+            SavedConfig saved = story.export(story.old);
+            assertThat(story.apply(saved, RESTORE)).noneMatch(Difference::needsALook);
+            story.assertHas(saved);
+        });
+    }
+
+    @Test
+    void aBucketThatAnApplicationHasSetUpGetsItsFilesAndOnlyTheAdoptionWaits() {
+        tell(26, story -> {
+            story.fresh.createBucket(
+                    "photos",
+                    RestorePlan.portable(story.old.bucketInfo("photos").settings()));
+            story.old.changeBucket("photos", now -> now.withNote("s3.cors", "<CORSConfiguration/>"));
+            story.mirror.send(FILES);
+            SavedConfig saved = story.export(story.old);
+            assertThat(subjects(saved.compare(story.fresh, RESTORE), Action.WAIT))
+                    .containsExactly("bucket photos");
+            assertThat(subjects(story.apply(saved, RESTORE), Action.WAIT)).containsExactly("bucket photos");
+            assertThat(story.fresh.bucket("photos").exists("a")).isTrue();
+            assertThat(story.fresh.admin().accessKeys().list()).hasSize(3);
+            assertThat(story.copy(story.old).summary().orElseThrow().isCurrent())
+                    .isTrue();
+        });
+    }
+
+    @Test
+    void theKeysWaitForAnIncompleteRestoreThatHasLeftNoMark() {
+        tell(27, story -> {
+            story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults(), any -> {});
+            story.fresh.bucket("photos").delete("a");
+            for (String mark : RecoveryMarks.keysBelow(story.fresh, "applied/")) {
+                story.fresh.bucket(SystemBucket.NAME).delete(mark);
+            }
+            assertThat(subjects(story.apply(story.export(story.old), RESTORE), Action.WAIT))
+                    .contains("file photos/a", "access key key-0");
+        });
+    }
+
+    @Test
+    void anUndoneDeleteDoesNotLetAnAdoptionEraseASetting() {
+        tell(28, story -> {
+            MirrorCopy.RestoreOptions earlier = story.writeLater("b");
+            story.old.bucket("photos").delete("a");
+            story.copy(story.old).restore(earlier.withKey("a"), any -> {});
+            story.old.changeBucket("photos", now -> now.withoutNote("not in listings"));
+            story.forgetWhatWasSent();
+            assertThatThrownBy(() -> story.copy(story.old).adopt(false, any -> {}))
+                    .hasMessageContaining("not in listings");
+        });
+    }
+
+    @Test
+    void aRestoreThatFollowsAFailedOneNamesEachUndoneDelete() {
+        tell(29, story -> {
+            story.offsite.bucket("photos").delete("b");
+            MirrorCopy unversioned = story.copy(story.fresh).withSettings(BucketSettings.DEFAULTS);
+            unversioned.restore(MirrorCopy.RestoreOptions.defaults(), any -> {});
+            story.fresh.bucket("photos").delete("a");
+            List<MirrorCopy.Finding> findings = new ArrayList<>();
+            unversioned.restore(MirrorCopy.RestoreOptions.defaults(), findings::add);
+            assertThat(findings)
+                    .filteredOn(one -> OldReleases.isDetailOfUndoneDelete(one.detail()))
+                    .extracting(MirrorCopy.Finding::key)
+                    .containsExactly("a");
+        });
+    }
+
     private static String policy(String effect, String bucket) {
         return "{\"Version\":\"2012-10-17\",\"Statement\":[{\"Effect\":\"" + effect
                 + "\",\"Principal\":\"*\",\"Action\":\"s3:GetObject\",\"Resource\":\"arn:aws:s3:::" + bucket
@@ -640,6 +775,11 @@ class ConfigBackupTest {
             old.bucket("photos").put(key, "later".getBytes(UTF_8));
             mirror.send(List.of(key));
             return MirrorCopy.RestoreOptions.defaults().withTime(before);
+        }
+
+        /** The old cluster then looks like one that was put back to a snapshot. */
+        void forgetWhatWasSent() throws IOException {
+            old.bucket(SystemBucket.NAME).delete("claims/offsite/photos");
         }
 
         SiteCopy copy(KeplerCluster cluster) {

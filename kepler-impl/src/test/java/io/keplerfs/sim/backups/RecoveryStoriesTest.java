@@ -4,8 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.ImmutableList;
 import com.google.common.hash.Hashing;
 import io.keplerfs.BucketSettings;
+import io.keplerfs.DeleteOptions;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
@@ -361,6 +363,42 @@ class RecoveryStoriesTest {
                 scene.bucket.put(KEY, new byte[calls]);
                 assertThat(scene.mirrorFrom(scene.sourceNodes).send(KEYS)).isEqualTo(calls);
             }
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theOldestClaimStandsInForOneThatHasExpired(boolean wasPublic) {
+        simulate(() -> {
+            scene.source.changeBucket(NAME, now -> granting(wasPublic ? "d" : "", now));
+            RestoreOptions then = save("text");
+            var expiring = ImmutableList.copyOf(target().bucket(NAME).versions().list(SiteKeys.CLAIM));
+            scene.source.changeBucket(NAME, now -> now.withNote("team", "new"));
+            send();
+            scene.bucket.delete(KEY);
+            scene.source.changeBucket(NAME, now -> granting("ad", now));
+            send();
+            for (var claim : expiring) {
+                target().bucket(NAME)
+                        .versions()
+                        .delete(SiteKeys.CLAIM, claim.file().version(), DeleteOptions.defaults());
+            }
+
+            assertThat(findingOf(scene.source, then).outcome())
+                    .isEqualTo(wasPublic ? Outcome.RESTORED : Outcome.FAILED);
+        });
+    }
+
+    @Test
+    void aForcedAdoptionInJavaLooksAtNoFile() {
+        simulate(() -> {
+            save("text");
+            scene.bucket.delete(KEY);
+            List<String> keys = new ArrayList<>();
+            scene.copy(scene.source, NAME, WatchedSite.of(scene.site, (call, key) -> keys.add(key)))
+                    .adopt(true, finding -> keys.add(finding.key()));
+
+            assertThat(keys).contains(SiteKeys.CLAIM).doesNotContain(KEY);
         });
     }
 
