@@ -42,6 +42,7 @@ import java.lang.reflect.ParameterizedType;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystem;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
@@ -425,7 +426,7 @@ class KeplerObservationsTest {
                 .withKeys()
                 .observe(plain(isRemote))
                 .bucket(name))) {
-            assertThat(Files.deleteIfExists(files.getPath("absent"))).isFalse();
+            assertThatThrownBy(() -> Files.delete(files.getPath("absent"))).isInstanceOf(NoSuchFileException.class);
             Files.delete(Files.move(files.getPath("secret.txt"), files.getPath("moved")));
         }
 

@@ -86,6 +86,7 @@ class NodeSettingsTest {
         environment.put("ADVERTISE_GOSSIP_PORT", "14000");
         environment.put("ADVERTISE_TRANSFER_PORT", "15000");
         environment.put("OWNS_DATA", "false");
+        environment.put("AUTOPILOT", "true");
         environment.put("COMPRESS", "true");
         environment.put("SEEDS", "10.0.0.1:4000, [::1]:4002");
         environment.put("FOUND_AFTER_S", "90");
@@ -184,6 +185,7 @@ class NodeSettingsTest {
         assertThat(options.evictAfter()).isEqualTo(Duration.ofMinutes(2));
         assertThat(options.replaceSameLabel()).isFalse();
         assertThat(options.ownsData()).isFalse();
+        assertThat(options.autopilot()).isTrue();
         assertThat(options.compress()).isTrue();
         assertThat(options.advertiseHttpPort()).isEqualTo(13000);
         assertThat(options.advertiseGossipPort()).isEqualTo(14000);
