@@ -297,6 +297,14 @@ final class Judge {
         return true;
     }
 
+    /** Beside the lost owner, a replacement that dies would cost some files their majority. A clean stop hides that, because it drains. */
+    void checkTakesPlace(Instance replacement, Instance lost) {
+        if (newest().filter(now -> now.newest().owners().containsAll(List.of(replacement.id(), lost.id())))
+                .isPresent()) {
+            broken(replacement + " has joined beside the lost " + lost);
+        }
+    }
+
     /** Checks a cluster that is beyond the limit. It lets time pass. */
     void checkLossIsReported() {
         law = Law.HONEST_HEALTH;

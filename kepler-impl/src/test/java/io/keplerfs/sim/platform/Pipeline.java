@@ -184,6 +184,7 @@ final class Pipeline {
         } else {
             world.pass(world.upTo(80_000));
         }
+        judge.checkTakesPlace(replacement, old.get(0));
         platform.stop(replacement);
         makeRoom();
         start(1);
