@@ -529,6 +529,11 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         newAttributes.putAll(notes);
     }
 
+    /** Whether a modification time was set after the last write. */
+    final synchronized boolean hasOwnTime() {
+        return newAttributes.containsKey(FileNotes.MODIFIED_AT);
+    }
+
     /** Makes the first store of a file that a truncating open has created conditional, for a change that brings no whole content. */
     final synchronized void editIfCreated() {
         if (state == OpenFileState.CREATED) {

@@ -196,8 +196,16 @@ final class SeekableFile extends OpenFile {
             // Another writer has made the file longer. The next store treats that like any other race.
             editIfCreated();
             change(newSize, () -> {});
+        } else if (hasOwnTime() && state() == OpenFileState.REPLACING && othersHaveWrittenBeyond(newSize)) {
+            // The store removes those bytes anyway, but the time that was set no longer follows the last change.
+            change(newSize, () -> {});
         }
         position = Math.min(position, newSize);
+    }
+
+    private boolean othersHaveWrittenBeyond(long offset) {
+        Optional<FileInfo> current = tryFindCurrent();
+        return sizeOf(current) > offset && !nextVersion(state()).follows(current);
     }
 
     /** Returns the size that is left. Empty if another writer has come in between. */

@@ -533,7 +533,8 @@ final class OpenFilesModel {
                     }
                     h.missedByCopy = !h.over("").isEmpty();
                 }
-                replace(step.fs(), step.to(), add(get(inode).withTime(step.number() == 2 ? get(inode).time : 0, now)));
+                Inode copy = get(inode).withTime(step.number() == 2 ? get(inode).time : 0, now);
+                replace(step.fs(), step.to(), add(copy.mode < 0 ? copy : copy.withMode(copy.mode, now)));
             }
             case DELETE -> {
                 unborn(step.fs(), name).forEach(h -> h.inode = add(Inode.EMPTY));

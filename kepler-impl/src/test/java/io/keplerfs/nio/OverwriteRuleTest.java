@@ -6,6 +6,7 @@ import static java.nio.file.StandardCopyOption.COPY_ATTRIBUTES;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -19,6 +20,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -59,6 +61,22 @@ class OverwriteRuleTest {
         mine = INSTANCES.before("put", () -> Files.writeString(theirs, "whole")).resolve("f");
         stalledWith(own.getBytes(UTF_8)).close();
         assertThat(theirs).hasContent(expected);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTruncationRenewsTheTimeOnlyIfItCutsSomething(boolean othersAppend) throws IOException {
+        FileTime set = FileTime.fromMillis(3000);
+        Files.writeString(theirs, "old");
+        try (FileChannel channel = FileChannel.open(mine, WRITE, TRUNCATE_EXISTING)) {
+            Files.setLastModifiedTime(mine, set);
+            if (othersAppend) {
+                Files.writeString(theirs, "line", APPEND);
+            }
+            channel.truncate(0);
+        }
+        assertThat(theirs).isEmptyFile();
+        assertThat(Files.getLastModifiedTime(theirs).equals(set)).isNotEqualTo(othersAppend);
     }
 
     @ParameterizedTest
