@@ -1,0 +1,37 @@
+import io.keplerfs.Bucket;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+
+/** One of three embedded nodes, with default options and no gateway. */
+record KeplerStorage(Bucket bucket) implements Storage {
+    static Storage start(int instance) throws IOException, InterruptedException {
+        KeplerNode node = KeplerNode.start(KeplerOptions.lan()
+                .label("app-" + instance)
+                .dataDirectory(Path.of("kepler" + instance))
+                .gossipPort(4000 + instance)
+                .transferPort(0)
+                .httpPort(KeplerOptions.NO_HTTP)
+                .seeds("127.0.0.1:4000", "127.0.0.1:4001", "127.0.0.1:4002")
+                .expectedNodes(3)
+                .build());
+        if (!node.awaitRedundant(3, Duration.ofMinutes(2))) {
+            throw new IOException(
+                    "the three nodes have formed no cluster: " + node.health().reason());
+        }
+        return new KeplerStorage(node.cluster().createBucket("bench"));
+    }
+
+    @Override
+    public void put(String key, byte[] content) throws IOException {
+        bucket.put(key, content);
+    }
+
+    @Override
+    public InputStream open(String key) throws IOException {
+        return bucket.open(key);
+    }
+}
