@@ -69,6 +69,7 @@
     <spring-boot-health.version>4.0.10</spring-boot-health.version>
     <jimfs.version>1.3.2</jimfs.version>
     <bouncycastle.version>1.81</bouncycastle.version>
+    <hibernate.version>6.6.53.Final</hibernate.version>
     <h2.version>2.5.252</h2.version>
     <postgresql.version>42.7.14</postgresql.version>
     <mariadb.version>3.5.11</mariadb.version>

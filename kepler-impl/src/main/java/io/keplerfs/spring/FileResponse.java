@@ -7,6 +7,7 @@ import io.keplerfs.HttpAnswer;
 import java.io.InputStream;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.AbstractResource;
 import org.springframework.core.io.InputStreamResource;
 import org.springframework.core.io.Resource;
@@ -30,8 +31,11 @@ final class FileResponse {
     private final FileInfo file;
     private final HttpHeaders request;
     private final boolean isHead;
+    private final @Nullable String disposition;
 
-    FileResponse(FileSnapshot snapshot, RequestEntity<?> request) {
+    /** @param disposition replaces the Content-Disposition of the file, unless it is null */
+    FileResponse(FileSnapshot snapshot, RequestEntity<?> request, @Nullable String disposition) {
+        this.disposition = disposition;
         this.snapshot = snapshot;
         this.file = snapshot.info();
         this.request = request.getHeaders();
@@ -65,6 +69,9 @@ final class FileResponse {
     private HttpHeaders headersOf(Map<String, String> values) {
         HttpHeaders headers = new HttpHeaders();
         values.forEach(headers::set);
+        if (disposition != null && values.containsKey(HttpHeaders.CONTENT_DISPOSITION)) {
+            headers.set(HttpHeaders.CONTENT_DISPOSITION, disposition);
+        }
         // Spring checks the date once more, although If-Match overrules it. It cannot without Last-Modified.
         long unmodifiedSince = request.getIfUnmodifiedSince();
         if (unmodifiedSince >= 0 && headers.getLastModified() > unmodifiedSince) {

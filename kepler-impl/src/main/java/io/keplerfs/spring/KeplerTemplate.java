@@ -1,25 +1,57 @@
 package io.keplerfs.spring;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.FileInfo;
 import io.keplerfs.GetOptions;
+import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.PutOptions;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.base.wire.FileNames;
+import io.keplerfs.values.VersionId;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.Resource;
 import org.springframework.http.RequestEntity;
 import org.springframework.http.ResponseEntity;
+import org.springframework.util.ClassUtils;
+import org.springframework.web.multipart.MultipartFile;
 
 /**
- * Serves files from controllers. It is a bean if the application has spring-web. Thread-safe.
+ * Stores uploads, deletes them and serves them. Thread-safe.
+ *
+ * <p>Call {@link #store} and {@link #deleteAfterCommit} in the transaction that writes the row with the file's key. Then a committed row
+ * never points to a missing file, and a crash leaves at most an unused file. See docs/java/spring.md#files-and-transactions.
+ *
+ * <p>It is a bean if the application has spring-web. Without that module, Spring cannot inspect this class, so call the constructor and
+ * keep the object in a field.
  *
  * <p>Its calls block. In WebFlux, make them on a scheduler for blocking work.
  */
 public class KeplerTemplate {
+    /** With the UUID and a prefix of up to 68 bytes, a key then fits JPA's default column of 255 characters. */
+    private static final int MAX_NAME_BYTES_IN_KEY = 150;
+
+    /** Common file systems allow no longer name. */
+    private static final int MAX_DOWNLOAD_NAME_BYTES = 255;
+
+    /** A media type without wildcards that a put accepts. */
+    private static final Pattern USABLE_TYPE = Pattern.compile("(?=[ -~]{1,255}$)[\\w.+-]+/[\\w!#$&^.+-]+ *(;.*)?");
+
+    private static final boolean HAS_TRANSACTIONS = ClassUtils.isPresent(
+            "org.springframework.transaction.support.TransactionSynchronization",
+            KeplerTemplate.class.getClassLoader());
+
     private final KeplerCluster cluster;
 
     /** Does no I/O. */
@@ -35,6 +67,87 @@ public class KeplerTemplate {
     /** Returns a file as a resource without checking that it exists. Does no I/O. */
     public KeplerResource resource(String bucket, String key) {
         return new KeplerResource(bucket(bucket), key);
+    }
+
+    /**
+     * Stores an upload under a new key, with its name and type, as {@link #storeStream} describes. An empty part becomes an empty file.
+     *
+     * @throws UncheckedIOException if the upload cannot be read or stored
+     */
+    public FileInfo store(Bucket bucket, String prefix, MultipartFile file) {
+        try (InputStream content = file.getInputStream()) {
+            return storeStream(bucket, prefix, file.getOriginalFilename(), file.getContentType(), content);
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+
+    /**
+     * Stores a stream under a new key, and never replaces a file. On return, the file is durable and can be read. If the thread is in a
+     * transaction that then rolls back, this version is removed for good. If the commit fails, the file stays, because the database may
+     * have committed.
+     *
+     * @param prefix the start of the key, such as {@code "invoices/"}, or empty. A random UUID follows it
+     * @param name any text, which ends the key after a hyphen unless it is null or blank. Slashes, backslashes and control characters become
+     *     underscores, and a name of more than 150 bytes loses its middle
+     * @param contentType if it is null, malformed or {@code application/octet-stream}, the ending of the name decides
+     * @param content is read to its end and not closed
+     * @return the new file. Write its {@linkplain FileInfo#key() key} into your row
+     * @throws UncheckedIOException around a {@link KeplerException} or the failure of the stream, so that {@code @Transactional} rolls back
+     */
+    public FileInfo storeStream(
+            Bucket bucket, String prefix, @Nullable String name, @Nullable String contentType, InputStream content) {
+        String ending = name == null || name.isBlank() ? "" : "-" + FileNames.sanitize(name, MAX_NAME_BYTES_IN_KEY);
+        String key = Objects.requireNonNull(prefix, "prefix") + UUID.randomUUID() + ending;
+        PutOptions options = contentType != null && isInformative(contentType)
+                ? PutOptions.ifAbsent().withContentType(contentType.strip())
+                : PutOptions.ifAbsent().withContentTypeOf(ending);
+        try {
+            FileInfo stored = bucket.put(key, content, options);
+            removeAfterRollback(bucket, key, stored.version());
+            return stored;
+        } catch (IOException failure) {
+            if (failure instanceof IndeterminateException unknown) {
+                removeAfterRollback(bucket, key, unknown.version());
+            }
+            throw new UncheckedIOException(failure);
+        }
+    }
+
+    private static boolean isInformative(String contentType) {
+        return USABLE_TYPE.matcher(contentType).matches() && !contentType.equals(FileInfo.DEFAULT_CONTENT_TYPE);
+    }
+
+    private static void removeAfterRollback(Bucket bucket, String key, VersionId version) {
+        if (isInTransaction()) {
+            TransactionFiles.removeAfterRollback(bucket, key, version);
+        }
+    }
+
+    /**
+     * Deletes a file once the transaction of this thread has committed, or at once if there is none. A missing file is no error. A bucket
+     * that keeps versions adds a marker.
+     *
+     * <p>In a transaction, this call looks up the present version, which needs the right to read. If the file is written again before
+     * the commit, it stays. If the delete fails after the commit, the log names the file, and nothing is thrown.
+     *
+     * @throws UncheckedIOException around a {@link KeplerException}, if the lookup or the immediate delete fails
+     * @throws IllegalStateException in a read-only transaction
+     */
+    public void deleteAfterCommit(Bucket bucket, String key) {
+        try {
+            if (isInTransaction()) {
+                TransactionFiles.deleteAfterCommit(bucket, key);
+            } else {
+                bucket.delete(key);
+            }
+        } catch (KeplerException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+
+    private static boolean isInTransaction() {
+        return HAS_TRANSACTIONS && TransactionFiles.isInTransaction();
     }
 
     /**
@@ -57,7 +170,21 @@ public class KeplerTemplate {
      */
     public ResponseEntity<Resource> respond(Bucket bucket, String key, RequestEntity<?> request)
             throws KeplerException {
-        return new FileResponse(bucket.snapshot(key, GetOptions.defaults()), request).build();
+        return new FileResponse(bucket.snapshot(key, GetOptions.defaults()), request, null).build();
+    }
+
+    /**
+     * As {@link #respond(Bucket, String, RequestEntity)}, but a browser saves the file instead of showing it.
+     *
+     * @param downloadName any text. Slashes, backslashes and control characters become underscores, and a name of more than 255 bytes loses
+     *     its middle. If it is null or blank, the last segment of the key is the name
+     */
+    public ResponseEntity<Resource> respond(
+            Bucket bucket, String key, RequestEntity<?> request, @Nullable String downloadName) throws KeplerException {
+        String name =
+                downloadName == null || downloadName.isBlank() ? key.substring(key.lastIndexOf('/') + 1) : downloadName;
+        String disposition = FileNames.attachment(name, MAX_DOWNLOAD_NAME_BYTES);
+        return new FileResponse(bucket.snapshot(key, GetOptions.defaults()), request, disposition).build();
     }
 
     @Override

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import org.junit.jupiter.api.condition.OS;
 
 /** Runs a database with a script of {@code .ci}. The server ends with the input of the script, so it does not outlive this JVM. */
-record DatabaseServer(Process script, String url, String pid) {
-    static DatabaseServer postgres() throws Exception {
+public record DatabaseServer(Process script, String url, String pid) {
+    public static DatabaseServer postgres() throws Exception {
         return start("../.ci/with-postgres", "echo \"$POSTGRES_URL\"; echo \"$POSTGRES_PID\"");
     }
 
@@ -39,7 +39,7 @@ record DatabaseServer(Process script, String url, String pid) {
         }
     }
 
-    void stop() throws Exception {
+    public void stop() throws Exception {
         script.getOutputStream().close();
         script.waitFor();
     }

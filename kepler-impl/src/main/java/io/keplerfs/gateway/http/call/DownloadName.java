@@ -1,9 +1,9 @@
 package io.keplerfs.gateway.http.call;
 
+import io.keplerfs.base.wire.FileNames;
 import io.keplerfs.base.wire.PercentEncoding;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /** Turns the query parameter {@code download} into the header that makes a browser save a file (RFC 6266). */
 public final class DownloadName {
@@ -11,11 +11,6 @@ public final class DownloadName {
 
     /** As long as a key. Even when it is escaped, the header fits the buffers of a proxy. */
     private static final int MOST_BYTES = 1024;
-
-    /** What could name another directory, or hide the real ending of the name. */
-    private static final Pattern MISLEADING = Pattern.compile("[/\\\\\\p{Cc}\\u202A-\\u202E\\u2066-\\u2069]");
-
-    private static final Pattern NOT_PLAIN = Pattern.compile("[^A-Za-z0-9 ._()+-]");
 
     private DownloadName() {}
 
@@ -29,8 +24,6 @@ public final class DownloadName {
         if (bytes < 1 || bytes > MOST_BYTES) {
             throw new IllegalArgumentException("the name has " + bytes + " bytes. Allowed are 1 to " + MOST_BYTES);
         }
-        String name = MISLEADING.matcher(wanted).replaceAll("_");
-        return "attachment; filename=\"" + NOT_PLAIN.matcher(name).replaceAll("_") + "\"; filename*=UTF-8''"
-                + PercentEncoding.COMPONENT.encode(name);
+        return FileNames.attachment(wanted, MOST_BYTES);
     }
 }
