@@ -19,6 +19,10 @@ class SpringPageTest {
     SpringPageTest() throws IOException {}
 
     private List<String> blocks(String language) {
+        return blocks(page, language);
+    }
+
+    private static List<String> blocks(String page, String language) {
         return Pattern.compile("```" + language + "\\R(.*?)```", Pattern.DOTALL)
                 .matcher(page)
                 .results()
@@ -35,11 +39,23 @@ class SpringPageTest {
         assertThat(file("pom.xml")).containsIgnoringWhitespaces(blocks("xml").get(0));
         assertThat(file("src/main/resources/application.yaml"))
                 .isEqualTo(blocks("yaml").get(0))
-                .hasLineCount(3);
-        assertThat(file("src/main/java/com/example/files/FileController.java"))
+                .hasLineCount(4);
+        assertThat(file("src/main/resources/schema.sql"))
+                .isEqualTo(blocks("sql").get(0));
+        assertThat(file("src/main/java/com/example/files/DocumentController.java"))
                 .isEqualToIgnoringNewLines(
                         "package com.example.files;" + blocks("java").get(0));
         assertThat(blocks("yaml")).anyMatch(file("src/test/resources/config/application.yaml")::endsWith);
+    }
+
+    /** .ci/deploys runs the configuration for several instances. */
+    @Test
+    void theReadmeQuotesTheUploadAndTheConfigurationForSeveralInstances() throws IOException {
+        String readme = Files.readString(Path.of("../README.md"));
+        assertThat(blocks("java").get(0)).contains(blocks(readme, "java").get(1).indent(4));
+        assertThat(blocks(readme, "yaml"))
+                .containsExactly(blocks(page.substring(page.indexOf("## Several instances")), "yaml")
+                        .get(0));
     }
 
     @Test

@@ -90,6 +90,35 @@ class FilesApplicationTest {
         etag = caller.get("/files/a.json").header("ETag");
     }
 
+    private Answer upload(String name, String content) throws Exception {
+        String form = "--b\r\nContent-Disposition: form-data; name=\"file\"; filename=\"%s\"\r\n\r\n%s\r\n--b--\r\n";
+        return caller.call(
+                "POST", "/documents", form.formatted(name, content), "Content-Type", "multipart/form-data; boundary=b");
+    }
+
+    @Test
+    void aDocumentIsUploadedDownloadedAndDeleted(@Autowired KeplerTemplate kepler) throws Exception {
+        String path = "/documents/" + upload("März.txt", "x".repeat(2_000_000)).body();
+
+        Answer file = caller.get(path);
+        assertThat(file.body()).hasSize(2_000_000);
+        assertThat(file.header("Content-Type")).isEqualTo("text/plain");
+        assertThat(file.header("Content-Disposition"))
+                .isEqualTo("attachment; filename=\"M_rz.txt\"; filename*=UTF-8''M%C3%A4rz.txt");
+
+        assertThat(caller.call("DELETE", path, "").status()).isEqualTo(200);
+        assertThat(caller.get(path).status()).isEqualTo(404);
+        assertThat(kepler.bucket("files").list("documents/")).isEmpty();
+    }
+
+    @Test
+    void aRowThatTheDatabaseRefusesLeavesNoFile(@Autowired KeplerTemplate kepler) throws Exception {
+        assertThat(upload("x".repeat(256), "the name is too long for its column")
+                        .status())
+                .isEqualTo(500);
+        assertThat(kepler.bucket("files").list("documents/")).isEmpty();
+    }
+
     @Test
     void aStoredFileIsServedWithItsTypeAndInASandbox() throws Exception {
         Answer file = caller.get("/files/a.json");
