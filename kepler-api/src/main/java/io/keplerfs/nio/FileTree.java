@@ -113,10 +113,6 @@ final class FileTree {
         };
     }
 
-    static Entry requireToChange(BucketPath path) throws IOException {
-        return findToChange(path).orElseThrow(() -> new NoSuchFileException(path.toString()));
-    }
-
     static Optional<FileInfo> findFileToChange(BucketPath path) throws IOException {
         Optional<FileInfo> found =
                 path.isRoot() ? Optional.empty() : path.bucket().find(path.key());

@@ -36,14 +36,6 @@ public final class Placeholders {
         return text;
     }
 
-    /** As {@link #requireNone}, for a value that must also not be empty. */
-    public static String requireValue(String text) {
-        if (Words.clean(text).isEmpty()) {
-            throw new IllegalArgumentException("it is empty, perhaps because a variable is not set. Give a value");
-        }
-        return requireNone(text);
-    }
-
     /** Removes {@value #LITERAL} where it has a meaning, and refuses nothing. */
     public static String unescaped(String text) {
         return text.startsWith(LITERAL) && isIn(text.substring(LITERAL.length()))

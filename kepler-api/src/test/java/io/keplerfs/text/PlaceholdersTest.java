@@ -3,7 +3,6 @@ package io.keplerfs.text;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -50,11 +49,5 @@ class PlaceholdersTest {
             })
     void aPasswordWithSuchCharactersStaysAsItIs(String text) {
         assertThat(Placeholders.secret(text)).isEqualTo(text);
-    }
-
-    @Test
-    void aNeededValueIsNotEmpty() {
-        assertThatIllegalArgumentException().isThrownBy(() -> Placeholders.requireValue(" \"\" "));
-        assertThat(Placeholders.requireValue("backup")).isEqualTo("backup");
     }
 }

@@ -64,7 +64,7 @@ class ClusterMemoryTest {
             seeds.history().follow(memory);
             var rules = new ClusterFounding.Rules(
                     List.of("the seed provider"), () -> known, 1, Duration.ZERO, Optional.empty(), Optional.of(memory));
-            founding = new ClusterFounding(process, store, views, ViewMember.of(info), 3, rules, () -> {});
+            founding = new ClusterFounding(process, store, views, ViewMember.of(info), 3, rules, () -> {}, nodes -> {});
             running.put(address, this);
             process.execute(founding::start);
             process.execute(memory::start);

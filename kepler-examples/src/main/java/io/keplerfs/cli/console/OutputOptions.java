@@ -18,6 +18,7 @@ public final class OutputOptions {
             description = "Print only results and errors.")
     private boolean quiet;
 
+    @SuppressWarnings("UnusedVariable") // Kepler and ErrorReport read this option by its name
     @Option(
             names = {"-v", "--verbose"},
             scope = ScopeType.INHERIT,
@@ -28,10 +29,6 @@ public final class OutputOptions {
 
     Changes changes() {
         return changes;
-    }
-
-    public boolean verbose() {
-        return verbose;
     }
 
     /** Creates the output of a command that has these options. */

@@ -119,11 +119,6 @@ public final class ClusterFounding implements ClusterEntry {
     /** Since when this node has been elected without a break. */
     private OptionalLong electedSinceNanos = OptionalLong.empty();
 
-    public ClusterFounding(
-            Loop loop, Store store, Views views, ViewMember self, int replication, Rules rules, Runnable cardChanged) {
-        this(loop, store, views, self, replication, rules, cardChanged, firstMembers -> {});
-    }
-
     /**
      * @param cardChanged runs when the result of {@link #card} changes. Must not block
      * @param founded is told on the loop which nodes will join the cluster that this node has founded. The set is empty if more may come
