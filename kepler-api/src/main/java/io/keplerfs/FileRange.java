@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.work.Hashes;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -9,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -52,13 +52,9 @@ final class FileRange extends InputStream {
 
     /** Reads the range, and returns its hash in hexadecimal digits. */
     String sha256() throws IOException {
-        try {
-            MessageDigest hash = MessageDigest.getInstance("SHA-256");
-            new DigestInputStream(this, hash).transferTo(OutputStream.nullOutputStream());
-            return HexFormat.of().formatHex(hash.digest());
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException("every JDK has SHA-256", impossible);
-        }
+        MessageDigest hash = Hashes.sha256();
+        new DigestInputStream(this, hash).transferTo(OutputStream.nullOutputStream());
+        return HexFormat.of().formatHex(hash.digest());
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.folder.LocalEntry.Regular;
 import io.keplerfs.text.AttributeNotes;
+import io.keplerfs.work.Hashes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -121,11 +122,11 @@ final class ContentCheck {
     }
 
     static String sha256(byte[] content) {
-        return HexFormat.of().formatHex(newDigest().digest(content));
+        return HexFormat.of().formatHex(Hashes.sha256().digest(content));
     }
 
     static String sha256(Path file) throws IOException {
-        return hash(file, newDigest());
+        return hash(file, Hashes.sha256());
     }
 
     private static String hash(Path file, MessageDigest digest) throws IOException {
@@ -139,13 +140,5 @@ final class ContentCheck {
             }
         }
         return HexFormat.of().formatHex(digest.digest());
-    }
-
-    private static MessageDigest newDigest() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException("every JVM has SHA-256", impossible);
-        }
     }
 }

@@ -10,9 +10,8 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.Notes;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.Hashes;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -170,12 +169,6 @@ public record StateDate(Instant time, Writer writer) {
     }
 
     private static long hash(String text, int bits) {
-        try {
-            return ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(text.getBytes(UTF_8)))
-                            .getLong()
-                    >>> (Long.SIZE - bits);
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException("every JVM has SHA-256", impossible);
-        }
+        return ByteBuffer.wrap(Hashes.sha256().digest(text.getBytes(UTF_8))).getLong() >>> (Long.SIZE - bits);
     }
 }

@@ -2,10 +2,9 @@ package io.keplerfs.spi;
 
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.VersionId;
+import io.keplerfs.work.Hashes;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 
 /**
  * A 128-bit checksum of an item. The digest of a set is the sum of its items' digests modulo 2^128. So two owners compare whole
@@ -86,10 +85,6 @@ public record Digest(long high, long low) implements Comparable<Digest> {
     }
 
     static byte[] sha256(byte[] bytes) {
-        try {
-            return MessageDigest.getInstance("SHA-256").digest(bytes);
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new AssertionError("every Java platform has SHA-256", impossible);
-        }
+        return Hashes.sha256().digest(bytes);
     }
 }

@@ -1,8 +1,8 @@
 package io.keplerfs.spi;
 
 import io.keplerfs.values.Secrets;
+import io.keplerfs.work.Hashes;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.List;
@@ -53,16 +53,12 @@ public record Keyring(List<String> secrets) {
      * every sealed packet. They do not protect a secret that can be guessed.
      */
     public static String fingerprint(String secret) {
-        try {
-            MessageDigest hash = MessageDigest.getInstance("SHA-256");
-            hash.update(PURPOSE);
-            byte[] hashed = hash.digest(secret.getBytes(StandardCharsets.UTF_8));
-            String digits = HexFormat.of().formatHex(hashed, 0, FINGERPRINT_BYTES);
-            // In a packet zero means "not sealed".
-            return digits.equals("00000000") ? "00000001" : digits;
-        } catch (GeneralSecurityException notThisJvm) {
-            throw new IllegalStateException("this JVM has no SHA-256", notThisJvm);
-        }
+        MessageDigest hash = Hashes.sha256();
+        hash.update(PURPOSE);
+        byte[] hashed = hash.digest(secret.getBytes(StandardCharsets.UTF_8));
+        String digits = HexFormat.of().formatHex(hashed, 0, FINGERPRINT_BYTES);
+        // In a packet zero means "not sealed".
+        return digits.equals("00000000") ? "00000001" : digits;
     }
 
     /** Names a secret that is easy to guess, and says what to do. Empty if there is none. */

@@ -2,8 +2,7 @@ package io.keplerfs.text;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import io.keplerfs.work.Hashes;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Map;
@@ -83,11 +82,7 @@ public final class ReservedKeys {
 
     /** The key may have the greatest length already. */
     private static String hashOf(String key) {
-        try {
-            byte[] hash = MessageDigest.getInstance("SHA-256").digest(key.getBytes(UTF_8));
-            return HexFormat.of().formatHex(hash);
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException("every JVM has SHA-256", impossible);
-        }
+        byte[] hash = Hashes.sha256().digest(key.getBytes(UTF_8));
+        return HexFormat.of().formatHex(hash);
     }
 }

@@ -1,8 +1,8 @@
 package io.keplerfs.values;
 
+import io.keplerfs.work.Hashes;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
 
@@ -19,7 +19,7 @@ public final class ChunkId implements Comparable<ChunkId> {
 
     /** Hashes the bytes between position and limit. The position does not move. */
     public static ChunkId of(ByteBuffer bytes) {
-        MessageDigest sha256 = sha256();
+        MessageDigest sha256 = Hashes.sha256();
         sha256.update(bytes.duplicate());
         return new ChunkId(sha256.digest());
     }
@@ -71,13 +71,5 @@ public final class ChunkId implements Comparable<ChunkId> {
     @Override
     public String toString() {
         return HexFormat.of().formatHex(hash);
-    }
-
-    private static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new AssertionError("every Java platform has SHA-256", impossible);
-        }
     }
 }
