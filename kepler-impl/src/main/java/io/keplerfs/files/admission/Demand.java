@@ -59,31 +59,20 @@ public record Demand(
     }
 
     public static Demand of(Kind kind, Duration timeout) {
-        return new Demand(kind, "", "", "", timeout, Optional.empty(), false, false);
+        return unnamed(kind, timeout, Optional.empty(), false);
     }
 
     public static Demand of(Kind kind, GetOptions options) {
-        return new Demand(
-                kind,
-                "",
-                "",
-                "",
-                options.timeout(),
-                Optional.empty(),
-                false,
-                options.consistency() == Consistency.LOCAL);
+        return unnamed(kind, options.timeout(), Optional.empty(), options.consistency() == Consistency.LOCAL);
     }
 
     public static Demand of(Kind kind, PutOptions options) {
-        return new Demand(
-                kind,
-                "",
-                "",
-                "",
-                options.timeout(),
-                options.isRetry() ? options.version() : Optional.empty(),
-                false,
-                options.durability() == Durability.FAST);
+        Optional<VersionId> retried = options.isRetry() ? options.version() : Optional.empty();
+        return unnamed(kind, options.timeout(), retried, options.durability() == Durability.FAST);
+    }
+
+    private static Demand unnamed(Kind kind, Duration timeout, Optional<VersionId> retried, boolean isLocal) {
+        return new Demand(kind, "", "", "", timeout, retried, false, isLocal);
     }
 
     public static Demand put(String bucket, String key, int sizeBytes, PutOptions options) {
@@ -92,15 +81,9 @@ public record Demand(
     }
 
     public static Demand delete(String bucket, String key, DeleteOptions options) {
-        return new Demand(
-                Kind.WRITE,
-                "delete",
-                bucket,
-                key,
-                options.timeout(),
-                options.isRetry() ? options.version() : Optional.empty(),
-                false,
-                options.durability() == Durability.FAST);
+        Optional<VersionId> retried = options.isRetry() ? options.version() : Optional.empty();
+        return unnamed(Kind.WRITE, options.timeout(), retried, options.durability() == Durability.FAST)
+                .named("delete", bucket, key);
     }
 
     /** Whether one deadline holds for the whole call. The work of the others grows with what is stored, so each step has the timeout. */
