@@ -21,7 +21,7 @@ public final class PartBuffer implements Closeable {
     public static final int MEMORY_BYTES = 8 << 20;
 
     private byte[] memory = new byte[0];
-    private @Nullable EncryptedSpool overflow;
+    private @Nullable PartOverflow overflow;
     private long capacityBytes = MEMORY_BYTES;
     private long sizeBytes;
 
@@ -60,9 +60,9 @@ public final class PartBuffer implements Closeable {
 
     private int toOverflow(ByteBuffer source) throws IOException {
         if (overflow == null) {
-            overflow = new EncryptedSpool();
+            overflow = new PartOverflow();
         }
-        return overflow.append(source, capacityBytes - sizeBytes);
+        return isFull() ? 0 : overflow.append(source); // The capacity is a whole number of blocks.
     }
 
     /** The bytes of the part, from its start. The stream needs no closing, and the next call ends it. */
@@ -77,7 +77,7 @@ public final class PartBuffer implements Closeable {
         closeOverflow();
     }
 
-    private void closeOverflow() throws IOException {
+    private void closeOverflow() {
         if (overflow != null) {
             overflow.close();
             overflow = null;

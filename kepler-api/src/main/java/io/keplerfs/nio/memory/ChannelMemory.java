@@ -1,6 +1,7 @@
 package io.keplerfs.nio.memory;
 
 import io.keplerfs.work.Interrupts;
+import io.keplerfs.work.Spool;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.ref.Reference;

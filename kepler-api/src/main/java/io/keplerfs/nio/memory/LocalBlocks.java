@@ -1,5 +1,7 @@
 package io.keplerfs.nio.memory;
 
+import io.keplerfs.work.RangeStream;
+import io.keplerfs.work.Spool;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -18,7 +20,7 @@ import java.util.Map;
  */
 public final class LocalBlocks implements AutoCloseable {
     /** What a node reads and checks at least. */
-    public static final int BLOCK_BYTES = 64 << 10;
+    public static final int BLOCK_BYTES = Spool.BLOCK_BYTES;
 
     /** The array of the first block doubles from this size, so that a small file needs little memory. */
     private static final int LEAST_ARRAY_BYTES = 128;

@@ -1,5 +1,6 @@
 package io.keplerfs.nio.memory;
 
+import io.keplerfs.work.Spool;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

@@ -1,7 +1,7 @@
 package io.keplerfs.client.memory;
 
 import io.keplerfs.base.wire.BlockStream;
-import io.keplerfs.nio.memory.RangeStream;
+import io.keplerfs.work.RangeStream;
 import java.io.ByteArrayInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.keplerfs.client.memory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.io.ByteStreams;
-import io.keplerfs.nio.memory.RangeStream;
+import io.keplerfs.work.RangeStream;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.keplerfs.nio.memory;
+package io.keplerfs.work;
 
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,4 +1,4 @@
-package io.keplerfs.nio.memory;
+package io.keplerfs.work;
 
 import java.io.File;
 import java.io.IOException;
@@ -18,7 +18,8 @@ import javax.crypto.spec.IvParameterSpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the blocks of many channels in a few temporary files, so that a channel needs no file descriptor. Each file is encrypted with a key
+ * Keeps blocks in a few temporary files. Many channels share one spool, so that a channel needs no file descriptor.
+ * Each file is encrypted with a key
  * that never leaves the memory, because the bucket may be encrypted. A file is deleted with its last block. Thread-safe.
  *
  * <p>The <i>place</i> of a block is one number:
@@ -29,9 +30,12 @@ import org.jspecify.annotations.Nullable;
  * bits  0-31  nonce: differs for each write to the file, so that no keystream is used twice
  * </pre>
  */
-final class Spool {
+public final class Spool {
+    /** The greatest length of a block. */
+    public static final int BLOCK_BYTES = 64 << 10;
+
     /** No block has this place, because nonces begin at 1. */
-    static final long NOWHERE = 0;
+    public static final long NOWHERE = 0;
 
     /** 256 MiB, which is the most disk space that one block can keep from being freed. */
     private static final int SLOTS_PER_FILE = 4096;
@@ -51,11 +55,11 @@ final class Spool {
 
     private byte[] encrypted = new byte[0];
 
-    Spool(@Nullable Path directory) {
+    public Spool(@Nullable Path directory) {
         this.directory = directory;
     }
 
-    static int length(long place) {
+    public static int length(long place) {
         return 1 << ((place >>> LENGTH_SHIFT) & 0x1f);
     }
 
@@ -64,7 +68,7 @@ final class Spool {
     }
 
     /** Returns the place of a block, whose length must be a power of two. */
-    synchronized long write(byte[] block) throws IOException {
+    public synchronized long write(byte[] block) throws IOException {
         int slot = freeSlot();
         SlotFile file = files.get(slot / SLOTS_PER_FILE);
         if (file == null) {
@@ -72,8 +76,8 @@ final class Spool {
             files.put(slot / SLOTS_PER_FILE, file);
         }
         if (plain.length == 0) {
-            plain = new byte[LocalBlocks.BLOCK_BYTES];
-            encrypted = new byte[LocalBlocks.BLOCK_BYTES];
+            plain = new byte[BLOCK_BYTES];
+            encrypted = new byte[BLOCK_BYTES];
         }
         usedSlots.set(slot);
         file.blocks++;
@@ -103,7 +107,7 @@ final class Spool {
         throw new IOException("the temporary files have reached their limit of " + MOST_SLOTS + " blocks");
     }
 
-    synchronized void read(long place, int offset, ByteBuffer target, int length) throws IOException {
+    public synchronized void read(long place, int offset, ByteBuffer target, int length) throws IOException {
         SlotFile file = fileOf(place);
         int start = offset - offset % COUNTER_BYTES;
         int count = offset + length - start;
@@ -112,7 +116,7 @@ final class Spool {
         target.put(plain, offset - start, length);
     }
 
-    synchronized void free(long place) {
+    public synchronized void free(long place) {
         SlotFile file = fileOf(place);
         usedSlots.clear(slot(place));
         if (--file.blocks == 0) {
@@ -156,7 +160,7 @@ final class Spool {
         }
 
         RandomAccessFile at(long place, int start) throws IOException {
-            file.seek((long) (slot(place) % SLOTS_PER_FILE) * LocalBlocks.BLOCK_BYTES + start);
+            file.seek((long) (slot(place) % SLOTS_PER_FILE) * BLOCK_BYTES + start);
             return file;
         }
 
