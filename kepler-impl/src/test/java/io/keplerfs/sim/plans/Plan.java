@@ -60,6 +60,12 @@ public final class Plan {
     /** See {@code SimLoop.pageTime}. */
     Duration pageTime = Duration.ZERO;
 
+    /** See {@code World.taskDelay}. It applies while callers run. */
+    public Duration taskDelay = Duration.ZERO;
+
+    /** Whether some requests arrive again after more writes than the owners of their file keep on disk. */
+    public boolean repeatsOldWrites;
+
     /** Whether drained nodes run on until the faults have ended. No drawn plan has such a patient operator. */
     boolean wipesLate;
 
@@ -102,6 +108,8 @@ public final class Plan {
         plan.cleansUp = plan.dice("clean-up").nextInt(20) == 0;
         plan.strikesMoves = plan.dice("moves").nextInt(8) == 0;
         plan.pageTime = Duration.ofSeconds(plan.draw("pages", 0, 0, 2, 8));
+        plan.taskDelay = Duration.ofMillis(plan.draw("tasks", 0, 30, 100, 100, 300, 300, 1_000, 3_000));
+        plan.repeatsOldWrites = plan.draw("old writes", true, false, false);
         plan.choose(Feature.values(), 2, plan.features);
         plan.choose(Fault.values(), plan.draw("share of faults", 2, 4, 8), plan.faults);
         plan.choose(Order.values(), plan.draw("share of orders", 2, 2, 3), plan.orders);
@@ -217,7 +225,7 @@ public final class Plan {
 
     @Override
     public String toString() {
-        return "nodes %s, features %s%s, faults %s, orders %s, pauses %d/%d/%d ms, pages of %d s, %s%s"
+        return "nodes %s, features %s%s, faults %s, orders %s, pauses %d/%d/%d ms, pages of %d s, tasks up to %d ms late, %s%s"
                 .formatted(
                         clusters,
                         features,
@@ -228,8 +236,10 @@ public final class Plan {
                         faultMillis,
                         orderMillis,
                         pageTime.toSeconds(),
+                        taskDelay.toMillis(),
                         limits,
                         (aim == null ? "" : ", " + aim)
+                                + (repeatsOldWrites ? ", repeats old writes" : "")
                                 + (cleansUp ? ", clean-up" : "")
                                 + (strikesMoves ? ", strikes moves" : "")
                                 + (strikesDrains ? ", strikes drains" : ""));

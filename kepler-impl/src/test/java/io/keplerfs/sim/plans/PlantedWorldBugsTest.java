@@ -40,7 +40,8 @@ class PlantedWorldBugsTest {
                         arguments("FORCED_VIEW_DROPS_GAINED_REGISTERS", "SHRINK DISK_LOSS drains"),
                         arguments("DAMAGED_REGISTER_STAYS", "SHRINK DAMAGED_ROW"),
                         arguments("APPEND_IGNORES_A_CLAIM", "APPENDS"),
-                        arguments("CHANGE_DROPS_A_FAST_PUT", "FAST_WRITES APPENDS REPAIR busy unversioned"),
+                        arguments("CHANGE_DROPS_A_FAST_PUT", "fast"),
+                        arguments("OLDER_WRITES_ARE_FORGOTTEN", "old"),
                         arguments("REPEATED_APPEND_HAPPENS_TWICE", "APPENDS"))
                 : RecordedSeeds.countedBugs().stream().map(bug -> arguments(bug, ""));
     }
@@ -87,20 +88,21 @@ class PlantedWorldBugsTest {
                 && !plan.cleansUp
                 && plan.features.stream().noneMatch(Feature::isSlow)
                 && plan.has(Order.MERGE) == names.contains("MERGE")
-                && names.stream().allMatch(name -> switch (name) {
-                    case "pages" ->
-                        plan.pageTime.toSeconds() > 2
-                                && plan.limits.thresholds().pageRows() < 5
-                                && shrinksOnlyAfterMerge(plan);
-                    case "busy" -> plan.callMillis <= 200;
-                    case "unversioned" -> !plan.has(Feature.VERSIONS) && !plan.has(Feature.SETTINGS);
-                    case "large" -> plan.clusters.get(0) > 3;
-                    case "drains" -> plan.strikesDrains;
-                    default ->
-                        Plan.subjects().stream()
-                                .anyMatch(subject ->
-                                        plan.has(subject) && subject.name().matches(name));
-                });
+                && hasAll(plan, needs);
+    }
+
+    static boolean hasAll(Plan plan, String needs) {
+        return Stream.of(needs.split(" ", -1)).allMatch(name -> switch (name) {
+            case "pages" ->
+                plan.pageTime.toSeconds() > 2 && plan.limits.thresholds().pageRows() < 5 && shrinksOnlyAfterMerge(plan);
+            case "old" -> plan.repeatsOldWrites;
+            case "fast" -> plan.has(Feature.FAST_WRITES) && !plan.has(Feature.VERSIONS);
+            case "large" -> plan.clusters.get(0) > 3;
+            case "drains" -> plan.strikesDrains;
+            default ->
+                Plan.subjects().stream()
+                        .anyMatch(subject -> plan.has(subject) && subject.name().matches(name));
+        });
     }
 
     private static boolean shrinksOnlyAfterMerge(Plan plan) {

@@ -28,14 +28,18 @@ public final class SeedRuns {
         }
     }
 
-    /** Prints one line for each seed that fails, writes its story to {@code target/seeds}, and returns those seeds. */
+    /** Prints one line for each seed. Returns those that fail, and writes their stories to {@code target/seeds}. */
     static List<Long> failing(LongStream seeds, Consumer<Simulation> passed) {
         List<Long> failed = new ArrayList<>();
         seeds.forEach(seed -> {
+            long beganNanos = System.nanoTime();
             Simulation run = new Simulation(Plan.of(seed));
             List<String> violations = run.run();
             if (violations.isEmpty()) {
                 passed.accept(run);
+                System.out.printf(
+                        "seed %d passes: %d virtual seconds in %.1f s%n",
+                        seed, run.now() / 1_000_000_000, (System.nanoTime() - beganNanos) / 1e9);
             } else {
                 failed.add(seed);
                 writeStory(run);

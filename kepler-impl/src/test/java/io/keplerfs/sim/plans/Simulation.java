@@ -108,12 +108,14 @@ public final class Simulation {
         }
         world.loop.pageTime = plan.pageTime;
         world.loop.after(plan.length.plusSeconds(15), () -> world.loop.pageTime = Duration.ZERO);
+        world.taskDelay = plan.taskDelay;
         operator.watch();
         sample();
         world.pass(plan.length);
 
         isOver = true;
         world.note("faults end", "");
+        world.taskDelay = Duration.ZERO;
         faults.stop();
         operator.finish();
         world.require(

@@ -11,7 +11,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs fresh seeds, prints one line for each that fails, and counts what the others reach: {@code mvn -Psim test -Dtest=WorldFigures
+ * Runs fresh seeds, prints one line for each, and counts what they reach: {@code mvn -Psim test -Dtest=WorldFigures
  * -Dseeds=500}. The first seed comes from the clock, unless {@code -Dseeds.from} names it.
  */
 class WorldFigures {

@@ -94,6 +94,11 @@ final class BucketCaller extends Caller {
         send(Kind.APPEND, file, newLine(), null);
     }
 
+    /** Replaces the file by one short record. */
+    void putLine(int file) {
+        send(Kind.PUT, file, newLine(), null);
+    }
+
     // Writes
 
     private void send(Kind kind, int file, List<Integer> content, @Nullable Seen base) {

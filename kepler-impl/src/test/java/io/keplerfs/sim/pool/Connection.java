@@ -27,6 +27,7 @@ import java.io.ByteArrayInputStream;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -50,7 +51,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
 
     private static final Pattern READS = Pattern.compile("(find|head|snapshot|list|read|parts|changePage).*");
 
-    /** The guarantees let a write happen again after 64 others. Each call may be several writes. */
+    /** After 64 other writes, a restart lets a write happen again. Each call may be several writes. {@link Sequences} goes beyond them. */
     private static final int MOST_CALLS_BETWEEN = 20;
 
     enum Trouble {
@@ -61,6 +62,16 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         INTERRUPT,
         /** The process dies before a request, or before its answer. */
         DEATH
+    }
+
+    /** A request whose write has succeeded. */
+    interface Repeatable {
+        /**
+         * Sends it through any node, and waits for the answer.
+         *
+         * @param asRetry whether it says that it is a retry, which the duplicate of a proxy does not
+         */
+        void sendAgain(boolean asRetry);
     }
 
     final WholeNode node;
@@ -82,6 +93,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
     private boolean failsOver;
     private long longestDoubtNanos;
     private String story = "";
+    private @Nullable List<Repeatable> keptWrites;
     private @Nullable CompletableFuture<?> pathChange;
     private @Nullable CompletableFuture<?> lastAnswer;
 
@@ -129,6 +141,12 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
             world.count("retry after a crash");
         }
         failsOver = true;
+    }
+
+    /** Returns a list that receives each further write that succeeds. */
+    List<Repeatable> keepWrites() {
+        keptWrites = new ArrayList<>();
+        return keptWrites;
     }
 
     /** Returns whether the thread was interrupted. */
@@ -197,6 +215,8 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
             answer = interrupted((CompletableFuture<?>) method.invoke(target, arguments));
         } else if (failsOver && target instanceof Bucket bucket) {
             answer = repeat(bucket.name(), method, arguments, () -> 0);
+        } else if (keptWrites != null && target instanceof Bucket bucket) {
+            answer = sendAndKeep(bucket, method, arguments, keptWrites);
         } else if (trouble == Trouble.REPEATS && target instanceof Bucket bucket) {
             answer = sendTwice(bucket, method, arguments);
         } else {
@@ -249,6 +269,24 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         } catch (KeplerException outcome) {
             return failedFuture(outcome);
         }
+    }
+
+    private CompletableFuture<?> sendAndKeep(Bucket bucket, Method method, Object[] arguments, List<Repeatable> kept) {
+        VersionId id = identify(arguments).orElse(null);
+        CompletableFuture<?> answer = world.call(node, any -> invoke(bucket, method, arguments));
+        if (id != null && failureOf(answer) == null) {
+            Object[] ofRetry =
+                    Stream.of(arguments).map(any -> asRetryOf(id, any)).toArray();
+            kept.add(asRetry -> failureOf(repeat(bucket.name(), method, asRetry ? ofRetry : arguments, () -> 0)));
+        }
+        return answer;
+    }
+
+    private static Object asRetryOf(VersionId id, Object argument) {
+        if (argument instanceof PutOptions options) {
+            return options.retryOf(id);
+        }
+        return argument instanceof DeleteOptions options ? options.retryOf(id) : argument;
     }
 
     /** A write whose condition has failed is not repeated, unless a node has declined it. Its second arrival could rightly succeed alone. */

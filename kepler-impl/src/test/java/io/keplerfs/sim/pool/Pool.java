@@ -86,6 +86,23 @@ public final class Pool {
             watch(plan.clusters().get(0));
         }
         appendWithoutRest(() -> !plan.isOver());
+        startSequences(plan.clusters().get(0));
+    }
+
+    /** Each sequence has a pair of its own, because another caller's put would hide a lost or repeated write. */
+    private void startSequences(UUID home) {
+        if (plan.hasLateTasks() && has(Kind.FAST_PUT)) {
+            startCaller(() -> {
+                new Sequences(this, newPair(home, BUCKET)).overtakeFastWrites();
+                return true;
+            });
+        }
+        if (plan.repeatsOldWrites()) {
+            startCaller(() -> {
+                new Sequences(this, newPair(home, BUCKET)).repeatOldWrites();
+                return true;
+            });
+        }
     }
 
     private void prepare(UUID home) {
@@ -212,10 +229,13 @@ public final class Pool {
                 return before;
             }
             List<String> names = buckets.getOrDefault(home, List.of(BUCKET));
-            String bucket = world.oneIn(4) ? BUCKET : world.anyOf(names);
-            pairs.add(new FilePair(pairs.size(), bucket, home, world.oneIn(3) && plan.allowsWrappedPaths()));
-            return pairs.get(pairs.size() - 1);
+            return newPair(home, world.oneIn(4) ? BUCKET : world.anyOf(names));
         });
+    }
+
+    private FilePair newPair(UUID home, String bucket) {
+        pairs.add(new FilePair(pairs.size(), bucket, home, world.oneIn(3) && plan.allowsWrappedPaths()));
+        return pairs.get(pairs.size() - 1);
     }
 
     /** Any pair in use from which this one can copy, or itself. */
@@ -286,6 +306,8 @@ public final class Pool {
             world.becomesTrue(() -> callers <= others, Duration.ofMillis(500));
         }
         isMeeting.set(false);
+        world.require(this::isIdle, ENDS_WITHIN, "a call is never answered");
+        startSequences(home);
         world.require(this::isIdle, ENDS_WITHIN, "a call is never answered");
         world.pass(Connection.LATEST_REPETITION);
         new Inspection(this, home).judge(Objects.requireNonNull(watcher));

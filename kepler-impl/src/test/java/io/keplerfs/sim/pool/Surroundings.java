@@ -21,6 +21,16 @@ public interface Surroundings {
         return true;
     }
 
+    /** Whether queued tasks begin late, so that a caller can overtake the delivery of its fast write. */
+    default boolean hasLateTasks() {
+        return false;
+    }
+
+    /** Whether some requests arrive again after more writes than the owners of their file keep on disk. */
+    default boolean repeatsOldWrites() {
+        return false;
+    }
+
     /** If the plan has appends, one of so many meetings is a crowd of appenders on one log. */
     int meetingsPerCrowd();
 

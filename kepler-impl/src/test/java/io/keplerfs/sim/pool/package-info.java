@@ -5,6 +5,7 @@
  * Pool               the files, and the meetings of callers on them. Its Surroundings are the plan
  *     Caller         makes each Kind of change through a Bucket, a Tenant wrapper or a Path, and records a Call
  *     Connection     carries the requests of a caller, which are slow, arrive twice, or end with an interrupt or a death
+ *     Sequences      the calls in a row that random meetings rarely make
  *     Watcher        follows the directory of the files with a WatchService
  *     FilePair       two names between which files move, with all their calls
  *     Records        the contents, whose bytes tell which changes they contain

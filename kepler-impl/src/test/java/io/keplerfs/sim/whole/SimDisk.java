@@ -6,6 +6,7 @@ import io.keplerfs.sim.SimProcess;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.DiskFullException;
 import io.keplerfs.spi.MissingChunkException;
+import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.UnreadableChunkException;
 import io.keplerfs.values.ChunkId;
@@ -244,9 +245,18 @@ public final class SimDisk implements Store {
                 done.completeExceptionally(thrown);
                 return;
             }
-            done.complete(result);
+            if (!world.taskDelay.isZero() && areTasks(result) && random.nextBoolean()) {
+                world.count("late tasks");
+                later(random.nextLong(world.taskDelay.toNanos()), () -> done.complete(result));
+            } else {
+                done.complete(result);
+            }
         });
         return done;
+    }
+
+    private static boolean areTasks(@Nullable Object result) {
+        return result instanceof List<?> rows && !rows.isEmpty() && rows.get(0) instanceof QueueRow;
     }
 
     @Override

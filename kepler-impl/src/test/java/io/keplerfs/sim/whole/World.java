@@ -66,6 +66,9 @@ public final class World {
     /** A node reads it when it starts. */
     public Duration conflictsKept = Duration.ofDays(7);
 
+    /** The longest time for which a queued task waits after its node has read it. Without a delay, it nearly always wins a race with a caller. */
+    public Duration taskDelay = Duration.ZERO;
+
     final PlantedNodeBug bug;
     /** How often each order, fault and outcome has occurred. */
     public final Map<String, Long> counts = new TreeMap<>();

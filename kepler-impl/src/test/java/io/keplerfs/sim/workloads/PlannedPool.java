@@ -81,7 +81,9 @@ public final class PlannedPool implements Surroundings {
     public void check() {
         isChecking = true;
         checkUploads();
+        world.taskDelay = run.plan.taskDelay;
         files.check();
+        world.taskDelay = Duration.ZERO;
     }
 
     /** The next append would hide such a release, because it then pins all chunks anew. */
@@ -117,6 +119,16 @@ public final class PlannedPool implements Surroundings {
     @Override
     public boolean choice(String purpose) {
         return run.plan.dice("pool: " + purpose).nextBoolean();
+    }
+
+    @Override
+    public boolean hasLateTasks() {
+        return !run.plan.taskDelay.isZero();
+    }
+
+    @Override
+    public boolean repeatsOldWrites() {
+        return run.plan.repeatsOldWrites;
     }
 
     @Override
