@@ -6,8 +6,8 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonPrimitive;
 import com.google.gson.JsonSyntaxException;
-import io.keplerfs.base.wire.ForgivingJson;
 import io.keplerfs.base.wire.JsonTrees;
+import io.keplerfs.base.wire.StrictJson;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -53,7 +53,7 @@ public final class Policy {
      */
     public static Policy parse(String bucket, String json) {
         try {
-            return new Policy(PolicyJson.statements(bucket, ForgivingJson.parseQuoted(json)));
+            return new Policy(PolicyJson.statements(bucket, StrictJson.parseQuoted(json)));
         } catch (JsonSyntaxException malformed) {
             throw new MalformedPolicyException("the policy is refused: " + malformed.getMessage(), malformed);
         }

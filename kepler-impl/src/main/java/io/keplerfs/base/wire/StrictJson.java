@@ -1,19 +1,24 @@
 package io.keplerfs.base.wire;
 
+import com.google.common.primitives.Longs;
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonNull;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
 import com.google.gson.JsonSyntaxException;
+import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonToken;
 import io.keplerfs.text.Excerpt;
-import java.util.HexFormat;
+import java.io.IOException;
+import java.io.StringReader;
 
 /**
- * Reads JSON that comes from outside. It takes the grammar of RFC 8259 and no more, and no name twice in one object. Of two such
- * members Gson would keep the last, and so drop a condition without a word.
+ * Reads JSON that comes from outside. Gson's reader knows the grammar. This class adds limits, and refuses a name that occurs twice in one
+ * object. Of two such members Gson would keep the last, and so drop a condition without a word.
  *
- * <p>This class builds Gson's tree itself, because only the newest versions of Gson can be strict.
+ * <p>Each method throws a {@link JsonSyntaxException} with the place of the mistake, or with the limit. It repeats no value, which may be a
+ * secret.
  */
 public final class StrictJson {
     /** A policy has seven levels, and an answer of the gateway hardly more. */
@@ -25,66 +30,75 @@ public final class StrictJson {
     /** The time to convert a number grows faster than its length. */
     static final int MAX_NUMBER_LENGTH = 100;
 
-    /** So many digits always fit into a long. */
-    private static final int LONG_DIGITS = 18;
+    private static final String REST_OF_STRING = "a closing quote, or an escape of JSON";
 
-    private static final char BYTE_ORDER_MARK = '\uFEFF';
-
-    private final String text;
+    private final JsonReader in;
     private final int mostValues;
-    private int position;
     private int values;
 
+    /** What the grammar allows next. An error names it, because the messages of Gson may repeat a secret. */
+    private String expected = "a value";
+
     private StrictJson(String text, int mostValues) {
-        this.text = text;
+        this.in = new JsonReader(new StringReader(text));
         this.mostValues = mostValues;
     }
 
-    /** @throws JsonSyntaxException with the place of the mistake, or with the limit. It repeats no value, which may be a secret */
+    /** Takes the grammar of RFC 8259 and no more. */
     public static JsonElement parse(String text) {
-        return parse(text, MAX_VALUES);
-    }
-
-    /** Reads an answer of a node. It may list as many values as fit into its bytes. */
-    public static JsonElement parseAnswer(String text) {
-        return parse(text, Integer.MAX_VALUE);
-    }
-
-    private static JsonElement parse(String text, int mostValues) {
-        return new StrictJson(text, mostValues).document();
-    }
-
-    private JsonElement document() {
-        skip(BYTE_ORDER_MARK);
-        JsonElement value = value(0);
-        if (position < text.length()) {
-            throw expected("the end");
-        }
+        JsonElement value = parseQuoted(text);
+        refuseWhatGsonForgives(text);
         return value;
     }
 
-    /** Also passes the white space on both sides. */
-    private JsonElement value(int depth) {
+    /** Reads an answer of a node in one pass, as {@link #parseQuoted} does. It may list as many values as fit into its bytes. */
+    public static JsonElement parseAnswer(String text) {
+        return new StrictJson(text, Integer.MAX_VALUE).document(false);
+    }
+
+    /** Forgives only what changes no meaning, such as a line break inside a text or {@code TRUE}. */
+    public static JsonElement parseQuoted(String text) {
+        return new StrictJson(text, MAX_VALUES).document(false);
+    }
+
+    /** Also takes what released versions took in a request: single quotes, comments, and names and values without quotes. */
+    public static JsonElement parseForgiving(String text) {
+        return new StrictJson(text, MAX_VALUES).document(true);
+    }
+
+    @SuppressWarnings("deprecation") // the successor of setLenient needs Gson 2.11
+    private JsonElement document(boolean isLenient) {
+        try {
+            in.setLenient(isLenient);
+            JsonElement value = value(0);
+            in.setLenient(false); // Not even a comment may follow the value.
+            expected = "the end";
+            if (in.peek() == JsonToken.END_DOCUMENT) {
+                return value;
+            }
+        } catch (IOException | NumberFormatException malformed) {
+            // The reader still knows the place, which only its toString tells.
+        }
+        throw mistake(in.toString().replaceAll("(?s)^\\w+ at | path .*", ""), expected);
+    }
+
+    private JsonElement value(int depth) throws IOException {
         if (++values > mostValues) {
             throw new JsonSyntaxException("JSON may have " + mostValues + " values");
         }
-        skipSpace();
-        JsonElement value;
-        if (skip('{')) {
-            value = members(deeper(depth));
-        } else if (skip('[')) {
-            value = elements(deeper(depth));
-        } else if (skip('"')) {
-            value = new JsonPrimitive(restOfString());
-        } else if (skipWord("true")) {
-            value = new JsonPrimitive(true);
-        } else if (skipWord("false")) {
-            value = new JsonPrimitive(false);
-        } else {
-            value = skipWord("null") ? JsonNull.INSTANCE : number();
-        }
-        skipSpace();
-        return value;
+        JsonToken next = in.peek();
+        expected = REST_OF_STRING;
+        return switch (next) {
+            case BEGIN_OBJECT -> members(deeper(depth));
+            case BEGIN_ARRAY -> elements(deeper(depth));
+            case STRING -> new JsonPrimitive(in.nextString());
+            case BOOLEAN -> new JsonPrimitive(in.nextBoolean());
+            case NUMBER -> number(in.nextString());
+            default -> {
+                in.nextNull();
+                yield JsonNull.INSTANCE;
+            }
+        };
     }
 
     private static int deeper(int depth) {
@@ -94,159 +108,68 @@ public final class StrictJson {
         return depth + 1;
     }
 
-    private JsonObject members(int depth) {
+    private JsonObject members(int depth) throws IOException {
         JsonObject members = new JsonObject();
-        skipSpace();
-        if (skip('}')) {
-            return members;
-        }
-        do {
-            String name = name();
-            require(':', "a colon");
+        in.beginObject();
+        expected = "a name in double quotes";
+        while (in.hasNext()) {
+            String name = in.nextName();
             int before = members.size();
+            expected = "a colon and a value";
             members.add(name, value(depth));
             if (members.size() == before) {
                 throw new JsonSyntaxException("the name '" + Excerpt.of(name) + "' occurs twice in one JSON object");
             }
-        } while (skip(','));
-        require('}', "a comma or }");
+            expected = "a comma and a name in double quotes, or }";
+        }
+        in.endObject();
         return members;
     }
 
-    private String name() {
-        skipSpace();
-        require('"', "a name in double quotes");
-        String name = restOfString();
-        skipSpace();
-        return name;
-    }
-
-    private JsonArray elements(int depth) {
+    private JsonArray elements(int depth) throws IOException {
         JsonArray elements = new JsonArray();
-        skipSpace();
-        if (skip(']')) {
-            return elements;
-        }
-        do {
+        in.beginArray();
+        expected = "a value";
+        while (in.hasNext()) {
             elements.add(value(depth));
-        } while (skip(','));
-        require(']', "a comma or ]");
+            expected = "a comma and a value, or ]";
+        }
+        in.endArray();
         return elements;
     }
 
-    private String restOfString() {
-        String begin = plainCharacters();
-        if (skip('"')) {
-            return begin;
-        }
-        StringBuilder whole = new StringBuilder(begin);
-        do {
-            require('\\', "a closing quote, or an escape for a control character");
-            whole.append(restOfEscape()).append(plainCharacters());
-        } while (!skip('"'));
-        return whole.toString();
-    }
-
-    private String plainCharacters() {
-        int start = position;
-        int end = start;
-        while (end < text.length() && isPlain(text.charAt(end))) {
-            end++;
-        }
-        position = end;
-        return text.substring(start, end);
-    }
-
-    private static boolean isPlain(char next) {
-        return next >= ' ' && next != '"' && next != '\\';
-    }
-
-    private char restOfEscape() {
-        if (skip('u')) {
-            for (int i = 0; i < 4; i++, position++) {
-                if (!HexFormat.isHexDigit(peek())) {
-                    throw expected("a hexadecimal digit");
-                }
-            }
-            return (char) HexFormat.fromHexDigits(text, position - 4, position);
-        }
-        int known = "\"\\/bfnrt".indexOf(peek());
-        if (known < 0) {
-            throw expected("an escape of JSON");
-        }
-        position++;
-        return "\"\\/\b\f\n\r\t".charAt(known);
-    }
-
-    private boolean skipWord(String word) {
-        boolean isThere = text.startsWith(word, position);
-        position += isThere ? word.length() : 0;
-        return isThere;
-    }
-
-    private JsonElement number() {
-        int start = position;
-        boolean isNegative = skip('-');
-        if (!skip('0')) {
-            digits(position == start ? "a value" : "a digit");
-        }
-        int endOfInteger = position;
-        if (skip('.')) {
-            digits("a digit");
-        }
-        if (skipAny("eE")) {
-            skipAny("+-");
-            digits("a digit");
-        }
-        if (position - start > MAX_NUMBER_LENGTH) {
+    private static JsonElement number(String text) {
+        if (text.length() > MAX_NUMBER_LENGTH) {
             throw new JsonSyntaxException("a number in JSON may have " + MAX_NUMBER_LENGTH + " characters");
         }
         // Only Gson's parser makes a number that keeps its spelling, such as -0 or 1e3.
-        return isNegative || position > endOfInteger || position - start > LONG_DIGITS
-                ? JsonTrees.parse(text.substring(start, position))
-                : new JsonPrimitive(Long.parseLong(text, start, position, 10));
+        Long whole = text.startsWith("-") ? null : Longs.tryParse(text);
+        return whole == null ? JsonTrees.parse(text) : new JsonPrimitive(whole);
     }
 
-    private void digits(String what) {
-        int start = position;
-        while (peek() >= '0' && peek() <= '9') {
-            position++;
-        }
-        if (position == start) {
-            throw expected(what);
-        }
-    }
-
-    private void skipSpace() {
-        while (peek() == ' ' || peek() == '\n' || peek() == '\r' || peek() == '\t') {
-            position++;
-        }
-    }
-
-    private void require(char next, String what) {
-        if (!skip(next)) {
-            throw expected(what);
+    /** Before 2.11, Gson cannot refuse a control character or {@code \'} in a string, or a capital in a word such as {@code true}. */
+    private static void refuseWhatGsonForgives(String text) {
+        boolean isInString = false;
+        for (int at = 0; at < text.length(); at++) {
+            char next = text.charAt(at);
+            if (next == '"') {
+                isInString = !isInString;
+            } else if (isInString) {
+                if (next < ' ' || (next == '\\' && "'\n".indexOf(text.charAt(++at)) >= 0)) {
+                    throw mistake(place(text, at), REST_OF_STRING);
+                }
+            } else if (next >= 'A' && next <= 'Z' && (at == 0 || !Character.isDigit(text.charAt(at - 1)))) {
+                throw mistake(place(text, at), "a value in lower case");
+            }
         }
     }
 
-    private boolean skipAny(String choices) {
-        return choices.indexOf(peek()) >= 0 && skip(peek());
-    }
-
-    private boolean skip(char next) {
-        boolean isThere = peek() == next;
-        position += isThere ? 1 : 0;
-        return isThere;
-    }
-
-    /** At the end it is 0, which JSON allows nowhere. */
-    private char peek() {
-        return position < text.length() ? text.charAt(position) : '\0';
-    }
-
-    private JsonSyntaxException expected(String what) {
+    private static String place(String text, int position) {
         long line = 1 + text.chars().limit(position).filter(c -> c == '\n').count();
-        int column = position - text.lastIndexOf('\n', position - 1);
-        return new JsonSyntaxException("not valid JSON at line " + line + " column " + column + ": expected " + what);
+        return "line " + line + " column " + (position - text.lastIndexOf('\n', position - 1));
+    }
+
+    private static JsonSyntaxException mistake(String place, String expected) {
+        return new JsonSyntaxException("not valid JSON at " + place + ": expected " + expected);
     }
 }

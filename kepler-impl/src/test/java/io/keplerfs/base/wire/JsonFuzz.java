@@ -17,8 +17,8 @@ public final class JsonFuzz {
     public static void check(byte[] input) {
         String text = new String(input, UTF_8);
         Optional<String> strict = read(StrictJson::parse, text);
-        Optional<String> quoted = read(ForgivingJson::parseQuoted, text);
-        Optional<String> forgiving = read(ForgivingJson::parse, text);
+        Optional<String> quoted = read(StrictJson::parseQuoted, text);
+        Optional<String> forgiving = read(StrictJson::parseForgiving, text);
         require(strict.isEmpty() || strict.equals(quoted), "strict JSON keeps its meaning");
         require(quoted.isEmpty() || quoted.equals(forgiving), "quoted JSON keeps its meaning");
         require(

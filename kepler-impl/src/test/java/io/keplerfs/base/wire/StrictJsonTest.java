@@ -79,7 +79,16 @@ class StrictJsonTest {
 
     @Test
     void aMistakeIsNamedWithItsPlace() {
-        assertRefused("{\"secret\":1\n ;", "not valid JSON at line 2 column 2: expected a comma or }");
+        assertRefused(
+                "{\"secret\":1\n ;",
+                "not valid JSON at line 2 column 3: expected a comma and a name in double quotes, or }");
+    }
+
+    @Test
+    void aCommentIsForgivenOnlyBeforeTheEndOfTheValue() {
+        assertThat(StrictJson.parseForgiving("{a: /* b */ 'c'}")).hasToString("{\"a\":\"c\"}");
+        assertThatThrownBy(() -> StrictJson.parseForgiving("{a: 1} # , b: 2}"))
+                .hasMessageEndingWith("expected the end");
     }
 
     @Test

@@ -8,8 +8,8 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonSyntaxException;
 import io.keplerfs.access.AccessJson;
-import io.keplerfs.base.wire.ForgivingJson;
 import io.keplerfs.base.wire.JsonTrees;
+import io.keplerfs.base.wire.StrictJson;
 import io.keplerfs.gateway.http.call.Exchange;
 import io.keplerfs.gateway.web.WebExchange;
 import io.keplerfs.gateway.web.message.BodyReceiver;
@@ -66,7 +66,7 @@ final class JsonBody {
             throw RefusedRequestException.invalid("the body is not UTF-8");
         }
         try {
-            if (ForgivingJson.parse(new String(content, UTF_8)) instanceof JsonObject object) {
+            if (StrictJson.parseForgiving(new String(content, UTF_8)) instanceof JsonObject object) {
                 return object;
             }
         } catch (JsonSyntaxException malformed) {

@@ -11,7 +11,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonPrimitive;
-import io.keplerfs.base.wire.ForgivingJson;
+import io.keplerfs.base.wire.StrictJson;
 import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.gateway.s3.signature.PostForm;
@@ -60,7 +60,7 @@ record PostPolicy(Instant expiration, List<Condition> conditions, long leastByte
             if (!Utf8.isWellFormed(bytes)) {
                 throw invalid("must be UTF-8");
             }
-            JsonElement json = ForgivingJson.parse(new String(bytes, UTF_8));
+            JsonElement json = StrictJson.parseForgiving(new String(bytes, UTF_8));
             if (!(json instanceof JsonObject document) || !(document.get("conditions") instanceof JsonArray list)) {
                 throw invalid("must be a JSON object with the list 'conditions'");
             }
