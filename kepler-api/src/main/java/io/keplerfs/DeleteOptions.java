@@ -1,6 +1,6 @@
 package io.keplerfs;
 
-import io.keplerfs.inner.OldReleases;
+import io.keplerfs.inner.Trait;
 import io.keplerfs.text.Description;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
@@ -81,7 +81,7 @@ public final class DeleteOptions {
         if (values.ifMatch.orElse("*").equals("*")) {
             throw new IllegalArgumentException("a claim is on one version, so name that with ifMatch first");
         }
-        return withIfTag(OldReleases.tagOfClaim(values.ifMatch.orElseThrow(), isClaimed));
+        return withIfTag(new Trait.Claim(values.ifMatch.orElseThrow(), isClaimed).tag());
     }
 
     /** Lets {@link Versions#delete} remove a version in spite of a retention of the mode {@link Hold.Mode#GOVERNANCE}. */
@@ -143,7 +143,10 @@ public final class DeleteOptions {
     /** See {@link #withIfClaimed}. Empty for no such condition. */
     public Optional<Boolean> ifClaimed() {
         String etag = ifMatch().orElse("");
-        return ifTag().filter(tag -> OldReleases.asksForClaim(etag, tag)).map(OldReleases.claimedTag(etag)::equals);
+        return Trait.of(ifTag().orElse("")) instanceof Trait.Claim claim
+                        && claim.etag().equals(etag)
+                ? Optional.of(claim.isClaimed())
+                : Optional.empty();
     }
 
     /** The tag that the current version must have. Empty for no such condition. */

@@ -1,6 +1,6 @@
 package io.keplerfs;
 
-import io.keplerfs.inner.OldReleases;
+import io.keplerfs.inner.Trait;
 import io.keplerfs.text.Description;
 import io.keplerfs.text.Words;
 import io.keplerfs.values.ContentTypes;
@@ -195,7 +195,13 @@ public final class PutOptions {
      * has brought is refused too. It replaces {@link #ifNotTag()}, so a wrapper that copies that keeps this condition.
      */
     public PutOptions withIfUnclaimed() {
-        return withIfNotTag(OldReleases.tagOfMove(ifMatch()));
+        return withIfNotTag(claimed().tag());
+    }
+
+    private Trait claimed() {
+        return ifMatch().orElse("*").equals("*")
+                ? new Trait.InMove()
+                : new Trait.Claim(ifMatch().orElseThrow(), true);
     }
 
     /** Replaces {@link #notes()}, and removes {@link #notesAtEnd()}. */
@@ -320,7 +326,8 @@ public final class PutOptions {
 
     /** True after {@link #withIfUnclaimed()}. */
     public boolean onlyIfUnclaimed() {
-        return OldReleases.wantsNoMove(ifNotTag()) || ifNotTag().equals(Optional.of(OldReleases.tagOfMove(ifMatch())));
+        Trait excluded = Trait.of(ifNotTag().orElse(""));
+        return excluded instanceof Trait.InMove || excluded.equals(claimed());
     }
 
     /** The tag that the current version must not have. Empty for no such condition. */

@@ -91,7 +91,9 @@ public record MoveClaim(
         MoveNote note =
                 new MoveNote(isOpen, sourceKey, source.toString(), targetKey, replaced.toString(), id.toString());
         Notes noted = notes.with(MoveNote.NAME, note.text());
-        return hasTagOfWriter(notes) ? noted : noted.withTag(isOpen ? OldReleases.claimedTag(source.toString()) : "");
+        return hasTagOfWriter(notes)
+                ? noted
+                : noted.withTag(isOpen ? new Trait.Claim(source.toString(), true).tag() : "");
     }
 
     /** The condition of the copy. It waits for a claim on its target, or two opposite moves could swap their files. */

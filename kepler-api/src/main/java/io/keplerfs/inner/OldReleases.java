@@ -1,11 +1,8 @@
 package io.keplerfs.inner;
 
 import io.keplerfs.ChangePage;
-import io.keplerfs.FileInfo;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.text.MoveNote;
-import io.keplerfs.values.VersionId;
 import io.keplerfs.work.FeedQuery;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,12 +31,6 @@ public final class OldReleases {
     private static final String UNDONE = ", and the restore brings it back";
     private static final String MAC_VALID = "kepler.mac:valid";
     private static final String MAC_INVALID = "kepler.mac:invalid";
-
-    private static final String CLAIMED = "-moved";
-    private static final String UNCLAIMED = "-unclaimed";
-    private static final String IN_MOVE = "nio-in-move";
-    private static final Pattern CLAIMED_TAG = Pattern.compile("([0-9a-f]{32})" + CLAIMED);
-    private static final Pattern UNCLAIMED_TAG = Pattern.compile("([0-9a-f]{32})" + UNCLAIMED);
 
     private OldReleases() {}
 
@@ -197,56 +188,6 @@ public final class OldReleases {
             case "waits until the files that one node alone had are copied" -> NodeWork.AWAITS_HOLDER;
             default -> sentence.startsWith("has set aside files") ? NodeWork.FILES_SET_ASIDE : NodeWork.BUSY;
         };
-    }
-
-    /**
-     * Writes a condition on a claim as a tag. Options, requests, forwarded writes and the records of uploads have it so.
-     *
-     * <pre>
-     * a put, if unclaimed                  not ETAG "-moved", or without an etag not "nio-in-move"
-     * a delete, if claimed or unclaimed    ETAG "-moved" or ETAG "-unclaimed"
-     * </pre>
-     */
-    public static String tagOfMove(Optional<String> ifMatch) {
-        return ifMatch.filter(etag -> !etag.equals("*"))
-                .map(OldReleases::claimedTag)
-                .orElse(IN_MOVE);
-    }
-
-    /** The tag for a delete. See {@link #tagOfMove}. */
-    public static String tagOfClaim(String etag, boolean isClaimed) {
-        return etag + (isClaimed ? CLAIMED : UNCLAIMED);
-    }
-
-    /** Whether a tag in a condition tells of a claim, and is true of this version. */
-    public static boolean describes(String tag, FileInfo file) {
-        return tag.equals(IN_MOVE)
-                ? MoveClaim.isOpenIn(file)
-                : tag.equals(
-                        file.etag() + (MoveNote.claims(file.etag(), file.notes().pairs()) ? CLAIMED : UNCLAIMED));
-    }
-
-    /** Whether a write wants a file that is in no move, and names no version. */
-    public static boolean wantsNoMove(Optional<String> ifNotTag) {
-        return ifNotTag.equals(Optional.of(IN_MOVE));
-    }
-
-    /** The version that these conditions want unclaimed. */
-    public static Optional<VersionId> unclaimedVersion(Optional<String> ifTag, Optional<String> ifNotTag) {
-        return ifTag.map(UNCLAIMED_TAG::matcher)
-                .or(() -> ifNotTag.map(CLAIMED_TAG::matcher))
-                .filter(Matcher::matches)
-                .map(tag -> VersionId.parse(tag.group(1)));
-    }
-
-    /** Whether a condition asks about the claim on this version. */
-    public static boolean asksForClaim(String etag, String tag) {
-        return tag.equals(etag + CLAIMED) || tag.equals(etag + UNCLAIMED);
-    }
-
-    /** A claim also stores this tag on its source, for nodes that do not read its note. The S3 endpoint does not take it for an ETag. */
-    public static String claimedTag(String etag) {
-        return etag + CLAIMED;
     }
 
     /** Sends each query of the feed in the newest form that the nodes of a remote bucket understand. Thread-safe. */

@@ -15,7 +15,6 @@ import io.keplerfs.files.commit.CommitOutcome.Forward;
 import io.keplerfs.files.commit.CommitOutcome.Returned;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.lookup.BucketCatalog;
-import io.keplerfs.inner.OldReleases;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -64,11 +63,11 @@ public final class FileCommit {
                 : here(terms.then(false, new WriteRoute(Optional.of(forwarder), false), terms.timeout()), false);
     }
 
-    /** A forwarded write does not tell its origin, and an owner of an older release does not find all tags. */
+    /** A forwarded write does not tell its origin, and an owner of an older release does not know all traits. */
     private boolean isUnderstoodByOwners() {
         WriteCondition condition = request.condition();
         return request.origin() != FileChange.Origin.PATCH
-                && !OldReleases.wantsNoMove(condition.ifNotTag())
+                && !condition.excludesMoves()
                 && (!condition.namesState()
                         || history.committer.views().releases().allKnowSharedUploads());
     }

@@ -24,6 +24,7 @@ import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.inner.Trait;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.List;
@@ -66,7 +67,8 @@ final class ForwardMessages {
             out.optional(condition.ifMatch(), WireWriter::text).bool(condition.onlyIfAbsent());
             Manifest.writeToken(out, condition.token());
             out.bool(condition.onlyIfPresent());
-            out.optional(condition.ifTag(), WireWriter::text).optional(condition.ifNotTag(), WireWriter::text);
+            out.optional(condition.required().map(Trait::tag), WireWriter::text)
+                    .optional(condition.excluded().map(Trait::tag), WireWriter::text);
             out.bool(terms.isRetry()).bool(terms.requireAll());
             out.int64(terms.ballots().fromTime()).int64(terms.ballots().belowTime());
             return out.int64(terms.timeout().toNanos()).bool(terms.route().withdrawn());
@@ -85,8 +87,8 @@ final class ForwardMessages {
                             in.bool(),
                             Manifest.readToken(in),
                             in.bool(),
-                            in.optional(WireReader::text),
-                            in.optional(WireReader::text)),
+                            in.optional(WireReader::text).map(Trait::of),
+                            in.optional(WireReader::text).map(Trait::of)),
                     FileChange.Origin.CALLER,
                     true,
                     readTerms(in, patience.apply(ticket)));

@@ -9,7 +9,6 @@ import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.lookup.BucketCatalog;
-import io.keplerfs.inner.OldReleases;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.text.MoveNote;
 import io.keplerfs.values.VersionId;
@@ -73,8 +72,7 @@ final class NewVersion implements HistoryEdit {
     /** A file system reads a key just before it deletes it or moves a file to it. So its condition nearly always holds. */
     private boolean isStepOfFileSystem() {
         return isDelete()
-                ? OldReleases.asksForClaim(
-                        condition.ifMatch().orElse(""), condition.ifTag().orElse(""))
+                ? condition.asksForClaim()
                 : MoveNote.in(manifest.notes().pairs())
                         .filter(note -> note.id().equals(id.toString()))
                         .isPresent();

@@ -21,7 +21,6 @@ import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.lookup.CurrentVersionReader;
 import io.keplerfs.inner.MoveClaim;
-import io.keplerfs.inner.OldReleases;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
@@ -114,7 +113,8 @@ public final class RightOfWay {
     /** As {@link #watch}, if the condition is that of a file system's delete or move. Other callers may not try again. */
     public <T> CompletableFuture<T> watchIfOfPath(
             String bucket, String key, WriteCondition condition, CompletableFuture<T> change) {
-        return OldReleases.unclaimedVersion(condition.ifTag(), condition.ifNotTag())
+        return condition
+                .unclaimedVersion()
                 .map(seen -> watch(bucket, key, seen, change))
                 .orElse(change);
     }

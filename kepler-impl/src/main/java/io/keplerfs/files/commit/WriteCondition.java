@@ -11,11 +11,15 @@ import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.StoredVersion;
-import io.keplerfs.inner.OldReleases;
+import io.keplerfs.inner.MoveClaim;
+import io.keplerfs.inner.Trait;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.text.MoveNote;
+import io.keplerfs.values.VersionId;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /**
  * The condition of a put or delete about the current version.
@@ -24,29 +28,30 @@ import java.util.TreeMap;
  * @param onlyIfAbsent whether the file must not exist
  * @param token fencing token. The condition fails if a higher one is stored
  * @param onlyIfPresent whether the file must exist
- * @param ifTag tag that the current version must have
- * @param ifNotTag tag that it must not have
+ * @param required what the current version must have
+ * @param excluded what it must not have
  */
 public record WriteCondition(
         Optional<String> ifMatch,
         boolean onlyIfAbsent,
         OptionalLong token,
         boolean onlyIfPresent,
-        Optional<String> ifTag,
-        Optional<String> ifNotTag) {
-    private static final String STATE = "state-";
+        Optional<Trait> required,
+        Optional<Trait> excluded) {
+    private static final Pattern ETAG = Pattern.compile("[0-9a-f]{32}");
 
     /**
-     * The tag that a version has for as long as it keeps its upload and its notes. Its id alone does not tell, because a restore or a merge
-     * brings an id back under another upload. A node that does not know shared uploads finds this tag on no version.
+     * What a version has for as long as it keeps its upload and its notes. Its id alone does not tell, because a restore or a merge brings
+     * an id back under another upload.
      */
-    public static String stateTag(Manifest manifest) {
+    public static Trait stateOf(Manifest manifest) {
         WireWriter state = new WireWriter()
                 .version(manifest.upload())
                 .text(manifest.notes().tag());
         new TreeMap<>(manifest.notes().pairs())
                 .forEach((name, value) -> state.text(name).text(value));
-        return STATE + Hashing.sha256().hashBytes(state.toBytes()).toString().substring(0, 32);
+        return new Trait.State(
+                Hashing.sha256().hashBytes(state.toBytes()).toString().substring(0, 32));
     }
 
     public static WriteCondition of(PutOptions options) {
@@ -55,8 +60,8 @@ public record WriteCondition(
                 options.onlyIfAbsent(),
                 options.fencingToken(),
                 options.onlyIfPresent(),
-                options.ifTag(),
-                options.ifNotTag());
+                options.ifTag().map(Trait::of),
+                options.ifNotTag().map(Trait::of));
     }
 
     public static WriteCondition of(DeleteOptions options) {
@@ -65,7 +70,7 @@ public record WriteCondition(
                 false,
                 options.fencingToken(),
                 options.onlyIfPresent(),
-                options.ifTag(),
+                options.ifTag().map(Trait::of),
                 Optional.empty());
     }
 
@@ -77,8 +82,32 @@ public record WriteCondition(
                 version.onlyIfAbsent,
                 token.isPresent() ? token : other.token,
                 version.onlyIfPresent,
-                version.ifTag,
-                version.ifNotTag);
+                version.required,
+                version.excluded);
+    }
+
+    /**
+     * The condition under which an append commits, after this one has held for its base.
+     *
+     * @param knowsStates whether the owners understand {@link #stateOf}, which covers all other traits
+     */
+    public WriteCondition ifStill(Optional<StoredVersion> base, boolean knowsStates) {
+        Optional<String> etag = base.map(version -> version.id().toString());
+        if (base.isEmpty() || knowsStates) {
+            Optional<Trait> state = base.map(version -> stateOf(version.manifest()));
+            return new WriteCondition(etag, base.isEmpty(), token, base.isPresent(), state, Optional.empty());
+        }
+        Optional<Trait> other = excludesMoves() ? etag.map(same -> new Trait.Claim(same, true)) : excluded;
+        return new WriteCondition(etag, false, token, required.isPresent(), required, other);
+    }
+
+    /**
+     * The condition of a write that reads its own file. An unconditional write counts as new content, so a fast delete that it has missed
+     * would leave no conflict. It therefore excludes its own id, which always holds, and which owners of every release understand.
+     */
+    public WriteCondition readingOwnFile(VersionId write) {
+        Optional<Trait> ownId = Optional.of(new Trait.Tag(write.toString()));
+        return isAboutVersion() ? this : new WriteCondition(ifMatch, false, token, false, required, ownId);
     }
 
     public PutOptions addTo(PutOptions plain) {
@@ -86,18 +115,38 @@ public record WriteCondition(
                 ? plain.withIfAbsent()
                 : ifMatch.map(plain::withIfMatch).orElse(plain);
         options = onlyIfPresent ? options.withIfPresent() : options;
-        options = ifTag.map(options::withIfTag).orElse(options);
-        options = ifNotTag.map(options::withIfNotTag).orElse(options);
+        options = required.map(Trait::tag).map(options::withIfTag).orElse(options);
+        options = excluded.map(Trait::tag).map(options::withIfNotTag).orElse(options);
         return token.isPresent() ? options.withFencingToken(token.getAsLong()) : options;
     }
 
     /** Whether the write depends on the current version. A fencing token alone does not. */
     public boolean isAboutVersion() {
-        return ifMatch.isPresent() || onlyIfAbsent || onlyIfPresent || ifNotTag.isPresent();
+        return ifMatch.isPresent() || onlyIfAbsent || onlyIfPresent || excluded.isPresent();
     }
 
     boolean namesState() {
-        return ifTag.filter(tag -> tag.startsWith(STATE)).isPresent();
+        return required.orElse(null) instanceof Trait.State;
+    }
+
+    boolean excludesMoves() {
+        return excluded.orElse(null) instanceof Trait.InMove;
+    }
+
+    /** Whether the version that it names must be claimed, or must be unclaimed. */
+    boolean asksForClaim() {
+        return required.orElse(null) instanceof Trait.Claim claim && ifMatch.equals(Optional.of(claim.etag()));
+    }
+
+    /** The version that no move may have claimed. */
+    public Optional<VersionId> unclaimedVersion() {
+        return versionOfClaim(required, false).or(() -> versionOfClaim(excluded, true));
+    }
+
+    private static Optional<VersionId> versionOfClaim(Optional<Trait> trait, boolean isClaimed) {
+        return trait.orElse(null) instanceof Trait.Claim claim && claim.isClaimed() == isClaimed
+                ? Optional.of(claim.etag()).filter(ETAG.asMatchPredicate()).map(VersionId::parse)
+                : Optional.empty();
     }
 
     public boolean isNone() {
@@ -128,15 +177,21 @@ public record WriteCondition(
         }
         return ifMatch.filter(etag -> !etag.equals("*") && !etag.equals(file.etag()))
                 .map(etag -> "its etag is " + file.etag() + ", not " + etag)
-                .or(() -> ifTag.filter(
-                                tag -> !hasTag(file, tag) && !(tag.startsWith(STATE) && tag.equals(stateTag(manifest))))
-                        .map(tag -> "its tag is not " + tag))
-                .or(() -> ifNotTag.filter(tag -> hasTag(file, tag)).map(tag -> "its tag is " + tag));
+                .or(() -> required.filter(
+                                trait -> !has(file, trait) && !(namesState() && trait.equals(stateOf(manifest))))
+                        .map(trait -> "its tag is not " + trait.tag()))
+                .or(() -> excluded.filter(trait -> has(file, trait)).map(trait -> "its tag is " + trait.tag()));
     }
 
-    /** A version also has a tag that tells whether a file system has claimed it for a move. */
-    private static boolean hasTag(FileInfo file, String tag) {
-        return file.hasTag(tag) || OldReleases.describes(tag, file);
+    private static boolean has(FileInfo file, Trait trait) {
+        if (file.hasTag(trait.tag())) {
+            return true;
+        } else if (trait instanceof Trait.Claim claim) {
+            return claim.etag().equals(file.etag())
+                    && claim.isClaimed()
+                            == MoveNote.claims(file.etag(), file.notes().pairs());
+        }
+        return trait instanceof Trait.InMove && MoveClaim.isOpenIn(file);
     }
 
     private Optional<String> violatedBy(OptionalLong stored) {

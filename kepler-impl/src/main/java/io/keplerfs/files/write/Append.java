@@ -113,7 +113,7 @@ final class Append {
      */
     private boolean mayExtend;
 
-    /** False once an owner that has gone back to an older release may have refused {@link WriteCondition#stateTag}. */
+    /** False once an owner that has gone back to an older release may have refused {@link WriteCondition#stateOf}. */
     private boolean namesState = true;
 
     private Optional<MoveNote> passedMove = Optional.empty();

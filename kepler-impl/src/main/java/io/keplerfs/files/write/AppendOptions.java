@@ -8,7 +8,6 @@ import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.StoredVersion;
-import io.keplerfs.inner.OldReleases;
 import io.keplerfs.text.AttributeNotes;
 import io.keplerfs.text.ClientDigests;
 import io.keplerfs.text.S3Notes;
@@ -26,33 +25,13 @@ final class AppendOptions {
      * The options of one attempt.
      *
      * @param asked with the id of the write, and with its last notes
-     * @param knowsStates whether the commit may use {@link WriteCondition#stateTag}
+     * @param knowsStates whether the commit may use {@link WriteCondition#stateOf}
      */
     static PutOptions after(Optional<StoredVersion> base, String key, PutOptions asked, boolean knowsStates) {
         VersionId id = asked.version().orElseThrow();
         PutOptions options = Parts.plain(asked);
         options = asked.isRetry() ? options.retryOf(id) : options.withVersion(id);
-        if (asked.fencingToken().isPresent()) {
-            options = options.withFencingToken(asked.fencingToken().getAsLong());
-        }
-        return describe(
-                base.isEmpty() ? options.withIfAbsent() : ifStill(base.get(), options, asked, knowsStates),
-                base,
-                key,
-                asked);
-    }
-
-    private static PutOptions ifStill(StoredVersion base, PutOptions options, PutOptions asked, boolean knowsStates) {
-        String etag = base.id().toString();
-        PutOptions same = options.withIfMatch(etag);
-        if (knowsStates) {
-            return same.withIfTag(WriteCondition.stateTag(base.manifest()));
-        }
-        PutOptions tagged = asked.ifTag().map(same::withIfTag).orElse(same);
-        Optional<String> ifNotTag = asked.ifNotTag();
-        return OldReleases.wantsNoMove(ifNotTag)
-                ? tagged.withIfUnclaimed()
-                : ifNotTag.map(tagged::withIfNotTag).orElse(tagged);
+        return describe(WriteCondition.of(asked).ifStill(base, knowsStates).addTo(options), base, key, asked);
     }
 
     /** The result has the old data key in its notes, which tells {@link FileEncryption} how to encrypt. Stored bytes inherit nothing. */

@@ -46,7 +46,7 @@ import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.lookup.CurrentVersionReader;
 import io.keplerfs.files.usage.QuotaGuard;
-import io.keplerfs.inner.OldReleases;
+import io.keplerfs.inner.Trait;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.text.MoveNote;
@@ -140,7 +140,7 @@ public record FileCommitter(
     private static FileChange.Origin originOf(PutTarget put, WriteCondition condition) {
         if (put.options().inherits()
                 && condition.ifMatch().isPresent()
-                && condition.ifNotTag().equals(condition.ifMatch().map(OldReleases::claimedTag))
+                && condition.excluded().equals(condition.ifMatch().<Trait>map(etag -> new Trait.Claim(etag, true)))
                 && !put.options().notes().pairs().containsKey(MoveNote.NAME)) {
             return FileChange.Origin.PATCH;
         }

@@ -42,7 +42,6 @@ import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.lookup.CurrentVersionReader;
 import io.keplerfs.files.write.ChunkedPut.CommitGate;
 import io.keplerfs.inner.MoveClaim;
-import io.keplerfs.inner.OldReleases;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.text.MoveNote;
 import io.keplerfs.text.ReservedKeys;
@@ -145,8 +144,7 @@ public final class FileJoiner {
             String key, StoredRange source, PutOptions options) {
         String sourceKey = source.register().key();
         boolean isReplacingMove = !sourceKey.equals(key)
-                && OldReleases.unclaimedVersion(Optional.empty(), options.ifNotTag())
-                        .isPresent();
+                && WriteCondition.of(options).unclaimedVersion().isPresent();
         boolean isReleased = MoveNote.in(source.manifest().notes().pairs())
                 .filter(note -> options.version().map(VersionId::toString).equals(Optional.of(note.id()))
                         ? !note.isOpen()
@@ -199,14 +197,11 @@ public final class FileJoiner {
                 }));
     }
 
-    /**
-     * An unconditional write counts as new content, so a fast delete that it has missed would leave no conflict. A write that reads its
-     * own file therefore gets a condition that always holds: the current version does not have the new id as its tag. Owners of every
-     * release understand that if the write is forwarded.
-     */
     private static PutOptions forCommit(PutOptions options, boolean readsItself) {
-        return readsItself && !WriteCondition.of(options).isAboutVersion()
-                ? options.withIfNotTag(options.version().orElseThrow().toString())
+        return readsItself
+                ? WriteCondition.of(options)
+                        .readingOwnFile(options.version().orElseThrow())
+                        .addTo(options)
                 : options;
     }
 

@@ -15,6 +15,7 @@ import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.PartUploadName;
 import io.keplerfs.files.format.WriteTime;
+import io.keplerfs.inner.Trait;
 import io.keplerfs.values.VersionId;
 import java.time.Instant;
 import java.util.List;
@@ -148,7 +149,8 @@ public record PartUploadRecord(
         out.optional(attempt, (to, last) -> last.writeTo(to));
         begun.writeTo(out);
         HistoryFormat.writeNotes(out.bool(expires), notes).bool(condition.onlyIfPresent());
-        out.optional(condition.ifTag(), WireWriter::text).optional(condition.ifNotTag(), WireWriter::text);
+        out.optional(condition.required().map(Trait::tag), WireWriter::text)
+                .optional(condition.excluded().map(Trait::tag), WireWriter::text);
         attempt.ifPresent(last -> HistoryFormat.writeNotes(out.bool(last.versioned), last.notes));
         return out.toBytes();
     }
@@ -192,8 +194,8 @@ public record PartUploadRecord(
                 condition.onlyIfAbsent(),
                 condition.token(),
                 in.bool(),
-                in.optional(WireReader::text),
-                in.optional(WireReader::text));
+                in.optional(WireReader::text).map(Trait::of),
+                in.optional(WireReader::text).map(Trait::of));
         return new PartUploadRecord(
                 state,
                 activeMillis,

@@ -117,7 +117,8 @@ class FileRulesTest {
             case "join" -> write(fenced, Origin.STORED_FILES);
             case "multipart" -> write(ifSeen, Origin.STORED_FILES);
             case "append" -> new FileChange.Extension(WriteCondition.of(fenced), Optional.empty());
-            case "appended" -> write(ifSeen.withIfTag(WriteCondition.stateTag(manifest(SEEN))), Origin.CALLER);
+            case "appended" ->
+                write(ifSeen.withIfTag(WriteCondition.stateOf(manifest(SEEN)).tag()), Origin.CALLER);
             case "patch" -> write(ifSeen.withIfUnclaimed(), Origin.PATCH);
             case "delete" -> delete(plain);
             case "pathDelete" -> delete(plain.withIfUnclaimed());

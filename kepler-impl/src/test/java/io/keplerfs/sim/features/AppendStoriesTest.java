@@ -414,9 +414,14 @@ class AppendStoriesTest {
         assertThatThrownBy(() -> await(files().putAsync(
                                 KEY,
                                 bytes(1),
-                                ifSame.withIfTag(WriteCondition.stateTag(manifest.withUpload(file.version()))))))
+                                ifSame.withIfTag(WriteCondition.stateOf(manifest.withUpload(file.version()))
+                                        .tag()))))
                 .hasCauseInstanceOf(PreconditionFailedException.class);
-        assertThat(await(files().putAsync(KEY, bytes(1), ifSame.withIfTag(WriteCondition.stateTag(manifest))))
+        assertThat(await(files().putAsync(
+                                        KEY,
+                                        bytes(1),
+                                        ifSame.withIfTag(
+                                                WriteCondition.stateOf(manifest).tag())))
                         .sizeBytes())
                 .isOne();
     }

@@ -1,0 +1,54 @@
+package io.keplerfs.inner;
+
+/**
+ * What a condition can require of the current version of a file, or exclude. Options, requests, forwarded writes and the records of
+ * uploads carry a trait as a tag, which every release passes on. Only this type knows those texts, and none of them may ever change.
+ */
+public sealed interface Trait {
+    /** Decodes any tag, and loses nothing of it. */
+    static Trait of(String tag) {
+        if (tag.endsWith(Claim.CLAIMED) || tag.endsWith(Claim.UNCLAIMED)) {
+            return new Claim(tag.substring(0, tag.lastIndexOf('-')), tag.endsWith(Claim.CLAIMED));
+        } else if (tag.startsWith(State.PREFIX)) {
+            return new State(tag.substring(State.PREFIX.length()));
+        }
+        return tag.equals(InMove.TAG) ? new InMove() : new Tag(tag);
+    }
+
+    /** The encoded form. A version that has this text as its own tag has the trait too, so applications may use any tag. */
+    String tag();
+
+    /** The version has this tag or etag. */
+    record Tag(String tag) implements Trait {}
+
+    /** The version has this etag, and a move has claimed it, or none has. */
+    record Claim(String etag, boolean isClaimed) implements Trait {
+        private static final String CLAIMED = "-moved";
+        private static final String UNCLAIMED = "-unclaimed";
+
+        @Override
+        public String tag() {
+            return etag + (isClaimed ? CLAIMED : UNCLAIMED);
+        }
+    }
+
+    /** The version is the source or the copy of an open move. */
+    record InMove() implements Trait {
+        private static final String TAG = "nio-in-move";
+
+        @Override
+        public String tag() {
+            return TAG;
+        }
+    }
+
+    /** The upload and the notes of the version have this digest. A node that does not know shared uploads finds it on no version. */
+    record State(String digest) implements Trait {
+        private static final String PREFIX = "state-";
+
+        @Override
+        public String tag() {
+            return PREFIX + digest;
+        }
+    }
+}
