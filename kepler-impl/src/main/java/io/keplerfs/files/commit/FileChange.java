@@ -3,7 +3,10 @@ package io.keplerfs.files.commit;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerException;
 import io.keplerfs.Notes;
+import io.keplerfs.files.admission.Demand;
+import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.format.Manifest;
+import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.text.MoveNote;
 import io.keplerfs.values.VersionId;
 import java.util.Optional;
@@ -16,7 +19,14 @@ public sealed interface FileChange {
         /** A copy, a join or the completion of a multipart upload. The file itself may be among its sources. */
         STORED_FILES,
         /** A file system has changed a part of the version that the condition names. */
-        PATCH
+        PATCH;
+
+        public static Origin of(PutTarget put) {
+            if (MoveClaim.isPatch(put.options())) {
+                return PATCH;
+            }
+            return put.call().demand.kind() == Demand.Kind.JOIN ? STORED_FILES : CALLER;
+        }
     }
 
     /** Makes a new current version. The manifest of a delete or an expiry is a marker. */

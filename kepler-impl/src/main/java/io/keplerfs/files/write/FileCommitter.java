@@ -23,7 +23,6 @@ import io.keplerfs.cluster.register.value.WriteFateResult;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.Views;
-import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.commit.BucketRemoval;
 import io.keplerfs.files.commit.CommitOutcome;
 import io.keplerfs.files.commit.CommitRequest;
@@ -46,10 +45,8 @@ import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.lookup.CurrentVersionReader;
 import io.keplerfs.files.usage.QuotaGuard;
-import io.keplerfs.inner.Trait;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.RegisterKey;
-import io.keplerfs.text.MoveNote;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
@@ -133,18 +130,7 @@ public record FileCommitter(
         WriteCondition condition = WriteCondition.of(put.options());
         boolean hasOwnId = put.options().version().isPresent();
         return commit(new CommitRequest(
-                put.register(), version, manifest, condition, originOf(put, condition), hasOwnId, terms));
-    }
-
-    /** Only a file system inherits from a version on the condition that no move has claimed it. The copy of a move is no patch. */
-    private static FileChange.Origin originOf(PutTarget put, WriteCondition condition) {
-        if (put.options().inherits()
-                && condition.ifMatch().isPresent()
-                && condition.excluded().equals(condition.ifMatch().<Trait>map(etag -> new Trait.Claim(etag, true)))
-                && !put.options().notes().pairs().containsKey(MoveNote.NAME)) {
-            return FileChange.Origin.PATCH;
-        }
-        return put.call().demand.kind() == Demand.Kind.JOIN ? FileChange.Origin.STORED_FILES : FileChange.Origin.CALLER;
+                put.register(), version, manifest, condition, FileChange.Origin.of(put), hasOwnId, terms));
     }
 
     /**
