@@ -3,6 +3,7 @@ package io.keplerfs.files.commit;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerException;
 import io.keplerfs.Notes;
+import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.format.Manifest;
@@ -10,6 +11,8 @@ import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.text.MoveNote;
 import io.keplerfs.values.VersionId;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
 
 /** One change of a file, as {@link FileRules} sees it. */
 public sealed interface FileChange {
@@ -68,8 +71,19 @@ public sealed interface FileChange {
     /**
      * Brings a fast write to its owners.
      *
-     * @param isSuperseded whether the current value comes later than the fast write
-     * @param losesCurrent whether it would replace content that its writer did not know, and that is no conflict yet
+     * @param written names as its ancestors the versions that its node knew
+     * @param isAtOnce whether nothing has held the delivery up
+     * @param mayHideDelete whether a later tombstone may have been removed without its node's knowledge
+     * @param overwritten the pending writes that a later write through its node has replaced
+     * @param kept the versions that are already kept as conflicts
+     * @param mergedMillis for a write of a former cluster, when the files of that cluster began to arrive
      */
-    record Delivery(VersionId id, boolean isSuperseded, boolean losesCurrent) implements FileChange {}
+    record Delivery(
+            RegisterValue written,
+            boolean isAtOnce,
+            boolean mayHideDelete,
+            Set<VersionId> overwritten,
+            Set<VersionId> kept,
+            OptionalLong mergedMillis)
+            implements FileChange {}
 }

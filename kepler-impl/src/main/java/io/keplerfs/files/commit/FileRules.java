@@ -9,6 +9,7 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
+import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.format.History;
@@ -32,6 +33,9 @@ import java.util.function.Predicate;
 /**
  * Decides every change of a file: a state and a change go in, and a verdict comes out. It has no disk, clock or thread. The commit calls
  * it on the value that the owners have promised.
+ *
+ * <p>Three kinds of change are decided elsewhere: merges of histories ({@code HistoryMerge}), sweeps ({@code TombstoneSweep}, {@code
+ * BucketRemoval}), and the steps of a move ({@code MoveProtocol}).
  */
 public final class FileRules {
     private FileRules() {}
@@ -58,6 +62,9 @@ public final class FileRules {
     /** The file gets this history. An empty one makes a tombstone. */
     public record Next(History history) implements Verdict {}
 
+    /** The fast write replaces the current value with this one. */
+    public record Replacement(ChangeFunction.Write write) implements Verdict {}
+
     /** The change fails with this error. */
     public record Refusal(KeplerException error) implements Verdict {}
 
@@ -68,7 +75,7 @@ public final class FileRules {
     public enum Plain implements Verdict {
         /** An earlier attempt has happened, or the file is already as the caller wants it. */
         UNCHANGED,
-        /** The append may build on the current version, or the fast write replaces it. */
+        /** The append may build on the current version. */
         ADMITTED,
         /** The current version must be kept as a conflict before the fast write replaces it. */
         CONFLICT_FIRST,
@@ -263,15 +270,57 @@ public final class FileRules {
         return rest.replace(back, List.of(back.withNotes(free)));
     }
 
+    /** Of the fast write and the current value, the earlier one gives way. It becomes a conflict unless the later writer knew it. */
     private static Verdict deliver(State state, FileChange.Delivery fast) {
-        if (StoredVersion.idOf(state.value).equals(fast.id())
-                || state.value.id().equals(fast.id())) {
+        RegisterValue current = state.value;
+        RegisterValue written = fast.written();
+        if (StoredVersion.idOf(current).equals(written.id()) || current.id().equals(written.id())) {
             return Plain.UNCHANGED;
         } else if (state.history.provesVersioning()) {
             return Plain.JOINS_HISTORY;
-        } else if (fast.isSuperseded()) {
+        } else if (current.isNone() && fast.mayHideDelete()) {
             return Plain.SUPERSEDED;
         }
-        return fast.losesCurrent() ? Plain.CONFLICT_FIRST : Plain.ADMITTED;
+        Verdict byOrder = fast.mergedMillis().isPresent()
+                ? orderAcrossClusters(written, current, fast.mergedMillis().getAsLong())
+                : order(written, current, fast.overwritten().contains(written.id()));
+        return byOrder instanceof Replacement && wouldLose(fast, current) ? Plain.CONFLICT_FIRST : byOrder;
+    }
+
+    /** Ids decide between equal times, unless the node has overwritten the write while its delivery was under way. */
+    private static Verdict order(RegisterValue written, RegisterValue current, boolean isOverwritten) {
+        WriteTime time = Manifest.writtenOf(written);
+        if (Manifest.follows(current, written)
+                || (isOverwritten
+                        && !current.isNone()
+                        && Manifest.writtenOf(current).compareWith(time) == 0)) {
+            return Plain.SUPERSEDED;
+        }
+        // The fencing token that is stored now outlives the file, not the one that the node knew.
+        byte[] payload = written.absent() ? Manifest.tombstone(Manifest.tokenOf(current), time) : written.payload();
+        return new Replacement(new ChangeFunction.Write(payload, written.absent()));
+    }
+
+    /** The higher fencing token wins. A delete from before the clusters met does not count for a file that it did not know. */
+    private static Verdict orderAcrossClusters(RegisterValue written, RegisterValue current, long mergedMillis) {
+        long own = Manifest.tokenOf(written).orElse(0);
+        long other = Manifest.tokenOf(current).orElse(0);
+        boolean isUnrelatedDelete = current.absent()
+                && !current.isNone()
+                && !current.descendsFrom(written.id())
+                && Manifest.writtenOf(current).clusterMillis() < mergedMillis;
+        if (own == other ? !isUnrelatedDelete && Manifest.follows(current, written) : other > own) {
+            return Plain.SUPERSEDED;
+        } else if (written.absent() && !current.absent() && !written.descendsFrom(current.id()) && own == other) {
+            return Plain.UNCHANGED;
+        }
+        return new Replacement(new ChangeFunction.Write(written.payload(), written.absent(), own, written.ancestors()));
+    }
+
+    /** Whether the write would replace content that its writer did not know. One that is delivered at once counts as an ordinary put. */
+    private static boolean wouldLose(FileChange.Delivery fast, RegisterValue current) {
+        boolean isKnown =
+                fast.written().descendsFrom(current.id()) || fast.overwritten().contains(current.id());
+        return !current.absent() && !fast.isAtOnce() && !isKnown && !fast.kept().contains(StoredVersion.idOf(current));
     }
 }

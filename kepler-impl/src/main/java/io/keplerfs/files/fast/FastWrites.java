@@ -44,6 +44,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -60,10 +61,8 @@ import org.slf4j.LoggerFactory;
  * Stores writes with {@code durability=fast} on this node, and delivers them to their registers in the background. Until then
  * they are pending writes.
  *
- * <p>A pending write names as its ancestors the versions that this node knew when it took the write. At delivery, the earlier
- * of two versions has to give way. It is kept as a conflict unless the later one was written in knowledge of it. That is so if
- * the later one names it as an ancestor, or if this node took both writes. A write that is delivered at once counts as an
- * ordinary put, which replaces the current version unseen.
+ * <p>A pending write names as its ancestors the versions that this node knew when it took the write. At delivery, {@link FileRules}
+ * decides which version gives way, and whether that becomes a conflict.
  *
  * <p>A read or a change that depends on the current version lets the pending writes go first ({@link #deliverFirst}). Only a write that
  * replaces any version may discard them ({@link #overwritten}).
@@ -124,7 +123,7 @@ public final class FastWrites {
      * One attempt to deliver a pending write.
      *
      * @param since see {@link FastWriteAgeCheck#since}
-     * @param former the rules for a write of a former cluster, empty for any other
+     * @param former see {@link FormerClusterWrites#mergedMillis}
      * @param replaced the pending writes that this one replaces if it is new
      * @param successors see {@link #successorsOf}
      */
@@ -132,11 +131,11 @@ public final class FastWrites {
             PendingWriteRow pending,
             RegisterValue value,
             Optional<Long> since,
-            Optional<FormerClusterRules> former,
+            OptionalLong former,
             List<VersionId> replaced,
             List<PendingWriteRow> successors,
             boolean firstTry) {
-        static Attempt of(FastWriteAgeCheck ages, Store.Snapshot tables, PendingWriteRow pending, boolean firstTry) {
+        static Attempt of(Store.Snapshot tables, PendingWriteRow pending, boolean firstTry) {
             RegisterValue value = RegisterValue.decode(pending.value());
             Optional<Long> since = FastWriteAgeCheck.since(tables, value);
             List<VersionId> replaced = tables.pendingWrites(pending.key()).stream()
@@ -147,7 +146,7 @@ public final class FastWrites {
                     pending,
                     value,
                     since,
-                    FormerClusterRules.of(ages, tables, value),
+                    FormerClusterWrites.mergedMillis(tables, value),
                     replaced,
                     successorsOf(tables, pending),
                     firstTry);
@@ -451,7 +450,7 @@ public final class FastWrites {
     private CompletableFuture<Void> deliver(RegisterKey key, VersionId version, boolean firstTry) {
         Function<Store.Snapshot, Optional<Attempt>> find =
                 tables -> CurrentVersionReader.pendingWrite(tables, key, version)
-                        .map(pending -> Attempt.of(membershipCheck, tables, pending, firstTry));
+                        .map(pending -> Attempt.of(tables, pending, firstTry));
         return node.store()
                 .read(find)
                 .thenCompose(found -> {
@@ -509,7 +508,7 @@ public final class FastWrites {
         PendingWriteRow pending = attempt.pending();
         RegisterValue value =
                 target.formerClusterOf(Manifest.writtenOf(attempt.value())).isPresent()
-                        ? FormerClusterRules.asFastWrite(attempt.value())
+                        ? FormerClusterWrites.asFastWrite(attempt.value())
                         : attempt.value();
         CompletableFuture<RegisterValue> pinned = Manifest.ifChunked(value)
                 .map(old ->
@@ -620,54 +619,25 @@ public final class FastWrites {
 
     private ChangeFunction.Decision decide(Attempt attempt, Set<VersionId> kept, RegisterValue current) {
         RegisterValue written = attempt.value();
-        ChangeFunction.Decision byOrder = attempt.former()
-                .map(rules -> rules.decide(written, current))
-                .orElseGet(() -> decide(written, attempt.since(), current));
-        boolean losesCurrent = byOrder instanceof ChangeFunction.Write
-                && !kept.contains(StoredVersion.idOf(current))
-                && wouldLose(attempt, current);
+        boolean mayHideDelete = attempt.former().isPresent()
+                ? membershipCheck.mayHideDelete(attempt.former().getAsLong())
+                : membershipCheck.mayHideDelete(attempt.since(), written);
         FileRules.Verdict verdict = FileRules.decide(
                 histories.writer().stateOf(attempt.pending().key(), current, History.of(current), histories.buckets()),
-                new FileChange.Delivery(written.id(), byOrder instanceof ChangeFunction.Refuse, losesCurrent));
-        return switch ((FileRules.Plain) verdict) {
-            case UNCHANGED -> new ChangeFunction.Keep();
-            case JOINS_HISTORY -> new ChangeFunction.Refuse("the key keeps versions");
-            case CONFLICT_FIRST -> ChangeFunction.Refuse.forNow("the current version must be kept as a conflict first");
-            case ADMITTED, SUPERSEDED -> byOrder;
-        };
-    }
-
-    private ChangeFunction.Decision decide(RegisterValue written, Optional<Long> since, RegisterValue current) {
-        if (Manifest.follows(current, written) || isOverwrittenInSameMillisecond(written, current)) {
-            return new ChangeFunction.Refuse("superseded by " + current.id());
-        } else if (current.isNone() && membershipCheck.mayHideDelete(since, written)) {
-            return new ChangeFunction.Refuse(
-                    "this node was evicted since, and the file may have been deleted meanwhile");
-        } else if (written.absent()) {
-            // The fencing token that is stored now outlives the file, not the one that this node knew.
-            return new ChangeFunction.Write(
-                    Manifest.tombstone(Manifest.tokenOf(current), Manifest.writtenOf(written)), true);
+                new FileChange.Delivery(
+                        written, isAtOnce(attempt), mayHideDelete, recentOverwrites, kept, attempt.former()));
+        if (verdict instanceof FileRules.Replacement replacement) {
+            return replacement.write();
+        } else if (verdict == FileRules.Plain.CONFLICT_FIRST) {
+            return ChangeFunction.Refuse.forNow("the current version must be kept as a conflict first");
         }
-        return new ChangeFunction.Write(written.payload(), false);
-    }
-
-    /** Ids decide between equal times. But this node knows that it has overwritten the write while its delivery was under way. */
-    private boolean isOverwrittenInSameMillisecond(RegisterValue written, RegisterValue current) {
-        return recentOverwrites.contains(written.id())
-                && !current.isNone()
-                && Manifest.writtenOf(current).compareWith(Manifest.writtenOf(written)) == 0;
+        return verdict == FileRules.Plain.UNCHANGED
+                ? new ChangeFunction.Keep()
+                : new ChangeFunction.Refuse("it cannot replace " + current);
     }
 
     private boolean isAtOnce(Attempt attempt) {
         return attempt.firstTry() && takenJustNow.contains(attempt.pending().id());
-    }
-
-    /** Whether the delivery would replace a version with content that its writer did not know. */
-    private boolean wouldLose(Attempt attempt, RegisterValue current) {
-        boolean atOnce = isAtOnce(attempt);
-        // The writer knew this version, or this node took the write after it.
-        boolean known = attempt.value.descendsFrom(current.id()) || recentOverwrites.contains(current.id());
-        return !current.absent() && !atOnce && !known;
     }
 
     private CompletableFuture<Void> finish(Attempt attempt, ChangeResult outcome) {

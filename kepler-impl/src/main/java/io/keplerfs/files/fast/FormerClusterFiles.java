@@ -188,9 +188,9 @@ public final class FormerClusterFiles {
         try {
             RegisterValue value = RegisterValue.withHistory(row);
             if (!value.isNone()) {
-                FormerClusterRules.note(tables, value.time(), beganMillis);
+                FormerClusterWrites.note(tables, value.time(), beganMillis);
                 Ballot ballot = new Ballot(value.time(), node.rpc().self());
-                byte[] pending = FormerClusterRules.asFastWrite(value).encode();
+                byte[] pending = FormerClusterWrites.asFastWrite(value).encode();
                 fastWrites.add(tables, new PendingWriteRow(row.key(), value.id(), ballot, pending));
             }
         } catch (MalformedMessageException unreadable) {

@@ -27,6 +27,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -58,7 +60,10 @@ class FileRulesTest {
             removal      same     0        same     412      same     0        0        403      403      1        first
             fast         go       go       go       go       same     go       go       history  history  history  -
             unawareFast  go       conflict conflict conflict same     conflict conflict history  history  history  -
-            lateFast     loses    loses    loses    loses    same     loses    loses    history  history  history  -
+            keptFast     go       go       conflict go       same     go       go       history  history  history  -
+            lateFast     go       loses    loses    loses    same     loses    loses    history  history  history  -
+            evictedFast  loses    conflict conflict conflict same     conflict conflict history  history  history  -
+            mergedFast   go       conflict conflict loses    same     conflict conflict history  history  history  -
             """;
 
     private static final RegisterKey KEY = new RegisterKey("files", 0, "log");
@@ -87,12 +92,12 @@ class FileRulesTest {
     void theTableHasEveryKindOfChange() {
         assertThat(rows().stream()
                         .<Class<?>>map(row ->
-                                change(row.substring(0, row.indexOf(' ')), true).getClass()))
+                                change(row.substring(0, row.indexOf(' '))).getClass()))
                 .contains(FileChange.class.getPermittedSubclasses());
     }
 
     private static String cell(String kind, String column) {
-        FileChange change = change(kind, !column.equals("absent"));
+        FileChange change = change(kind);
         return switch (column) {
             case "change" -> kind;
             case "pending" ->
@@ -103,7 +108,7 @@ class FileRulesTest {
         };
     }
 
-    private static FileChange change(String kind, boolean exists) {
+    private static FileChange change(String kind) {
         PutOptions plain = PutOptions.defaults();
         PutOptions ifSeen = PutOptions.ifMatch(SEEN.toString());
         PutOptions fenced = plain.withFencingToken(1);
@@ -127,11 +132,22 @@ class FileRulesTest {
             case "namedNotes" -> new FileChange.NewNotes(Optional.of(SEEN), colour, false, false);
             case "hold" -> FileChange.NewNotes.ofCurrent(file -> file.notes().withHold(LEGAL));
             case "removal" -> new FileChange.Removal(SEEN, WriteCondition.of(fenced), false);
-            case "fast" -> new FileChange.Delivery(OWN, false, false);
-            case "unawareFast" -> new FileChange.Delivery(OWN, false, exists);
-            case "lateFast" -> new FileChange.Delivery(OWN, true, false);
+            case "fast", "unawareFast", "keptFast", "lateFast", "evictedFast", "mergedFast" -> delivery(kind);
             default -> throw new IllegalArgumentException(kind);
         };
+    }
+
+    private static FileChange delivery(String kind) {
+        long millis = kind.equals("lateFast") ? 999 : 1001;
+        byte[] payload =
+                Manifest.standIn(OWN, new WriteTime(millis, millis, true)).toBytes();
+        return new FileChange.Delivery(
+                RegisterValue.first(OWN, 1, new ChangeFunction.Write(payload, false)),
+                kind.equals("fast"),
+                kind.equals("evictedFast"),
+                Set.of(),
+                kind.equals("keptFast") ? Set.of(SEEN) : Set.of(),
+                kind.equals("mergedFast") ? OptionalLong.of(2000) : OptionalLong.empty());
     }
 
     private static FileChange write(PutOptions options, Origin origin) {
@@ -191,6 +207,8 @@ class FileRulesTest {
     private static String describe(FileRules.Verdict verdict) {
         if (verdict instanceof FileRules.Next next) {
             return Integer.toString(next.history().items().size());
+        } else if (verdict instanceof FileRules.Replacement) {
+            return "go";
         } else if (verdict instanceof FileRules.MoveFirst first) {
             return first.isSource() ? "source" : "copy";
         } else if (verdict instanceof FileRules.Refusal refusal) {

@@ -1,0 +1,52 @@
+package io.keplerfs.files.fast;
+
+import io.keplerfs.base.wire.WireReader;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.format.HistoryFormat;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.spi.Store;
+import java.util.OptionalLong;
+
+/**
+ * Marks the pending writes that come from a former cluster. See {@link FormerClusterFiles}.
+ *
+ * <pre>
+ * setting "files taken over"      long time of the latest | long began    of a former cluster
+ * </pre>
+ */
+final class FormerClusterWrites {
+    private static final String TAKEN_OVER = "files taken over";
+
+    private FormerClusterWrites() {}
+
+    /**
+     * Called in the transaction that takes over a version.
+     *
+     * @param beganMillis when the first node of that cluster began to hand over its files
+     */
+    static void note(Store.Transaction tables, long time, long beganMillis) {
+        long latest = tables.setting(TAKEN_OVER)
+                .map(bytes -> new WireReader(bytes).int64())
+                .orElse(0L);
+        WireWriter setting = new WireWriter().int64(Math.max(time, latest)).int64(beganMillis);
+        tables.putSetting(TAKEN_OVER, setting.toBytes());
+    }
+
+    /** When the files of the former cluster of a pending write began to arrive. Empty if it was written in the present cluster. */
+    static OptionalLong mergedMillis(Store.Snapshot tables, RegisterValue written) {
+        return tables.setting(TAKEN_OVER)
+                .map(WireReader::new)
+                .filter(in -> written.time() <= in.int64())
+                .map(in -> OptionalLong.of(in.int64()))
+                .orElseGet(OptionalLong::empty);
+    }
+
+    /** The same version as a fast write, because a version that it replaces may be kept as a conflict. */
+    static RegisterValue asFastWrite(RegisterValue version) {
+        return version.absent()
+                ? version.withPayload(Manifest.tombstone(
+                        Manifest.tokenOf(version), Manifest.writtenOf(version).takenOver()))
+                : HistoryFormat.withManifest(version, Manifest.of(version).takenOver());
+    }
+}
