@@ -3,7 +3,6 @@ package io.keplerfs;
 import io.keplerfs.inner.BlockingSteps;
 import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.inner.MoveProtocol;
-import io.keplerfs.inner.Turn;
 import io.keplerfs.text.AttributeNotes;
 import io.keplerfs.text.ClientDigests;
 import io.keplerfs.text.S3Notes;
@@ -39,6 +38,9 @@ final class JoinedAppend {
     /** With their pauses, so many looks at a claim take longer than a living mover needs. */
     private static final int MOST_LOOKS = 100;
 
+    /** A single lost race is no sign of a busy file. */
+    private static final int QUIET_LOSSES = 1;
+
     private final Bucket bucket;
     private final String key;
     private final InputStream content;
@@ -71,7 +73,7 @@ final class JoinedAppend {
     }
 
     private FileInfo untilWon() throws IOException {
-        Turn turn = new Turn(bucket);
+        int losses = 0;
         for (int race = 1; race <= MOST_RACES; race++) {
             Optional<FileInfo> base = bucket.find(key);
             Optional<KeplerException> refusal = refusal(base);
@@ -82,19 +84,37 @@ final class JoinedAppend {
                 continue;
             }
             try {
-                return turn.won(attempt(base));
+                FileInfo written = attempt(base);
+                reportRace(written, losses);
+                return written;
             } catch (PreconditionFailedException | NotFoundException | UnavailableException failure) {
                 // The read of a version that was replaced fails in the last two ways. A stream cannot be read again.
                 if ((first.length > SMALL_BYTES && large == null)
                         || bucket.find(key).equals(base)) {
                     throw failure;
                 }
-                base.ifPresent(turn::lost);
+                if (base.isPresent()) {
+                    reportRace(base.get(), ++losses);
+                }
                 pause(race);
             }
         }
         throw new UnavailableException(
                 name + " is unchanged, because other writers were first " + MOST_RACES + " times. Try again");
+    }
+
+    /**
+     * Tells the nodes of a version that was replaced first, so that they hold back other appends, or of the one that has won. An old node
+     * and an application's bucket have no call for that. But nodes watch changes of notes, so this sets the notes that the version has.
+     */
+    private void reportRace(FileInfo version, int losses) {
+        if (losses > QUIET_LOSSES) {
+            try {
+                bucket.versions().replaceNotes(version, version.notes(), false);
+            } catch (KeplerException expected) {
+                // The refusal is what the node counts. Any other failure costs only time.
+            }
+        }
     }
 
     private void pause(int number) throws UnavailableException {
