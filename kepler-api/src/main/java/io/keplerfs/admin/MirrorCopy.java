@@ -1,7 +1,7 @@
 package io.keplerfs.admin;
 
 import io.keplerfs.KeplerCluster;
-import io.keplerfs.inner.OldReleases;
+import io.keplerfs.inner.Remark;
 import io.keplerfs.text.Description;
 import io.keplerfs.values.Target;
 import java.io.IOException;
@@ -154,24 +154,24 @@ public interface MirrorCopy extends AutoCloseable {
      */
     record Finding(String key, Outcome outcome, long sizeBytes, String detail, boolean ofBackup) {
         /** The beginning of the detail if {@link #lacksMac}. */
-        public static final String WITHOUT_MAC = OldReleases.WITHOUT_MAC;
+        public static final String WITHOUT_MAC = Remark.NO_MAC;
 
         /**
          * Whether the copy is encrypted with a key of the nodes and was accepted without a MAC, so that a forgery would not show. The
          * copies of release c786ab62 and earlier have none. See {@link RestoreOptions#withRequireMac}.
          */
         public boolean lacksMac() {
-            return !outcome.needsALook() && OldReleases.isDetailWithoutMac(detail);
+            return !outcome.needsALook() && Remark.WITHOUT_MAC.isIn(detail);
         }
 
         /** Whether a restore has found the file in the bucket, and has not read its copy. That copy may be damaged. */
         public boolean isUnread() {
-            return outcome == Outcome.EQUAL && OldReleases.isDetailOfUnread(detail);
+            return outcome == Outcome.EQUAL && Remark.UNREAD.isIn(detail);
         }
 
         /** Whether the detail says anything, other than that the copy {@linkplain #isUnread was not read}. */
         public boolean hasRemark() {
-            return OldReleases.isDetailWithRemark(detail);
+            return !detail.isEmpty() && !detail.equals(Remark.UNREAD.addTo(""));
         }
 
         /** Makes the finding of one file. */

@@ -23,12 +23,7 @@ public final class OldReleases {
     private static final String WAIT = "wait.";
     private static final String ONLY = "only.";
 
-    /** Begins the detail of a finding. The public record of a finding has no field for this, and cannot grow. */
-    public static final String WITHOUT_MAC = "no MAC was checked";
-
     private static final Pattern MAC_QUESTION = Pattern.compile("kepler\\.mac:([0-9a-f]{64}):([0-9a-f]{16})");
-    private static final String UNREAD = "its copy was not read";
-    private static final String UNDONE = ", and the restore brings it back";
     private static final String MAC_VALID = "kepler.mac:valid";
     private static final String MAC_INVALID = "kepler.mac:invalid";
 
@@ -144,37 +139,6 @@ public final class OldReleases {
             case MAC_INVALID -> KeyCheck.Mac.INVALID;
             default -> KeyCheck.Mac.UNCHECKED;
         };
-    }
-
-    /** Writes the detail of a finding whose copy was accepted without a MAC. */
-    public static String detailWithoutMac(String reason) {
-        return WITHOUT_MAC + ": " + reason;
-    }
-
-    public static boolean isDetailWithoutMac(String detail) {
-        return detail.startsWith(WITHOUT_MAC);
-    }
-
-    /** Writes the detail of a finding whose copy a restore has not read. The released record has no field for that. */
-    public static String detailOfUnread(String remark) {
-        return remark + (remark.isEmpty() ? "" : ". Also, ") + UNREAD;
-    }
-
-    public static boolean isDetailWithRemark(String detail) {
-        return !detail.isEmpty() && !detail.equals(UNREAD);
-    }
-
-    /** The remark on a restored file that a client has deleted, or may have. It comes last in its detail. */
-    public static String detailOfUndoneDelete(String evidence) {
-        return evidence + UNDONE;
-    }
-
-    public static boolean isDetailOfUndoneDelete(String detail) {
-        return detail.endsWith(UNDONE);
-    }
-
-    public static boolean isDetailOfUnread(String detail) {
-        return detail.endsWith(UNREAD);
     }
 
     /** Reads the sentence in which an old node tells its work. The advice about files that are set aside differs between releases. */

@@ -21,7 +21,7 @@ import io.keplerfs.cli.console.ExpiryWarning;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Visible;
-import io.keplerfs.inner.OldReleases;
+import io.keplerfs.inner.Remark;
 import io.keplerfs.restore.ComparisonText;
 import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.restore.RestorePlan;
@@ -374,8 +374,7 @@ final class MirrorCopyActions {
             boolean hasRemark = finding.outcome() != MirrorCopy.Outcome.CHANGING && finding.hasRemark();
             if (hasRemark && output.json()) {
                 output.jsonNote(asJson(finding));
-            } else if (hasRemark
-                    && (OldReleases.isDetailOfUndoneDelete(finding.detail()) || ++remarks <= MOST_REMARKS)) {
+            } else if (hasRemark && (Remark.UNDONE_DELETE.isIn(finding.detail()) || ++remarks <= MOST_REMARKS)) {
                 output.note(Visible.name(finding.key() + ": " + finding.detail()));
             }
         } else if (!output.json() && finding.ofBackup()) {

@@ -17,7 +17,7 @@ import io.keplerfs.follow.recovery.RecoveryMarks;
 import io.keplerfs.follow.recovery.RecoveryMarks.Mark;
 import io.keplerfs.follow.recovery.RecoveryMarks.Stage;
 import io.keplerfs.follow.recovery.SettingsRisk;
-import io.keplerfs.inner.OldReleases;
+import io.keplerfs.inner.Remark;
 import io.keplerfs.restore.ComparisonText;
 import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.restore.InnerCopy.Adoption;
@@ -367,8 +367,7 @@ record BucketRecovery(
         Map<Action, Long> counts = new ConcurrentSkipListMap<>();
         try {
             return call.with(one -> judge.apply(one).ifPresent(action -> {
-                if (OldReleases.isDetailOfUndoneDelete(one.detail())
-                        || counts.merge(action, 1L, Long::sum) <= MAX_NAMED_FILES) {
+                if (Remark.UNDONE_DELETE.isIn(one.detail()) || counts.merge(action, 1L, Long::sum) <= MAX_NAMED_FILES) {
                     named.add(one);
                 }
             }));

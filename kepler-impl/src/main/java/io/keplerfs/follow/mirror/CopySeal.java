@@ -12,7 +12,7 @@ import io.keplerfs.base.encryption.KeyProof;
 import io.keplerfs.base.encryption.WrappedKey;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.inner.KeyCheck;
-import io.keplerfs.inner.OldReleases;
+import io.keplerfs.inner.Remark;
 import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.util.List;
@@ -37,7 +37,7 @@ import java.util.Optional;
  * because earlier releases refuse a copy with another field or note. A forger cannot test a guess without a node.
  */
 final class CopySeal {
-    private static final String HAS_NONE = OldReleases.detailWithoutMac("the copy has none");
+    private static final String HAS_NONE = Remark.WITHOUT_MAC.addTo("the copy has none");
 
     private static final int VERSION_DIGITS = 8;
 
@@ -131,7 +131,7 @@ final class CopySeal {
                 new Verdict(
                         answer.obstacle(),
                         false,
-                        OldReleases.detailWithoutMac("the node runs an earlier release, which cannot check it"));
+                        Remark.WITHOUT_MAC.addTo("the node runs an earlier release, which cannot check it"));
             case INVALID ->
                 throw new CorruptFileException("the copy of '" + copy.key()
                         + "' does not match its MAC, so it was damaged or changed at the target");

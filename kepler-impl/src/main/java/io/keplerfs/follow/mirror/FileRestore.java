@@ -16,7 +16,7 @@ import io.keplerfs.base.encryption.KeyProof;
 import io.keplerfs.base.encryption.WrappedKey;
 import io.keplerfs.follow.recovery.RecoveryMarks.Stage;
 import io.keplerfs.follow.targets.FollowClock;
-import io.keplerfs.inner.OldReleases;
+import io.keplerfs.inner.Remark;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.restore.StateDate;
 import io.keplerfs.restore.UserFiles;
@@ -141,15 +141,15 @@ record FileRestore(
                 ? Optional.empty()
                 : bucket.versions().find(key, Optional.empty()).filter(FileVersion::marker);
         if (marker.isPresent()) {
-            return OldReleases.detailOfUndoneDelete(
+            return Remark.UNDONE_DELETE.addTo(
                     "it was deleted at " + marker.get().file().modifiedAt());
         } else if (stage == Stage.LIVE) {
-            return OldReleases.detailOfUndoneDelete("it was lost or deleted");
+            return Remark.UNDONE_DELETE.addTo("it was lost or deleted");
         } else if (plan.present().versioning() == BucketSettings.Versioning.ON) {
             return "";
         }
         String doubt = "it was not restored before, or a client has deleted it since";
-        return plan.followsAFullPass() ? OldReleases.detailOfUndoneDelete(doubt) : doubt;
+        return plan.followsAFullPass() ? Remark.UNDONE_DELETE.addTo(doubt) : doubt;
     }
 
     /** Replacing a later state is a decision of the user. The file gets the present date, so that no other restore undoes it. */
@@ -342,7 +342,7 @@ record FileRestore(
         MirrorCopy.Finding equal =
                 inOrder(file.key(), MirrorCopy.Outcome.EQUAL, content, notes, CopySeal.remarkOn(copy, original), "");
         String remark = both(equal.detail(), lostGrants(file, unrevoked));
-        String detail = isDrill || copy.origin().isEmpty() ? remark : OldReleases.detailOfUnread(remark);
+        String detail = isDrill || copy.origin().isEmpty() ? remark : Remark.UNREAD.addTo(remark);
         return new MirrorCopy.Finding(equal.key(), equal.outcome(), equal.sizeBytes(), detail);
     }
 }

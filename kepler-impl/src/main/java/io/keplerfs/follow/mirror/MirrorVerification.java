@@ -13,7 +13,7 @@ import io.keplerfs.ListPage;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.base.encryption.KeyProof;
 import io.keplerfs.base.notes.FollowRule;
-import io.keplerfs.inner.OldReleases;
+import io.keplerfs.inner.Remark;
 import io.keplerfs.restore.UserFiles;
 import java.io.IOException;
 import java.time.Duration;
@@ -295,7 +295,7 @@ final class MirrorVerification {
                             ? Optional.empty()
                             : KeyProof.obstacle(source, file.get().info()),
                     false,
-                    OldReleases.detailWithoutMac("the node has refused the check: " + mayNotWrite.getMessage()));
+                    Remark.WITHOUT_MAC.addTo("the node has refused the check: " + mayNotWrite.getMessage()));
         }
     }
 }

@@ -38,7 +38,7 @@ import io.keplerfs.follow.mirror.Site;
 import io.keplerfs.follow.mirror.SiteCopy;
 import io.keplerfs.follow.recovery.RecoveryMarks;
 import io.keplerfs.follow.targets.TargetLink;
-import io.keplerfs.inner.OldReleases;
+import io.keplerfs.inner.Remark;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.plans.SeedRuns;
@@ -632,7 +632,7 @@ class ConfigBackupTest {
             List<MirrorCopy.Finding> findings = new ArrayList<>();
             unversioned.restore(MirrorCopy.RestoreOptions.defaults(), findings::add);
             assertThat(findings)
-                    .filteredOn(one -> OldReleases.isDetailOfUndoneDelete(one.detail()))
+                    .filteredOn(one -> Remark.UNDONE_DELETE.isIn(one.detail()))
                     .extracting(MirrorCopy.Finding::key)
                     .containsExactly("a");
         });
