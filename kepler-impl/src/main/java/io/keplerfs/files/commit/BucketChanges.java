@@ -109,7 +109,7 @@ public final class BucketChanges {
         this.committer = committer;
         this.peers = peers;
         this.count = new BucketCount(node.loop(), node.registerReader(), buckets, BucketCount.MAX_BUCKETS);
-        this.turns = new WriteTurns(node.loop());
+        this.turns = new WriteTurns(node.loop(), key -> false);
         node.rpc().serve(MessageKind.BUCKET_CHANGED, (from, head, body, responder) -> {
             String name = head.text();
             RegisterValue value = RegisterValue.decode(head.bytes());
@@ -264,7 +264,7 @@ public final class BucketChanges {
                 .exceptionallyCompose(Futures.translate(
                         PreconditionFailedException.class,
                         low -> new InvalidRequestException(String.valueOf(low.getMessage()), low)))
-                .thenCompose(allowed -> turns.take(
+                .thenCompose(allowed -> turns.inTurn(
                         BucketRecord.registerOf(name), TIMEOUT, replaceInTurn, value -> completedFuture(null)))
                 .thenCompose(value -> announce(name, value, waitsForAll || beginsToEncrypt))
                 .thenCompose(value -> describe(name, value));

@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 
 /** Commits the changes of a file that make no new version. Thread-safe. */
 public record FileEdits(
-        BucketCatalog buckets, HistoryWriter history, CurrentVersionReader versions, FileQueues queues) {
+        BucketCatalog buckets, HistoryWriter history, CurrentVersionReader versions, WriteTurns queues) {
     /** Completes with the changed version. A change of the current version waits in the queue of the file, as an append does. */
     public CompletableFuture<FileInfo> changeNotes(
             RegisterKey key, VersionId write, FileChange.NewNotes change, CallContext call) {

@@ -67,7 +67,7 @@ public final class HistoryWriter {
         this.committer = committer;
         this.reader = reader;
         this.uploads = uploads;
-        this.turns = new WriteTurns(loop);
+        this.turns = new WriteTurns(loop, key -> false);
     }
 
     /** What {@link FileRules} must know to decide a change of this value now. */
@@ -88,7 +88,7 @@ public final class HistoryWriter {
     /** Commits after this node's earlier edits of the key. */
     public CompletableFuture<ChangeResult.Done> commitInTurn(
             RegisterKey key, VersionId write, HistoryEdit edit, Terms terms) {
-        return turns.take(
+        return turns.inTurn(
                         key,
                         terms.timeout(),
                         new HistoryCommit(this, key, write, edit, terms, true)::run,
@@ -102,7 +102,7 @@ public final class HistoryWriter {
      */
     CompletableFuture<ChangeResult> add(NewVersion edit, Terms terms) {
         HistoryCommit commit = new HistoryCommit(this, edit.key, edit.id, edit, terms, true);
-        return turns.take(
+        return turns.inTurn(
                 edit.key,
                 terms.timeout(),
                 commit::run,

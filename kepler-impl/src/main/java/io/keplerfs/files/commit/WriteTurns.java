@@ -6,54 +6,116 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.cluster.register.value.SeenWrites;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.spi.RegisterKey;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Lets the writes of one register through this node take turns. Each of them builds on the one before, so hundreds at once would only
- * refuse each other's ballots. Thread-safe.
+ * Lets the changes of one register through this node take turns. Each builds on the one before, so at once all but one would lose their
+ * race, and the slowest might never win. Thread-safe.
+ *
+ * <p>A turn is not reentrant. An append keeps its turn from its read to its commit, so {@link HistoryWriter} has an instance of its own.
  */
-final class WriteTurns {
+public final class WriteTurns {
+    /** On average, while another node writes the file too. */
+    private static final int TURNS_PER_GAP = 16;
+
+    /** A slower append needs this long to lose its present attempt and to win the next one. */
+    private static final int GAP_IN_TURNS = 4;
+
+    private static final Duration LONGEST_GAP = Duration.ofMillis(250);
 
     private final Loop loop;
+    private final Predicate<RegisterKey> isContended;
+    private final Map<RegisterKey, Queue> queues = new ConcurrentHashMap<>();
 
-    /** The end of the last turn of each register that has one running. */
-    private final Map<RegisterKey, CompletableFuture<Void>> lastTurns = new ConcurrentHashMap<>();
+    /**
+     * The changes that run or wait for one file.
+     *
+     * @param end completes when the last of them has ended
+     */
+    private record Queue(CompletableFuture<?> end, SeenWrites seen) {}
 
-    WriteTurns(Loop loop) {
+    /** @param isContended whether another node needs gaps between the turns of a register */
+    public WriteTurns(Loop loop, Predicate<RegisterKey> isContended) {
         this.loop = loop;
+        this.isContended = isContended;
+    }
+
+    /** The writes of a file that its queue has seen since it was last empty. */
+    public SeenWrites seen(RegisterKey register) {
+        Queue queue = queues.get(register);
+        return queue == null ? new SeenWrites() : queue.seen;
+    }
+
+    /** Starts a change that watches its own deadline. */
+    public <T> CompletableFuture<T> inTurn(RegisterKey register, Function<SeenWrites, CompletableFuture<T>> change) {
+        return enqueue(register, change, result -> completedFuture(null));
     }
 
     /**
-     * Starts the write on the loop when the earlier ones have ended. Fails as unavailable if that takes longer than the timeout.
+     * Fails as unavailable if the earlier changes take longer than the timeout.
      *
-     * @param afterwards work after a successful write. The next write waits for it, and the caller does not
+     * @param afterwards work after a successful change. The next change waits for it, and the caller does not
      */
-    <T> CompletableFuture<T> take(
-            RegisterKey key,
+    <T> CompletableFuture<T> inTurn(
+            RegisterKey register,
             Duration timeout,
-            Supplier<CompletableFuture<T>> write,
+            Supplier<CompletableFuture<T>> change,
             Function<T, CompletableFuture<Void>> afterwards) {
-        CompletableFuture<Void> ended = new CompletableFuture<>();
-        CompletableFuture<Void> turn = Objects.requireNonNullElse(lastTurns.put(key, ended), completedFuture(null));
         Deadline deadline = Deadline.after(loop, timeout);
-        CompletableFuture<T> written = turn.thenComposeAsync(
-                mine -> !deadline.isOver()
-                        ? write.get()
-                        : failedFuture(new UnavailableException("too many writes of " + ManifestCommitter.name(key)
-                                + " wait on this node. Nothing was changed")),
+        Function<SeenWrites, CompletableFuture<T>> inTime = seen -> deadline.isOver()
+                ? failedFuture(new UnavailableException("too many writes of " + ManifestCommitter.name(register)
+                        + " wait on this node. Nothing was changed"))
+                : change.get();
+        return enqueue(register, inTime, afterwards);
+    }
+
+    private <T> CompletableFuture<T> enqueue(
+            RegisterKey register,
+            Function<SeenWrites, CompletableFuture<T>> change,
+            Function<T, CompletableFuture<Void>> afterwards) {
+        CompletableFuture<Boolean> ended = new CompletableFuture<>();
+        Queue mine = new Queue(ended, seen(register));
+        Queue before = queues.put(register, mine);
+        CompletableFuture<?> turn = before == null ? completedFuture(true) : before.end;
+        Runnable end = () -> {
+            queues.remove(register, mine);
+            ended.complete(true);
+        };
+        return turn.thenComposeAsync(
+                begun -> {
+                    long beganNanos = loop.nanoTime();
+                    CompletableFuture<T> changed = completedFuture(mine.seen).thenCompose(change);
+                    changed.thenCompose(afterwards).whenComplete((done, failure) -> endTurn(register, beganNanos, end));
+                    return changed;
+                },
                 loop::execute);
-        written.thenCompose(afterwards).whenComplete((done, failure) -> {
-            lastTurns.remove(key, ended);
-            ended.complete(null);
+    }
+
+    /**
+     * An append wins only if nobody commits between its read and its own commit. So a node with quick appends would starve the slower
+     * append of another node, unless it leaves a gap from time to time.
+     */
+    private void endTurn(RegisterKey register, long beganNanos, Runnable end) {
+        if (!isContended.test(register)) {
+            end.run();
+            return;
+        }
+        long gapNanos = Math.min(GAP_IN_TURNS * (loop.nanoTime() - beganNanos), LONGEST_GAP.toNanos());
+        loop.execute(() -> {
+            if (loop.random().nextInt(TURNS_PER_GAP) == 0) {
+                loop.schedule(Duration.ofNanos(gapNanos), end);
+            } else {
+                end.run();
+            }
         });
-        return written;
     }
 }

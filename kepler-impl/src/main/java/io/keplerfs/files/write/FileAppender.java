@@ -7,7 +7,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.AsyncAppends;
-import io.keplerfs.files.commit.FileQueues;
+import io.keplerfs.files.commit.WriteTurns;
 import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.PutContent;
 import io.keplerfs.files.context.PutTarget;
@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** Admits the appends of this node, and lets those of one file take turns. {@link Append} runs one of them. Thread-safe. */
-public record FileAppender(FilePut put, FileJoiner joiner, FileQueues queues, Moves moves) {
+public record FileAppender(FilePut put, FileJoiner joiner, WriteTurns queues, Moves moves) {
     /** Ends the moves that appends meet. */
     public interface Moves {
         /** Completes or releases the move of which this version is the source or the copy. It takes no turn in the file's queue. */

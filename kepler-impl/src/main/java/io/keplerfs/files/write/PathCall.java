@@ -18,8 +18,8 @@ import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.SeenWrites;
 import io.keplerfs.cluster.register.value.WriteFateResult;
-import io.keplerfs.files.commit.FileQueues;
 import io.keplerfs.files.commit.WriteCondition;
+import io.keplerfs.files.commit.WriteTurns;
 import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.format.Manifest;
@@ -77,7 +77,7 @@ final class PathCall {
 
     /** A move that replaces its target has the turn of that too. All calls take their two turns in the order of the keys. */
     CompletableFuture<Boolean> run() {
-        FileQueues queues = paths.edits().queues();
+        WriteTurns queues = paths.edits().queues();
         if (!isOrdinary(key)
                 || (change instanceof PathChange.Move move
                         && (!isOrdinary(move.targetKey()) || move.targetKey().equals(key)))) {
