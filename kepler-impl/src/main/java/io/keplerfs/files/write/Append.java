@@ -47,7 +47,6 @@ import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.text.MoveNote;
 import io.keplerfs.text.S3Notes;
-import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
@@ -144,7 +143,9 @@ final class Append {
      * @param inDoubt whether another request with the same id may have happened before this one arrived
      */
     CompletableFuture<FileInfo> run(UploadSource source, Optional<byte[]> whole, boolean inDoubt) {
-        return earlierAttempt(inDoubt).thenCompose(earlier -> {
+        // A repetition must not take its own first attempt for a reason to fail, or for the version to extend.
+        boolean mayHaveHappened = inDoubt || target.options().isRetry();
+        return repetitions.resolveIf(mayHaveHappened, register).thenCompose(earlier -> {
             if (earlier.isPresent()) {
                 return completedFuture(earlier.get());
             } else if (whole.isPresent()) {
@@ -170,31 +171,10 @@ final class Append {
      */
     private CompletableFuture<FileInfo> unlessRepeated(
             RegisterValue current, Supplier<CompletableFuture<FileInfo>> append) {
-        if (target.options().version().isEmpty()) {
-            seen.add(current);
-            return append.get();
-        }
-        VersionId id = target.options().version().orElseThrow();
-        if (current.names(id)) {
-            return put.committer().resultOf(register, id, current);
-        }
         return repetitions
-                .look(register, current, seen, call.left())
-                .thenCompose(inDoubt -> inDoubt ? resolve(id) : completedFuture(Optional.<FileInfo>empty()))
+                .resultIn(register, current, seen)
                 .thenCompose(earlier ->
                         earlier.map(CompletableFuture::completedFuture).orElseGet(append));
-    }
-
-    /** A repetition must not take its own first attempt for a reason to fail, or for the version to extend. */
-    private CompletableFuture<Optional<FileInfo>> earlierAttempt(boolean inDoubt) {
-        return inDoubt || target.options().isRetry()
-                ? resolve(target.options().version().orElseThrow())
-                : completedFuture(Optional.empty());
-    }
-
-    /** Completes with the result of an earlier attempt, or empty if none has happened. Fails if the owners cannot tell. */
-    private CompletableFuture<Optional<FileInfo>> resolve(VersionId id) {
-        return put.committer().earlierAttempt(register, id, call.left(), repetitions::notIn);
     }
 
     /** Stores the stream as the last part of the present version would be stored. */

@@ -34,6 +34,7 @@ import io.keplerfs.files.lookup.CurrentVersionReader;
 import io.keplerfs.files.usage.QuotaGuard;
 import io.keplerfs.spi.DiskFullException;
 import io.keplerfs.values.VersionId;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -139,12 +140,8 @@ public record ChunkedPut(
 
     /** If a proxy has repeated the request, the condition may fail because of the write itself. The commit finds that out. */
     private CompletableFuture<Boolean> mayBeRepetition(PutTarget put, RegisterValue current) {
-        return put.options()
-                .version()
-                .map(id -> registers
-                        .recall(put.register(), id, current, put.call().left())
-                        .thenApply(found -> found == Registers.Recollection.REMEMBERED))
-                .orElseGet(() -> completedFuture(false));
+        return new RepetitionCheck(committer, put.options().version(), put.call())
+                .isRemembered(put.register(), Optional.of(current));
     }
 
     private CompletableFuture<Manifest> addNotesAtEnd(Manifest manifest, PutOptions options) {

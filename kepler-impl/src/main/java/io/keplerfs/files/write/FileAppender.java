@@ -46,7 +46,7 @@ public record FileAppender(FilePut put, FileJoiner joiner, WriteTurns queues, Mo
         FilePut.check(bucket, key, asked);
         UploadSource source = new UploadSource(content, asked, call, put.node().workers());
         RepetitionCheck repetitions =
-                new RepetitionCheck(put.node(), asked.version(), asked.ifMatch(), call.deadline.age(), sentAtMillis);
+                new RepetitionCheck(put.committer(), asked.version(), call, asked.ifMatch(), sentAtMillis);
         CompletableFuture<Boolean> onArrival = repetitions.isUrgent() && !asked.isRetry()
                 ? lookOnArrival(bucket, key, asked, call, repetitions)
                 : completedFuture(false);
@@ -71,8 +71,7 @@ public record FileAppender(FilePut put, FileJoiner joiner, WriteTurns queues, Mo
                 .thenCompose(register -> put.chunked()
                         .versions()
                         .newest(register, call.left())
-                        .thenCompose(
-                                current -> repetitions.look(register, current, queues.seen(register), call.left())))
+                        .thenCompose(current -> repetitions.look(register, current, queues.seen(register))))
                 .exceptionally(failure -> false);
     }
 }

@@ -7,11 +7,9 @@ import io.keplerfs.Consistency;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.Durability;
 import io.keplerfs.FileInfo;
-import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.Receipt;
 import io.keplerfs.UnavailableException;
-import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.cluster.register.Terms;
@@ -19,7 +17,6 @@ import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
-import io.keplerfs.cluster.register.value.WriteFateResult;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.Views;
@@ -40,7 +37,6 @@ import io.keplerfs.files.fast.FastWrites;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.NameRules;
-import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.format.WriteTime;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.lookup.CurrentVersionReader;
@@ -55,7 +51,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -131,45 +126,6 @@ public record FileCommitter(
         boolean hasOwnId = put.options().version().isPresent();
         return commit(new CommitRequest(
                 put.register(), version, manifest, condition, FileChange.Origin.of(put), hasOwnId, terms));
-    }
-
-    /**
-     * Finds out what an earlier request with this id has done, for a write that cannot simply be committed again.
-     *
-     * @param ifNew is told a value that the write has not led to
-     * @return fails as indeterminate if the owners cannot tell
-     */
-    CompletableFuture<Optional<FileInfo>> earlierAttempt(
-            RegisterKey register, VersionId id, Duration timeout, Consumer<RegisterValue> ifNew) {
-        IndeterminateException unknown = new IndeterminateException(
-                "an earlier attempt may have written version " + id + " of " + ManifestCommitter.name(register)
-                        + ". Read the file to see what it holds",
-                id);
-        return versions.registers()
-                .resolve(register, id, BallotWindow.ANY, timeout)
-                .exceptionallyCompose(Futures.translate(UnavailableException.class, tooFew -> unknown))
-                .thenCompose(resolved -> versions.find(register, resolved.current(), Optional.of(id))
-                        .thenCompose(found -> {
-                            if (found.isEmpty() && resolved.fate() == WriteFateResult.Fate.NEVER) {
-                                ifNew.accept(resolved.current());
-                                return completedFuture(Optional.empty());
-                            }
-                            return found.isEmpty() && resolved.fate() == WriteFateResult.Fate.PERHAPS
-                                    ? failedFuture(unknown)
-                                    : resultOf(register, id, resolved.current()).thenApply(Optional::of);
-                        }));
-    }
-
-    /** Describes a write that has led to this value. If its version was replaced, only the id is its own. */
-    CompletableFuture<FileInfo> resultOf(RegisterKey register, VersionId id, RegisterValue current) {
-        return versions.find(register, current, Optional.of(id))
-                .thenApply(found -> found.or(() -> StoredVersion.current(current))
-                        .map(StoredVersion::manifest)
-                        .orElseGet(() -> Manifest.marker(id, Manifest.writtenOf(current)))
-                        .info(
-                                register,
-                                id,
-                                found.filter(StoredVersion::versioned).isPresent()));
     }
 
     /** @param chunks null for a file that is stored within its manifest */

@@ -24,7 +24,6 @@ import io.keplerfs.base.encryption.Keystream;
 import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.base.rules.CopyGrants;
 import io.keplerfs.base.wire.BucketNames;
-import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.files.admission.AsyncSemaphore;
 import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.content.FileEncryption;
@@ -388,14 +387,13 @@ public final class FileJoiner {
     /** A source is gone, or too short. An earlier request with the same id may have found it, and may even have replaced it. */
     private CompletableFuture<FileInfo> earlierAttempt(
             String bucket, String key, PutOptions options, CallContext call, KeplerException gone) {
-        VersionId id = options.version().orElseThrow();
+        RepetitionCheck repetitions = new RepetitionCheck(put.committer(), options.version(), call);
         return buckets.registerOf(bucket, key, call.left())
-                .thenCompose(register -> (options.isRetry()
-                                ? completedFuture(Registers.Recollection.REMEMBERED)
-                                : node.registers().recall(register, id, call.left()))
-                        .thenCompose(known -> known == Registers.Recollection.REMEMBERED
-                                ? put.committer().earlierAttempt(register, id, call.left(), current -> {})
-                                : completedFuture(Optional.<FileInfo>empty())))
+                .thenCompose(register -> options.isRetry()
+                        ? repetitions.resolve(register)
+                        : repetitions
+                                .isRemembered(register, Optional.empty())
+                                .thenCompose(inDoubt -> repetitions.resolveIf(inDoubt, register)))
                 .thenCompose(earlier ->
                         earlier.map(CompletableFuture::completedFuture).orElseGet(() -> failedFuture(gone)));
     }

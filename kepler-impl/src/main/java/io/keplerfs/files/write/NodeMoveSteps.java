@@ -101,8 +101,8 @@ record NodeMoveSteps(
 
     @Override
     public CompletableFuture<Boolean> hasHappened(String key, VersionId write) {
-        return paths.files()
-                .earlierAttempt(register(key), write, call.left(), current -> {})
+        return new RepetitionCheck(paths.files(), Optional.of(write), call)
+                .resolve(register(key))
                 .thenApply(Optional::isPresent);
     }
 

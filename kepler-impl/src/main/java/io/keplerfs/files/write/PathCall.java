@@ -71,7 +71,7 @@ final class PathCall {
         this.change = change;
         this.asked = asked;
         this.id = id;
-        this.repetitions = new RepetitionCheck(paths.node(), asked.version(), Optional.empty(), call.deadline.age());
+        this.repetitions = new RepetitionCheck(paths.files(), asked.version(), call);
         this.isLate = repetitions.isUrgent() && !asked.isRetry();
     }
 
@@ -124,18 +124,13 @@ final class PathCall {
 
     /** Whether another request with this id has made the change. It declines a move whose one claim has come to nothing. */
     private CompletableFuture<Boolean> hasHappened(RegisterValue current, SeenWrites seen) {
-        if (asked.version().isEmpty()) {
-            seen.add(current);
-            return completedFuture(false);
-        }
-        return (asked.isRetry() ? completedFuture(true) : repetitions.look(register, current, seen, call.left()))
+        return (asked.isRetry() ? completedFuture(true) : repetitions.look(register, current, seen))
                 .thenCompose(inDoubt -> {
                     if (!inDoubt) {
                         return completedFuture(false);
                     } else if (change instanceof PathChange.Move move) {
-                        return paths.node()
-                                .registers()
-                                .resolve(register, id, BallotWindow.ANY, call.left())
+                        return repetitions
+                                .fate(register)
                                 .thenCompose(claim -> claim.fate() == WriteFateResult.Fate.NEVER
                                         ? completedFuture(false)
                                         : resume(move))

@@ -1,27 +1,55 @@
 package io.keplerfs.files.write;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.keplerfs.FileInfo;
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Futures;
+import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.Registers.Recollection;
+import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.register.value.SeenWrites;
-import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.cluster.register.value.WriteFateResult;
+import io.keplerfs.files.context.CallContext;
+import io.keplerfs.files.context.ManifestCommitter;
+import io.keplerfs.files.format.Manifest;
+import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.files.lookup.CurrentVersionReader;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Looks for another request with the id of one append. Each look covers the writes since the one before, and begins after it has ended.
+ * Tells one request whether another request with its id has happened. A write asks here if it cannot leave that to its commit, where
+ * {@code AtMostOnce} decides: because it builds on the current version, or is about to fail before the commit. Each question begins after
+ * the one before has ended.
+ *
+ * <pre>
+ * memory              remembers                        where                  without it
+ * RegisterValue       16 ancestors                     in each value          no retry finds a write that was replaced
+ * WriteHistory        64 accepted writes               on each owner's disk   a plain put erases all evidence
+ * OlderWrites         what WriteHistory has dropped    in each owner's heap   a late request for a busy file ends in doubt
+ * SeenWrites          the writes that a node has read  in that node's heap    each write in a long queue asks the owners
+ * SpentIds            the ends of changes of paths     in each node's heap    the copy of a declined request changes a later file
+ * RepeatedFastWrites  the fast writes of a node        in that node's heap    a write that was replaced before its delivery returns
+ * </pre>
+ *
+ * <p>This class reads the first four. The last two know requests that have reached no register, and serve {@link PathCall} and the
+ * delivery of fast writes.
  *
  * <p>Writes that the owners have forgotten are a reason for doubt only in the first look of a request that has arrived late. Otherwise a
  * slow stream or a long queue would make a first attempt fail. See docs/internals/protocol.md#at-most-once.
  */
 final class RepetitionCheck {
-    private final NodeContext node;
+    private final Loop loop;
+    private final CurrentVersionReader versions;
+    private final CallContext call;
 
     /** Empty if this node makes the id, which nobody else can send. */
     private final Optional<VersionId> id;
@@ -37,22 +65,27 @@ final class RepetitionCheck {
 
     private boolean doubtsForgottenWrites;
 
-    /** The newest value of the file that is known not to have the append. */
+    /** The newest value of the file that is known not to have the write. */
     private RegisterValue.PastWrite checked = RegisterValue.NONE.asPastWrite();
 
-    /** @param waited how long ago the request has arrived */
-    RepetitionCheck(NodeContext node, Optional<VersionId> id, Optional<String> follows, Duration waited) {
-        this(node, id, follows, waited, OptionalLong.empty());
+    RepetitionCheck(FileCommitter files, Optional<VersionId> id, CallContext call) {
+        this(files, id, call, Optional.empty(), OptionalLong.empty());
     }
 
     /** @param sentAt in milliseconds of the cluster's time. If it is empty, the request counts as sent when its id was made */
     RepetitionCheck(
-            NodeContext node, Optional<VersionId> id, Optional<String> follows, Duration waited, OptionalLong sentAt) {
-        this.node = node;
+            FileCommitter files,
+            Optional<VersionId> id,
+            CallContext call,
+            Optional<String> follows,
+            OptionalLong sentAt) {
+        this.loop = files.loop();
+        this.versions = files.versions();
+        this.call = call;
         this.id = id;
         this.follows = follows;
         long madeMillis = id.map(chosen -> chosen.notBeforeMillis().orElse(0)).orElse(0L);
-        long arrivedMillis = node.loop().time().millis() - waited.toMillis();
+        long arrivedMillis = loop.time().millis() - call.deadline.age().toMillis();
         this.sentAtMillis = madeMillis > 0 ? sentAt.orElse(madeMillis) : 0;
         this.hasStoredId = sentAtMillis > madeMillis;
         this.doubtsForgottenWrites = sentAtMillis > 0 && arrivedMillis - sentAtMillis > Registers.NEW.toMillis();
@@ -63,9 +96,19 @@ final class RepetitionCheck {
         return doubtsForgottenWrites;
     }
 
-    /** Completes with whether the append may be among the writes that have led to this value. It needs an id. */
-    CompletableFuture<Boolean> look(RegisterKey register, RegisterValue current, SeenWrites seen, Duration timeout) {
+    /** Completes with the result of the write if it has led to this value. Fails as {@link #resolve} does. */
+    CompletableFuture<Optional<FileInfo>> resultIn(RegisterKey register, RegisterValue current, SeenWrites seen) {
+        return id.filter(current::names).isPresent()
+                ? describe(register, current)
+                : look(register, current, seen).thenCompose(inDoubt -> resolveIf(inDoubt, register));
+    }
+
+    /** Completes with whether the write may have led to this value. Each look covers the writes since the one before. */
+    CompletableFuture<Boolean> look(RegisterKey register, RegisterValue current, SeenWrites seen) {
         seen.add(current);
+        if (id.isEmpty()) {
+            return completedFuture(false);
+        }
         VersionId write = id.orElseThrow();
         if (current.names(write) || seen.contains(write)) {
             return completedFuture(true);
@@ -74,11 +117,11 @@ final class RepetitionCheck {
                 || (seen.contains(checked.id()) && seen.rulesOutSince(write, checked.time() + 1, current))
                 || seen.rulesOut(
                         write,
-                        current.asProofAt(node.views().level()),
-                        node.loop().time().millis());
+                        current.asProofAt(versions.views().level()),
+                        loop.time().millis());
         return (isRuledOut
                         ? completedFuture(Recollection.NONE)
-                        : node.registers().recall(register, write, current, timeout))
+                        : versions.registers().recall(register, write, current, call.left()))
                 .thenApply(found -> {
                     boolean inDoubt = found == Recollection.REMEMBERED
                             || (found == Recollection.FORGOTTEN
@@ -95,14 +138,70 @@ final class RepetitionCheck {
     /** The writes that a file has got while the id was stored cannot be a copy of this request. */
     private boolean namesAllSinceSending(RegisterValue current) {
         return hasStoredId
-                && current.asProofAt(node.views().level())
+                && current.asProofAt(versions.views().level())
                         .rulesOut(
                                 VersionId.notBefore(sentAtMillis, 0),
-                                node.loop().time().millis());
+                                loop.time().millis());
     }
 
-    /** Notes that the append is not among the writes that have led to this value. */
-    void notIn(RegisterValue value) {
+    /**
+     * Completes with whether an owner remembers the write. A request that is about to be refused asks this, because its own first attempt
+     * may be the reason.
+     *
+     * @param current a value that was just read, which may spare the owners the question
+     */
+    CompletableFuture<Boolean> isRemembered(RegisterKey register, Optional<RegisterValue> current) {
+        if (id.isEmpty()) {
+            return completedFuture(false);
+        }
+        Registers registers = versions.registers();
+        return current.map(value -> registers.recall(register, id.get(), value, call.left()))
+                .orElseGet(() -> registers.recall(register, id.get(), call.left()))
+                .thenApply(found -> found == Recollection.REMEMBERED);
+    }
+
+    /** Makes the fate of all earlier attempts final, which costs a write. */
+    CompletableFuture<WriteFateResult> fate(RegisterKey register) {
+        return versions.registers().resolve(register, id.orElseThrow(), BallotWindow.ANY, call.left());
+    }
+
+    CompletableFuture<Optional<FileInfo>> resolveIf(boolean inDoubt, RegisterKey register) {
+        return inDoubt ? resolve(register) : completedFuture(Optional.empty());
+    }
+
+    /** Completes with the result of an earlier attempt, or empty if none has happened. Fails as indeterminate if the owners cannot tell. */
+    CompletableFuture<Optional<FileInfo>> resolve(RegisterKey register) {
+        IndeterminateException unknown = new IndeterminateException(
+                "an earlier attempt may have written version " + id.orElseThrow() + " of "
+                        + ManifestCommitter.name(register) + ". Read the file to see what it holds",
+                id.orElseThrow());
+        return fate(register)
+                .exceptionallyCompose(Futures.translate(UnavailableException.class, tooFew -> unknown))
+                .thenCompose(resolved -> versions.find(register, resolved.current(), id)
+                        .thenCompose(found -> {
+                            if (found.isEmpty() && resolved.fate() == WriteFateResult.Fate.NEVER) {
+                                notIn(resolved.current());
+                                return completedFuture(Optional.empty());
+                            }
+                            return found.isEmpty() && resolved.fate() == WriteFateResult.Fate.PERHAPS
+                                    ? failedFuture(unknown)
+                                    : describe(register, resolved.current());
+                        }));
+    }
+
+    /** Describes the write, which has led to this value. If its version was replaced, only the id is its own. */
+    private CompletableFuture<Optional<FileInfo>> describe(RegisterKey register, RegisterValue current) {
+        return versions.find(register, current, id).thenApply(found -> {
+            Manifest manifest = found.or(() -> StoredVersion.current(current))
+                    .map(StoredVersion::manifest)
+                    .orElseGet(() -> Manifest.marker(id.orElseThrow(), Manifest.writtenOf(current)));
+            boolean isVersioned = found.filter(StoredVersion::versioned).isPresent();
+            return Optional.of(manifest.info(register, id.orElseThrow(), isVersioned));
+        });
+    }
+
+    /** Notes that the write is not among those that have led to this value. */
+    private void notIn(RegisterValue value) {
         checked = value.asPastWrite();
         doubtsForgottenWrites = false;
     }
