@@ -5,13 +5,13 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.inner.OldReleases;
 import io.keplerfs.values.JobProgress;
 import io.keplerfs.values.RepairJob;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Waits until all copies are made: every member answers, the view has settled, and no member reports a missing copy for ten
@@ -100,7 +100,7 @@ public final class RepairWait {
         } catch (NotFoundException olderImplementation) {
             return Optional.empty();
         } catch (UnavailableException failed) {
-            if (lacksTheCall(failed)) {
+            if (OldReleases.lacksRoute(failed)) {
                 return Optional.empty();
             }
             throw failed;
@@ -114,13 +114,6 @@ public final class RepairWait {
                             + ". Run 'kepler repair missing' before you wipe any disk. It lists the files, and says how to restore them");
         }
         return Optional.empty();
-    }
-
-    /** Whether the gateway runs a release that does not know the call. */
-    private static boolean lacksTheCall(@Nullable Throwable failure) {
-        return failure instanceof KeplerException
-                ? lacksTheCall(failure.getCause())
-                : failure instanceof UnsupportedOperationException;
     }
 
     private static void failIfEndless(RepairReport report, ViewStatus view, int silentPolls) throws KeplerException {
