@@ -1,10 +1,9 @@
 package io.keplerfs;
 
+import io.keplerfs.inner.AppendDescription;
 import io.keplerfs.inner.BlockingSteps;
 import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.inner.MoveProtocol;
-import io.keplerfs.text.AttributeNotes;
-import io.keplerfs.text.ClientDigests;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Backoff;
@@ -15,11 +14,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -235,7 +231,7 @@ final class JoinedAppend {
 
     /** The old data key in the notes tells the node how to encrypt the parts. */
     private PutOptions forUpload(Optional<FileInfo> base) {
-        PutOptions options = described(ofPart(), base);
+        PutOptions options = AppendDescription.describe(ofPart(), base, key, asked);
         return base.map(old -> options.withIfMatch(old.etag())
                         .withInheritance()
                         .withNotes(Optional.ofNullable(old.notes().pairs().get(S3Notes.ENCRYPTION))
@@ -247,16 +243,8 @@ final class JoinedAppend {
     /** Call it after the last byte was read. */
     private PutOptions optionsAfter(Optional<FileInfo> base) {
         asked = asked.withNotes(asked.notesAtEnd().map(Supplier::get).orElse(asked.notes()));
-        Map<String, String> notes =
-                new HashMap<>(base.map(FileInfo::notes).orElse(Notes.NONE).pairs());
-        notes.keySet().removeIf(note -> !AttributeNotes.outlivesChange(note));
-        asked.notes().pairs().forEach((note, value) -> {
-            if (!S3Notes.OF_STORED_BYTES.contains(note)) {
-                notes.put(note, value);
-            }
-        });
-        PutOptions options = described(ofWrite(), base)
-                .withNotes(new Notes(asked.notes().tag(), notes, asked.notes().hold()));
+        PutOptions options = AppendDescription.describe(ofWrite(), base, key, asked)
+                .withNotes(AppendDescription.notes(base, asked.notes()));
         if (asked.fencingToken().isPresent()) {
             options = options.withFencingToken(asked.fencingToken().getAsLong());
         }
@@ -272,16 +260,5 @@ final class JoinedAppend {
         return asked.onlyIfUnclaimed() || excludesMoves
                 ? tagged.withIfUnclaimed()
                 : asked.ifNotTag().map(tagged::withIfNotTag).orElse(tagged);
-    }
-
-    private PutOptions described(PutOptions options, Optional<FileInfo> base) {
-        PutOptions described = options.withMetadata(
-                        ClientDigests.removedFrom(base.map(FileInfo::metadata).orElse(Map.of())))
-                .withMetadata(asked.metadata());
-        return Stream.concat(Stream.of(asked.contentType()), base.map(FileInfo::contentType).stream())
-                .filter(type -> !type.equals(FileInfo.DEFAULT_CONTENT_TYPE))
-                .findFirst()
-                .map(described::withContentType)
-                .orElseGet(() -> described.withContentTypeOf(key));
     }
 }

@@ -180,7 +180,7 @@ final class Append {
     /** Stores the stream as the last part of the present version would be stored. */
     private CompletableFuture<?> stage(Upload upload, UploadSource source, RegisterValue current) {
         return checked(current, decide(current)).thenCompose(base -> {
-            PutOptions options = AppendOptions.describe(upload.options(), base, register.key(), target.options());
+            PutOptions options = AppendOptions.describe(upload.options(), base, register, target.options());
             source.checkBeforeEachChunk(readBytes -> put.quotas().checkEarly(target, sizeOf(base) + readBytes));
             return keyOf(base)
                     .thenCompose(key -> withKey(
@@ -322,7 +322,7 @@ final class Append {
 
     private CompletableFuture<FileInfo> attempt(Optional<StoredVersion> base, PutOptions asked)
             throws InvalidRequestException {
-        PutOptions options = AppendOptions.after(base, register.key(), asked, namesState);
+        PutOptions options = AppendOptions.after(base, register, asked, namesState);
         NameRules.checkDescription(options);
         if (asked.storedBytes()
                 && (FileEncryption.hasKey(asked.notes())
