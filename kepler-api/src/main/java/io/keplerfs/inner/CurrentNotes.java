@@ -21,7 +21,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -29,8 +28,11 @@ import java.util.stream.Stream;
  * Changes the notes of the current version of a file. A caller that sets fixed values, such as attributes, means whichever version is
  * current at the commit. An application may have judged the content, so its notes are only for the version that it has seen.
  */
-public final class CurrentNotes {
-    private CurrentNotes() {}
+public enum CurrentNotes {
+    /** Changes whichever version is current, if it has the notes that were seen. */
+    OF_ANY_VERSION,
+    /** Changes no other version than the one that was seen. */
+    OF_SEEN_VERSION;
 
     /** Leaves out the notes that tell how the content is stored. Each append to an encrypted file changes them. */
     public static Notes withoutKey(Notes notes) {
@@ -51,22 +53,11 @@ public final class CurrentNotes {
      * @param seen the version that was current when the caller read its notes
      * @throws PreconditionFailedException if the caller must read the notes again
      */
-    public static FileInfo replace(Bucket bucket, FileInfo seen, Notes notes) throws KeplerException {
-        return replace(bucket, seen, notes, inner -> inner.replaceCurrentNotesAsync(seen, notes, false));
-    }
-
-    /** As {@link #replace(Bucket, FileInfo, Notes)}, but it changes no other version than the one that was seen. */
-    public static FileInfo replaceIfCurrent(Bucket bucket, FileInfo seen, Notes notes) throws KeplerException {
-        return replace(bucket, seen, notes, inner -> inner.replaceNotesIfCurrentAsync(seen, notes, false));
-    }
-
-    private static FileInfo replace(
-            Bucket bucket, FileInfo seen, Notes notes, Function<InnerBucket, CompletableFuture<FileInfo>> inOneStep)
-            throws KeplerException {
+    public FileInfo replace(Bucket bucket, FileInfo seen, Notes notes) throws KeplerException {
         Optional<InnerBucket> inner = innerFor(bucket, seen, notes);
         if (inner.isPresent()) {
             try {
-                return Waiting.forResult(inOneStep.apply(Waiting.withoutCallbackExecutor(inner.get())));
+                return Waiting.forResult(inOneStep(Waiting.withoutCallbackExecutor(inner.get()), seen, notes, false));
             } catch (InvalidRequestException perhapsByOldNode) {
                 // Invalid notes are refused again below.
             }
@@ -84,39 +75,22 @@ public final class CurrentNotes {
         return changed;
     }
 
-    /** Async twin of {@link #replace(Bucket, FileInfo, Notes)}. */
-    public static CompletableFuture<FileInfo> replaceAsync(
-            Bucket bucket, FileInfo seen, Notes notes, boolean overridesHold) {
-        return replaceAsync(
-                bucket,
-                seen,
-                notes,
-                overridesHold,
-                inner -> inner.replaceCurrentNotesAsync(seen, notes, overridesHold));
-    }
-
-    /** Async twin of {@link #replaceIfCurrent}. */
-    public static CompletableFuture<FileInfo> replaceIfCurrentAsync(
-            Bucket bucket, FileInfo seen, Notes notes, boolean overridesHold) {
-        return replaceAsync(
-                bucket,
-                seen,
-                notes,
-                overridesHold,
-                inner -> inner.replaceNotesIfCurrentAsync(seen, notes, overridesHold));
-    }
-
-    private static CompletableFuture<FileInfo> replaceAsync(
-            Bucket bucket,
-            FileInfo seen,
-            Notes notes,
-            boolean overridesHold,
-            Function<InnerBucket, CompletableFuture<FileInfo>> inOneStep) {
+    /** Async twin of {@link #replace}. */
+    public CompletableFuture<FileInfo> replaceAsync(Bucket bucket, FileInfo seen, Notes notes, boolean overridesHold) {
         Supplier<CompletableFuture<FileInfo>> byVersion = () -> replaceAndCheck(bucket, seen, notes, overridesHold);
         return innerFor(bucket, seen, notes)
                 .map(inner -> OldReleases.orElse(
-                        inOneStep.apply(inner), InvalidRequestException.class::isInstance, byVersion))
+                        inOneStep(inner, seen, notes, overridesHold),
+                        InvalidRequestException.class::isInstance,
+                        byVersion))
                 .orElseGet(byVersion);
+    }
+
+    private CompletableFuture<FileInfo> inOneStep(
+            InnerBucket inner, FileInfo seen, Notes notes, boolean overridesHold) {
+        return this == OF_ANY_VERSION
+                ? inner.replaceCurrentNotesAsync(seen, notes, overridesHold)
+                : inner.replaceNotesIfCurrentAsync(seen, notes, overridesHold);
     }
 
     private static CompletableFuture<FileInfo> replaceAndCheck(

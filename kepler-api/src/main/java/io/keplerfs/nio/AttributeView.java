@@ -160,7 +160,9 @@ record AttributeView(BucketPath path, String name) implements PosixFileAttribute
 
     private void annotate(FileInfo file, Notes notes) throws IOException {
         if (!notes.equals(file.notes())) {
-            path.getFileSystem().repeats().untilKnown(() -> CurrentNotes.replace(path.bucket(), file, notes));
+            path.getFileSystem()
+                    .repeats()
+                    .untilKnown(() -> CurrentNotes.OF_ANY_VERSION.replace(path.bucket(), file, notes));
         }
     }
 

@@ -93,7 +93,8 @@ public record ObjectName(Call call, BucketInfo bucket, String key, Optional<Stri
                 () -> head(permissions)
                         .thenCompose(seen -> versionId.isPresent()
                                 ? versions.replaceNotesAsync(seen, change.apply(seen.notes()), overridesHold)
-                                : CurrentNotes.replaceAsync(files(), seen, change.apply(seen.notes()), overridesHold)
+                                : CurrentNotes.OF_ANY_VERSION
+                                        .replaceAsync(files(), seen, change.apply(seen.notes()), overridesHold)
                                         .exceptionallyCompose(Failures.on(
                                                 NotFoundException.class, deleted -> failedFuture(missing())))));
     }
