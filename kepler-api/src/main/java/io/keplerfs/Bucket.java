@@ -644,7 +644,7 @@ public interface Bucket {
             Notes notes = change.apply(seen.notes());
             return version.isPresent()
                     ? versions().replaceNotes(seen, notes, false)
-                    : CurrentNotes.OF_SEEN_VERSION.replace(this, seen, notes);
+                    : CurrentNotes.OF_SEEN_VERSION.replace(this, this::versions, seen, notes);
         });
     }
 
@@ -657,7 +657,8 @@ public interface Bucket {
                 .orElseGet(() -> headAsync(key, GetOptions.defaults()))
                 .thenCompose(seen -> version.isPresent()
                         ? versions().replaceNotesAsync(seen, change.apply(seen.notes()), false)
-                        : CurrentNotes.OF_SEEN_VERSION.replaceAsync(this, seen, change.apply(seen.notes()), false)));
+                        : CurrentNotes.OF_SEEN_VERSION.replaceAsync(
+                                this, this::versions, seen, change.apply(seen.notes()), false)));
     }
 
     /** @deprecated Use {@link #find}, or {@link #head(String, GetOptions)}, which also fails for a missing file. */

@@ -1,6 +1,5 @@
 package io.keplerfs;
 
-import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.OwnHandle;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Interrupts;
@@ -82,9 +81,10 @@ public final class Waiting {
     }
 
     /** As {@link #withoutCallbackExecutor}, for a default method of the bucket itself. A spy has already seen that call. */
-    static Bucket forDefaultMethod(Bucket self) {
+    @SuppressWarnings("unchecked")
+    static <A> A forDefaultMethod(A self) {
         return self instanceof OwnHandle && self instanceof Direct<?> twofold
-                ? (Bucket) twofold.direct()
+                ? (A) twofold.direct()
                 : withoutCallbackExecutor(self);
     }
 
@@ -93,8 +93,7 @@ public final class Waiting {
      * executor, so a caller must not wait for one of its futures.
      */
     public static boolean needsBlockingCalls(Object api) {
-        return api instanceof Direct<?>
-                && (api instanceof Bucket bucket ? InnerBucket.of(bucket).isEmpty() : OwnHandle.isImitation(api));
+        return api instanceof Direct<?> && OwnHandle.isImitation(api);
     }
 
     /**

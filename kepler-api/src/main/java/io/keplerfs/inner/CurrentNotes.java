@@ -2,7 +2,6 @@ package io.keplerfs.inner;
 
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileVersion;
 import io.keplerfs.IndeterminateException;
@@ -11,6 +10,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.Versions;
 import io.keplerfs.Waiting;
 import io.keplerfs.text.AttributeNotes;
 import io.keplerfs.text.MoveNote;
@@ -50,11 +50,14 @@ public enum CurrentNotes {
     /**
      * Makes one attempt with any bucket. An application's bucket and an old node need a version, which may no longer be current.
      *
+     * @param bucket takes the change in one step if it has {@link InnerNotes}
+     * @param versions those of that bucket
      * @param seen the version that was current when the caller read its notes
      * @throws PreconditionFailedException if the caller must read the notes again
      */
-    public FileInfo replace(Bucket bucket, FileInfo seen, Notes notes) throws KeplerException {
-        Optional<InnerBucket> inner = innerFor(bucket, seen, notes);
+    public FileInfo replace(Object bucket, Supplier<Versions> versions, FileInfo seen, Notes notes)
+            throws KeplerException {
+        Optional<InnerNotes> inner = innerFor(bucket, seen, notes);
         if (inner.isPresent()) {
             try {
                 return Waiting.forResult(inOneStep(Waiting.withoutCallbackExecutor(inner.get()), seen, notes, false));
@@ -62,10 +65,10 @@ public enum CurrentNotes {
                 // Invalid notes are refused again below.
             }
         }
-        FileInfo changed = bucket.versions().replaceNotes(seen, notes, false);
+        FileInfo changed = versions.get().replaceNotes(seen, notes, false);
         Optional<FileVersion> newest;
         try {
-            newest = needsCheck(seen, notes) ? bucket.versions().find(seen.key(), Optional.empty()) : Optional.empty();
+            newest = needsCheck(seen, notes) ? versions.get().find(seen.key(), Optional.empty()) : Optional.empty();
         } catch (UnavailableException failure) {
             throw unchecked(seen, failure);
         }
@@ -76,8 +79,9 @@ public enum CurrentNotes {
     }
 
     /** Async twin of {@link #replace}. */
-    public CompletableFuture<FileInfo> replaceAsync(Bucket bucket, FileInfo seen, Notes notes, boolean overridesHold) {
-        Supplier<CompletableFuture<FileInfo>> byVersion = () -> replaceAndCheck(bucket, seen, notes, overridesHold);
+    public CompletableFuture<FileInfo> replaceAsync(
+            Object bucket, Supplier<Versions> versions, FileInfo seen, Notes notes, boolean overridesHold) {
+        Supplier<CompletableFuture<FileInfo>> byVersion = () -> replaceAndCheck(versions, seen, notes, overridesHold);
         return innerFor(bucket, seen, notes)
                 .map(inner -> OldReleases.orElse(
                         inOneStep(inner, seen, notes, overridesHold),
@@ -86,28 +90,31 @@ public enum CurrentNotes {
                 .orElseGet(byVersion);
     }
 
-    private CompletableFuture<FileInfo> inOneStep(
-            InnerBucket inner, FileInfo seen, Notes notes, boolean overridesHold) {
+    private CompletableFuture<FileInfo> inOneStep(InnerNotes inner, FileInfo seen, Notes notes, boolean overridesHold) {
         return this == OF_ANY_VERSION
                 ? inner.replaceCurrentNotesAsync(seen, notes, overridesHold)
                 : inner.replaceNotesIfCurrentAsync(seen, notes, overridesHold);
     }
 
     private static CompletableFuture<FileInfo> replaceAndCheck(
-            Bucket bucket, FileInfo seen, Notes notes, boolean overridesHold) {
-        CompletableFuture<FileInfo> changed = bucket.versions().replaceNotesAsync(seen, notes, overridesHold);
+            Supplier<Versions> versions, FileInfo seen, Notes notes, boolean overridesHold) {
+        CompletableFuture<FileInfo> changed = versions.get().replaceNotesAsync(seen, notes, overridesHold);
         if (!needsCheck(seen, notes)) {
             return changed;
         }
-        return changed.thenCompose(done -> bucket.versions()
+        return changed.thenCompose(done -> versions.get()
                 .findAsync(seen.key(), Optional.empty())
                 .exceptionallyCompose(failure -> failedFuture(unchecked(seen, failure)))
                 .thenCompose(newest -> isLeftBehind(newest, seen, notes) ? failedFuture(replaced(seen)) : changed));
     }
 
     /** A change of the notes about the stored content can only mean the version that was seen. */
-    private static Optional<InnerBucket> innerFor(Bucket bucket, FileInfo seen, Notes notes) {
-        return InnerBucket.of(bucket).filter(any -> withKeyOf(seen, notes).equals(notes));
+    private static Optional<InnerNotes> innerFor(Object bucket, FileInfo seen, Notes notes) {
+        return bucket instanceof InnerNotes inner
+                        && !OwnHandle.isImitation(bucket)
+                        && withKeyOf(seen, notes).equals(notes)
+                ? Optional.of(inner)
+                : Optional.empty();
     }
 
     /**

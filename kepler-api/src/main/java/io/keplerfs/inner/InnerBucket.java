@@ -2,9 +2,7 @@ package io.keplerfs.inner;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.ChangePage;
-import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerException;
-import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
 import io.keplerfs.values.VersionId;
@@ -19,12 +17,17 @@ import java.util.concurrent.CompletableFuture;
  * <p>Any other bucket is an application's, and may change keys, check rights or count calls. It gets only the documented calls of {@link
  * Bucket}, with their documented meaning. So each caller of this interface has a second way, which may be slower.
  */
-public interface InnerBucket extends Bucket {
+public interface InnerBucket extends Bucket, InnerNotes {
     /** Empty for a bucket of an application, even if that has this interface. So never ask with {@code instanceof}. */
     static Optional<InnerBucket> of(Bucket bucket) {
         return bucket instanceof InnerBucket inner && !OwnHandle.isImitation(bucket)
                 ? Optional.of(inner)
                 : Optional.empty();
+    }
+
+    /** As {@link Waiting#needsBlockingCalls}. It also finds an application's wrapper behind one of KeplerFS. */
+    static boolean needsBlockingCalls(Bucket bucket) {
+        return bucket instanceof Waiting.Direct<?> && of(bucket).isEmpty();
     }
 
     /** Reads a page of any bucket. That of an application gets the cursor alone. */
@@ -52,15 +55,6 @@ public interface InnerBucket extends Bucket {
 
     /** Async twin of {@link #changePage(FeedQuery)}. Cancelling the future ends the wait of the node. */
     CompletableFuture<ChangePage> changePageAsync(FeedQuery query);
-
-    /**
-     * Replaces the notes of the version that is current at the commit, if it has the notes that were seen. So an append in between does
-     * not make it fail. It neither compares nor changes the notes that {@link CurrentNotes#withoutKey} leaves out.
-     */
-    CompletableFuture<FileInfo> replaceCurrentNotesAsync(FileInfo seen, Notes notes, boolean overridesHold);
-
-    /** As {@link #replaceCurrentNotesAsync}, but it also fails if the version that was seen is no longer the current one. */
-    CompletableFuture<FileInfo> replaceNotesIfCurrentAsync(FileInfo seen, Notes notes, boolean overridesHold);
 
     /**
      * Lets the node move, delete or describe the current version of a file, in turn with its appends. The node checks what a file system

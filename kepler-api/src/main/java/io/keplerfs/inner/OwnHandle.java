@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  * is a copy, which still names the original.
  */
 public abstract class OwnHandle {
+    /** Marks an interface that only handles of KeplerFS implement. Any other object that has it is an imitation. */
+    public interface Only {}
+
     private final Object original = this;
 
     protected OwnHandle() {}
@@ -29,7 +32,7 @@ public abstract class OwnHandle {
         } else if (handle instanceof Proxy && Proxy.isProxyClass(handle.getClass())) {
             return !(Proxy.getInvocationHandler(handle) instanceof OwnProxy own && own.original == handle);
         }
-        return handle instanceof InnerBucket;
+        return handle instanceof Only;
     }
 
     private static final class OwnProxy implements InvocationHandler {

@@ -162,7 +162,8 @@ record AttributeView(BucketPath path, String name) implements PosixFileAttribute
         if (!notes.equals(file.notes())) {
             path.getFileSystem()
                     .repeats()
-                    .untilKnown(() -> CurrentNotes.OF_ANY_VERSION.replace(path.bucket(), file, notes));
+                    .untilKnown(() ->
+                            CurrentNotes.OF_ANY_VERSION.replace(path.bucket(), path.bucket()::versions, file, notes));
         }
     }
 

@@ -6,6 +6,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Waiting;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.work.Interrupts;
 import java.io.File;
 import java.io.IOException;
@@ -243,7 +244,7 @@ final class BucketPath implements Path {
         }
         try {
             ListOptions firstKey = ListOptions.prefix(prefix()).withPageSize(1);
-            if (Waiting.needsBlockingCalls(bucket())) {
+            if (InnerBucket.needsBlockingCalls(bucket())) {
                 return !hasFile() && !bucket().listPage(firstKey).files().isEmpty();
             }
             Bucket direct = Waiting.withoutCallbackExecutor(bucket());

@@ -8,6 +8,7 @@ import io.keplerfs.ListPage;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.work.Retry;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -88,7 +89,7 @@ final class ParallelReads {
     /** Through an application's proxy, a read is only sent when the caller asks for its answer. */
     private static <T> Retry.Call<T> start(
             Bucket bucket, Function<Bucket, CompletableFuture<T>> async, Retry.Call<T> blocking) {
-        if (Waiting.needsBlockingCalls(bucket)) {
+        if (InnerBucket.needsBlockingCalls(bucket)) {
             return blocking;
         }
         CompletableFuture<T> sent = async.apply(Waiting.withoutCallbackExecutor(bucket));

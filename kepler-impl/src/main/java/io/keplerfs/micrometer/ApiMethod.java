@@ -5,6 +5,7 @@ import com.google.common.reflect.TypeToken;
 import io.keplerfs.Bucket;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.Subscription;
+import io.keplerfs.inner.InnerNotes;
 import java.lang.reflect.Method;
 import java.util.Iterator;
 import java.util.Map;
@@ -40,9 +41,10 @@ record ApiMethod(Kind kind, String operation, Class<?> result) {
 
     private static ApiMethod read(Method method) {
         Class<?> owner = method.getDeclaringClass();
-        String handle = Bucket.class.isAssignableFrom(owner) || owner == KeplerCluster.class
-                ? ""
-                : CaseFormat.UPPER_CAMEL.to(CaseFormat.LOWER_CAMEL, owner.getSimpleName()) + ".";
+        String handle =
+                Bucket.class.isAssignableFrom(owner) || owner == InnerNotes.class || owner == KeplerCluster.class
+                        ? ""
+                        : CaseFormat.UPPER_CAMEL.to(CaseFormat.LOWER_CAMEL, owner.getSimpleName()) + ".";
         String operation = handle + method.getName().replaceFirst("Async$", "");
         Class<?> returned = method.getReturnType();
         if (returned == CompletableFuture.class) {

@@ -36,7 +36,7 @@ class WrappedNotesTest {
         put(Notes.NONE.with("count", "2"));
         Notes next = Notes.NONE.with("count", "1");
 
-        assertThat(cluster.await(CurrentNotes.OF_ANY_VERSION.replaceAsync(tenant, seen, next, false))
+        assertThat(cluster.await(CurrentNotes.OF_ANY_VERSION.replaceAsync(tenant, tenant::versions, seen, next, false))
                         .notes())
                 .isEqualTo(next);
     }
@@ -52,7 +52,7 @@ class WrappedNotesTest {
         put(Notes.NONE.with("a", a).with("b", b));
         Notes next = Notes.NONE.with("a", "new").with("b", "new");
 
-        var change = CurrentNotes.OF_ANY_VERSION.replaceAsync(tenant, seen, next, false);
+        var change = CurrentNotes.OF_ANY_VERSION.replaceAsync(tenant, tenant::versions, seen, next, false);
 
         if (isRepeated) {
             assertThat(cluster.failureOf(change)).isInstanceOf(PreconditionFailedException.class);
@@ -76,7 +76,7 @@ class WrappedNotesTest {
         }
 
         assertThat(cluster.failureOf(CurrentNotes.OF_ANY_VERSION.replaceAsync(
-                        tenant, seen, seen.notes().with("state", "new"), false)))
+                        tenant, tenant::versions, seen, seen.notes().with("state", "new"), false)))
                 .isInstanceOf(PreconditionFailedException.class);
     }
 }

@@ -17,10 +17,13 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import io.keplerfs.Bucket;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
+import io.keplerfs.Waiting;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.NodeAdmin;
+import io.keplerfs.inner.CurrentNotes;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -284,6 +287,18 @@ class LayersTest {
                 .beFreeOfCycles()
                 .ignoreDependency(KeplerNode.class, NodeAdmin.class)
                 .ignoreDependency(KeplerCluster.class, ClusterAdmin.class)
+                .check(MAIN);
+    }
+
+    /** The rule for packages cannot see this cycle, because it takes the root package and {@code inner} for one. */
+    @Test
+    void waitingAndNotesStayBelowTheBucket() {
+        noClasses()
+                .that()
+                .belongToAnyOf(Waiting.class, CurrentNotes.class)
+                .should()
+                .transitivelyDependOnClassesThat()
+                .belongToAnyOf(Bucket.class)
                 .check(MAIN);
     }
 

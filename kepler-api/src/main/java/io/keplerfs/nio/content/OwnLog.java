@@ -68,7 +68,7 @@ public final class OwnLog {
                 known.notes(), FileNotes.modifiedAt(known), known.etag().hashCode());
         try {
             try {
-                known = CurrentNotes.OF_ANY_VERSION.replace(bucket, known, noted);
+                known = CurrentNotes.OF_ANY_VERSION.replace(bucket, bucket::versions, known, noted);
             } catch (PreconditionFailedException notedByOther) {
                 known = bucket.find(known.key()).orElse(known);
             }

@@ -125,10 +125,11 @@ record VersionRoutes(Admission admission) {
             Bucket bucket = exchange.cluster().bucket(target.bucket());
             CompletableFuture<FileInfo> changed;
             if (ifCurrent) {
-                changed = CurrentNotes.OF_SEEN_VERSION.replaceAsync(bucket, present, allowed, overridesHold);
+                changed = CurrentNotes.OF_SEEN_VERSION.replaceAsync(
+                        bucket, bucket::versions, present, allowed, overridesHold);
             } else if (ofCurrent) {
                 changed = CurrentNotes.OF_ANY_VERSION.replaceAsync(
-                        bucket, present, CurrentNotes.withKeyOf(present, allowed), overridesHold);
+                        bucket, bucket::versions, present, CurrentNotes.withKeyOf(present, allowed), overridesHold);
             } else {
                 changed = bucket.versions().replaceNotesAsync(present, allowed, overridesHold);
             }

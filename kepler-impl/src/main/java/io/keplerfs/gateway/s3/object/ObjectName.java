@@ -94,7 +94,12 @@ public record ObjectName(Call call, BucketInfo bucket, String key, Optional<Stri
                         .thenCompose(seen -> versionId.isPresent()
                                 ? versions.replaceNotesAsync(seen, change.apply(seen.notes()), overridesHold)
                                 : CurrentNotes.OF_ANY_VERSION
-                                        .replaceAsync(files(), seen, change.apply(seen.notes()), overridesHold)
+                                        .replaceAsync(
+                                                files(),
+                                                files()::versions,
+                                                seen,
+                                                change.apply(seen.notes()),
+                                                overridesHold)
                                         .exceptionallyCompose(Failures.on(
                                                 NotFoundException.class, deleted -> failedFuture(missing())))));
     }
