@@ -72,7 +72,7 @@ class LayersTest {
      */
     private static final Map<String, String> USED_FROM_OUTSIDE = Map.ofEntries(
             entry("lock.file", "LeaseFile LeaseRecord Takeover"),
-            entry("nio.memory", "ChannelMemory LocalBlocks RangeStream"),
+            entry("nio.memory", "ChannelMemory LocalBlocks"),
             entry("backend.disk.directory", "DiskOptions PrivateFiles"),
             entry(
                     "cluster.register.value",
