@@ -106,7 +106,7 @@ public interface MirrorCopy extends AutoCloseable {
      * and from then on deletes at the target what the bucket lacks. A mirror in another cluster stops.
      *
      * @param force whether to go on if the target has files that the bucket lacks, newer ones, or ACLs or settings that the bucket lacks
-     * @param listener hears of these files, and of other differences that do not stop the call, unless it is forced. After a promotion it also hears, under the key {@code .kepler/claim},
+     * @param listener hears of these files, unless the call is forced. After a promotion it also hears, under the key {@code .kepler/claim},
      *     whether the target has lost its own grants
      * @throws io.keplerfs.PreconditionFailedException if there are such files or settings, or if the copy is of another bucket of this cluster
      *     that still has its mirror. Nothing was changed

@@ -40,6 +40,8 @@ public interface InnerCopy extends MirrorCopy {
     enum Adoption {
         /** Nothing. */
         CHECKED,
+        /** Nothing, as the caller has just found by {@link InnerCopy#compare} and by the settings. */
+        COMPARED,
         /** ACLs and settings that protect nothing, because the bucket has those of another backup. */
         FURTHER,
         /** As {@link #FURTHER}. The files that only the target has stay there, because the mirror will send no deletes. */
@@ -57,10 +59,8 @@ public interface InnerCopy extends MirrorCopy {
      */
     void adopt(Adoption how, Consumer<Finding> listener, Consumer<Report> compared) throws IOException;
 
-    @Override
-    default void adopt(boolean force, Consumer<Finding> listener) throws IOException {
-        adopt(force ? Adoption.UNCOMPARED : Adoption.CHECKED, listener, report -> {});
-    }
+    /** Fails if {@link #adopt(Adoption, Consumer, Consumer)} would refuse, and changes nothing. */
+    void checkAdoption(Adoption how, Consumer<Finding> listener, Consumer<Report> compared) throws IOException;
 
     /** Makes the comparison of an adoption, and also names the files that are newer than their copies. It changes nothing. */
     Report compare(Consumer<Finding> listener) throws IOException;
@@ -77,9 +77,6 @@ public interface InnerCopy extends MirrorCopy {
 
     /** Empty if the target has no readable claim. */
     Optional<Summary> summary() throws IOException;
-
-    /** Looks among the first copies for one that the cluster cannot decrypt. The bucket need not exist. */
-    Optional<Finding> sampleUndecryptable() throws IOException;
 
     /**
      * The view of an apply, which shares the connection of this object. It takes these for the settings of the backup, and its restore is

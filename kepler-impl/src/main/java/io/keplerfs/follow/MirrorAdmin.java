@@ -161,8 +161,7 @@ public record MirrorAdmin(
                 .exceptionallyCompose(Futures.fallback(NotFoundException.class, Optional.empty()))
                 .thenCompose(lease -> lease.isPresent()
                         ? SystemBucket.createAsync(cluster)
-                        : failedFuture(new NotFoundException("no node has the target '" + wanted.target()
-                                + "'. Name it in TARGETS_FILE (targetsFile) of every node, and restart them"
+                        : failedFuture(new NotFoundException(SystemBucket.withoutLease(wanted.target())
                                 + (targets.isEmpty()
                                         ? ""
                                         : ". This node has " + String.join(", ", targets.keySet())))));

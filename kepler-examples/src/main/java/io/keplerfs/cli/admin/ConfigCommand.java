@@ -12,6 +12,7 @@ import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Visible;
+import io.keplerfs.restore.InnerConfig;
 import io.keplerfs.text.TextFile;
 import io.keplerfs.text.Words;
 import io.keplerfs.values.Target;
@@ -149,14 +150,16 @@ public final class ConfigCommand extends ClusterCommand {
         ConfigBackup backup = file.read();
         output().note("The file is as of " + backup.createdAt() + ", and has " + contentOf(backup));
         return exitCodeOf(cluster -> {
-            List<Difference> planned = backup.compare(cluster, options);
-            planned.forEach(this::print);
             if (flags.dryRun) {
-                return summarize(planned, true);
-            } else if (count(planned, Action.ADD) > 0
-                    && !flags.yes
-                    && environment().terminal()
-                    && !ConfirmationFlag.ask("Apply these changes?", environment())) {
+                List<Difference> checked = backup.compare(cluster, options);
+                checked.forEach(this::print);
+                return summarize(checked, true);
+            }
+            // Only the question needs a preview, which reads the files of a live bucket once more.
+            boolean asks = !flags.yes && environment().terminal();
+            List<Difference> planned = asks ? ((InnerConfig) backup).preview(cluster, options) : List.of();
+            planned.forEach(this::print);
+            if (count(planned, Action.ADD) > 0 && !ConfirmationFlag.ask("Apply these changes?", environment())) {
                 output().note("Nothing was changed.");
                 return ExitCode.FAILED.code();
             }

@@ -13,7 +13,15 @@ import java.util.function.Consumer;
 
 /** Runs and records the steps of one apply. Every write passes here, so a dry run shares all other code. One thread uses it. */
 final class ApplySteps {
-    private final boolean isDryRun;
+    enum Mode {
+        /** Assumes that each write succeeds. */
+        PREVIEW,
+        /** Checks whether a write would be refused. */
+        DRY_RUN,
+        APPLY
+    }
+
+    private final Mode mode;
     private final Consumer<Difference> listener;
     private final List<Difference> differences = new ArrayList<>();
 
@@ -21,18 +29,27 @@ final class ApplySteps {
         void run() throws IOException;
     }
 
-    ApplySteps(boolean isDryRun, Consumer<Difference> listener) {
-        this.isDryRun = isDryRun;
+    ApplySteps(Mode mode, Consumer<Difference> listener) {
+        this.mode = mode;
         this.listener = listener;
     }
 
     boolean isDryRun() {
-        return isDryRun;
+        return mode != Mode.APPLY;
+    }
+
+    boolean isPreview() {
+        return mode == Mode.PREVIEW;
     }
 
     /** Returns false if the write was refused. */
     boolean add(String subject, String detail, Write write) throws IOException {
-        boolean isDone = attempt(subject, write);
+        return add(subject, detail, () -> {}, write);
+    }
+
+    /** @param check takes the place of the write in a dry run */
+    boolean add(String subject, String detail, Write check, Write write) throws IOException {
+        boolean isDone = isPreview() || run(subject, isDryRun() ? check : write);
         if (isDone) {
             report(Action.ADD, subject, detail);
         }
@@ -41,10 +58,12 @@ final class ApplySteps {
 
     /** Reports only a refusal. An unavailable cluster ends the run, because each later step would wait for it too. */
     boolean attempt(String subject, Write write) throws IOException {
+        return isDryRun() || run(subject, write);
+    }
+
+    private boolean run(String subject, Write step) throws IOException {
         try {
-            if (!isDryRun) {
-                write.run();
-            }
+            step.run();
             return true;
         } catch (InvalidRequestException
                 | PreconditionFailedException

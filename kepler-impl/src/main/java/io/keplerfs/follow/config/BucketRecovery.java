@@ -46,6 +46,7 @@ import java.util.function.Function;
  * {@link RecoveryMarks} says what it does in each stage.
  *
  * @param restored collects the buckets that clients may use, although single files may have failed
+ * @param adopted collects the names of the bucket and the target of each adoption, which also resumes their mirror
  */
 record BucketRecovery(
         KeplerCluster cluster,
@@ -53,7 +54,8 @@ record BucketRecovery(
         Map<String, Target> targets,
         Instant exportedAt,
         ApplySteps steps,
-        Set<String> restored) {
+        Set<String> restored,
+        Set<List<String>> adopted) {
 
     /** The commands of 'kepler mirror' name the rest. */
     private static final int MAX_NAMED_FILES = 100;
@@ -102,10 +104,11 @@ record BucketRecovery(
             expected = atTarget(bucket, source, copy -> recover(saved, source, backup, all, copy));
         }
         if (expected.isPresent()) {
+            boolean isLive = ownsABackup || marks.stage() == Stage.LIVE;
             for (Map.Entry<Follower, Summary> further : foreign.entrySet()) {
                 String target = further.getKey().target();
                 Adoption how = further.getKey().sendsDeletes() ? Adoption.FURTHER : Adoption.FURTHER_WITHOUT_DELETES;
-                atTarget(bucket, target, copy -> Optional.of(adopt(target, further.getValue(), how, copy)));
+                atTarget(bucket, target, copy -> Optional.of(adopt(target, further.getValue(), how, isLive, copy)));
             }
         }
         return expected;
@@ -139,18 +142,15 @@ record BucketRecovery(
         }
         String bucket = backup.owner().name();
         String target = mirror.target();
-        atTarget(bucket, target, copy -> Optional.of(compare(bucket, target, false, true, copy)))
+        atTarget(bucket, target, copy -> Optional.of(compare(bucket, target, false, copy)))
                 .filter(MirrorCopy.Report::isClean)
-                .ifPresent(report -> {
-                    reportSettings(bucket, target, report);
-                    steps.report(
-                            Action.WAIT,
-                            "bucket " + bucket,
-                            "it may have missed deletes or settings that have reached its backup. "
-                                    + ComparisonText.age(report.completeAt()) + ". Repeat those changes, and then run "
-                                    + adoption(bucket, target)
-                                    + "', unless this cluster is the clone of one that still runs");
-                });
+                .ifPresent(report -> steps.report(
+                        Action.WAIT,
+                        "bucket " + bucket,
+                        "it may have missed deletes or settings that have reached its backup. "
+                                + ComparisonText.age(report.completeAt()) + ". Repeat those changes, and then run "
+                                + adoption(bucket, target)
+                                + "', unless this cluster is the clone of one that still runs"));
     }
 
     private Optional<BucketSettings> recover(
@@ -168,9 +168,10 @@ record BucketRecovery(
             return Optional.empty();
         }
         InnerCopy copy = plain.withSettings(risk.backup());
+        boolean isLive = marks.stage() == Stage.LIVE;
         boolean hasFiles;
-        if (marks.stage() == Stage.LIVE) {
-            MirrorCopy.Report compared = compare(bucket, target, isOfATime, false, copy);
+        if (isLive) {
+            MirrorCopy.Report compared = compare(bucket, target, isOfATime, copy);
             hasFiles = compared.isClean();
             // The mark of a file does not tell how far its restore has come.
             boolean wasComplete = marks.has(Mark.RESTORED) || marks.has(Mark.PROMOTED);
@@ -186,7 +187,7 @@ record BucketRecovery(
             }
             waitForSettings(bucket, target, "other", lost);
             return Optional.empty();
-        } else if (!hasFiles || !adopt(target, backup, Adoption.CHECKED, copy)) {
+        } else if (!hasFiles || !adopt(target, backup, isLive ? Adoption.COMPARED : Adoption.CHECKED, isLive, copy)) {
             return Optional.empty();
         }
         return Optional.of(
@@ -248,16 +249,12 @@ record BucketRecovery(
     }
 
     /** A file that a client has deleted looks like one that was never restored, so the operator decides. */
-    private MirrorCopy.Report compare(
-            String bucket, String target, boolean isOfATime, boolean namesRemarks, InnerCopy copy) throws IOException {
+    private MirrorCopy.Report compare(String bucket, String target, boolean isOfATime, InnerCopy copy)
+            throws IOException {
         MirrorCopy.Report report = naming(
-                bucket,
-                one -> one.outcome().needsALook()
-                        ? Optional.of(Action.WAIT)
-                        : Optional.of(Action.KEEP).filter(any -> namesRemarks),
-                copy::compare);
+                bucket, one -> Optional.of(one.outcome().needsALook() ? Action.WAIT : Action.KEEP), copy::compare);
+        reportSettings(bucket, target, report);
         if (!report.isClean()) {
-            reportSettings(bucket, target, report);
             String advice = isOfATime
                     ? "Some of its files were restored with --to. First restore every folder that you need, with the same --to for the state"
                             + " of that time, or without it for the latest state. Then keep the result with "
@@ -277,13 +274,9 @@ record BucketRecovery(
     private boolean restore(String target, Summary backup, Stage stage, BucketSettings settings, InnerCopy copy)
             throws IOException {
         String bucket = backup.owner().name();
-        if (steps.isDryRun()) {
-            copy.sampleUndecryptable()
-                    .ifPresent(one -> steps.report(Action.FAIL, subjectOf(bucket, one), one.detail()));
-        }
         String detail =
                 "from " + target + ", with the settings of that backup. " + ComparisonText.age(backup.completeAt());
-        return steps.add("files of " + bucket, detail, () -> {
+        return steps.add("files of " + bucket, detail, () -> restoreFiles(bucket, target, copy), () -> {
                     if (stage == Stage.NEW && !plan(bucket, settings, stage).isNew()) {
                         // A restore gives no setting to a bucket that an application has set up.
                         new RestoreDestination(cluster, bucket)
@@ -291,16 +284,17 @@ record BucketRecovery(
                     }
                     restoreFiles(bucket, target, copy);
                 })
-                && (steps.isDryRun() || restored.contains(bucket));
+                && (steps.isPreview() || restored.contains(bucket));
     }
 
     private void restoreFiles(String bucket, String target, InnerCopy copy) throws IOException {
+        MirrorCopy.RestoreOptions options = MirrorCopy.RestoreOptions.defaults().withDryRun(steps.isDryRun());
         // The adoption repeats the warnings.
         MirrorCopy.Report report = naming(
                 bucket,
                 BucketRecovery::actionOfRestored,
-                listener -> copy.restoreWithAdvice(MirrorCopy.RestoreOptions.defaults(), listener, warning -> {})
-                        .report());
+                listener ->
+                        copy.restoreWithAdvice(options, listener, warning -> {}).report());
         boolean hasFailed =
                 report.counts().keySet().stream().anyMatch(outcome -> outcome.needsALook() && outcome != Outcome.KEPT);
         if (report.count(Outcome.KEPT) > 0) {
@@ -333,7 +327,9 @@ record BucketRecovery(
         return Optional.of(Action.ADD).filter(any -> one.outcome() == Outcome.RESTORED && one.hasRemark());
     }
 
-    private boolean adopt(String target, Summary backup, Adoption how, InnerCopy copy) throws IOException {
+    /** @param isLive false if the files come only with this run, so that a dry run has none to compare */
+    private boolean adopt(String target, Summary backup, Adoption how, boolean isLive, InnerCopy copy)
+            throws IOException {
         String bucket = backup.owner().name();
         Function<Finding, Optional<Action>> action = one -> switch (one.outcome()) {
             case EXTRA -> Optional.of(how == Adoption.FURTHER_WITHOUT_DELETES ? Action.KEEP : Action.WAIT);
@@ -341,14 +337,22 @@ record BucketRecovery(
             // The mirror fills the gaps of a further backup.
             default -> Optional.of(Action.KEEP).filter(any -> how == Adoption.CHECKED || !one.ofBackup());
         };
-        return steps.add(
-                "claim of " + bucket + " at " + target,
-                "this cluster adopts the backup. If the old cluster still runs, its mirror stops. "
-                        + ComparisonText.age(backup.completeAt()),
-                () -> naming(bucket, action, listener -> {
-                    copy.adopt(how, listener, report -> reportSettings(bucket, target, report));
-                    return true;
-                }));
+        Consumer<MirrorCopy.Report> compared = report -> reportSettings(bucket, target, report);
+        ApplySteps.Write step = () -> naming(bucket, action, listener -> {
+            if (!steps.isDryRun()) {
+                copy.adopt(how, listener, compared);
+            } else if (isLive) {
+                copy.checkAdoption(how, listener, compared);
+            }
+            return true;
+        });
+        String detail = "this cluster adopts the backup. If the old cluster still runs, its mirror stops. "
+                + ComparisonText.age(backup.completeAt());
+        boolean isDone = steps.add("claim of " + bucket + " at " + target, detail, step, step);
+        if (isDone) {
+            adopted.add(List.of(bucket, target));
+        }
+        return isDone;
     }
 
     private void reportSettings(String bucket, String target, MirrorCopy.Report report) {

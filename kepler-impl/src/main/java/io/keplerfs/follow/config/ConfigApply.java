@@ -49,38 +49,40 @@ record ConfigApply(
         ConfigBackup.ApplyOptions options,
         AppliedMarks marks,
         BucketRecovery recovery,
+        NodeTargets nodeTargets,
         ApplySteps steps) {
 
     static List<Difference> run(
-            ClusterConfig config,
-            KeplerCluster cluster,
-            ConfigBackup.ApplyOptions options,
-            SavedConfig.CopyOpener copies,
-            ApplySteps steps)
+            SavedConfig file, KeplerCluster cluster, ConfigBackup.ApplyOptions options, ApplySteps steps)
             throws IOException {
+        ClusterConfig config = file.config();
         // An unknown target and a caller with too few rights fail here, before any change.
         BucketRecovery recovery = new BucketRecovery(
-                cluster, copies, targetsOf(config, options), config.createdAt(), steps, new HashSet<>());
+                cluster,
+                file.copies(),
+                targetsOf(config, options),
+                config.createdAt(),
+                steps,
+                new HashSet<>(),
+                new HashSet<>());
         Map<String, AccessKeys.Created> keys = Maps.uniqueIndex(
                 ClusterAdmin.of(cluster).accessKeys().export(), one -> one.key().id());
         Map<String, Quota> quotas = ClusterConfig.quotasOf(cluster);
-        ConfigApply apply = new ConfigApply(cluster, options, AppliedMarks.read(cluster, config), recovery, steps);
-        if (options.targets().isEmpty()) {
-            // With targets, the comparison tells more.
-            ClusterAdmin.of(cluster).mirrors().list().stream()
-                    .filter(one ->
-                            one.kind() == FollowerStatus.Kind.MIRROR && one.state() == FollowerStatus.State.STOPPED)
-                    .forEach(one -> steps.report(
-                            Action.KEEP,
-                            "backup of " + one.bucket(),
-                            one.warning().orElse("its mirror is stopped")));
-        }
+        ConfigApply apply = new ConfigApply(
+                cluster,
+                options,
+                AppliedMarks.read(cluster, config),
+                recovery,
+                new NodeTargets(cluster, file.clock()),
+                steps);
+        List<FollowerStatus> followers = ClusterAdmin.of(cluster).mirrors().list();
         List<String> unready = new ArrayList<>();
         for (BucketConfig bucket : config.buckets()) {
             if (!apply.bucket(bucket, quotas.getOrDefault(bucket.name(), Quota.NONE))) {
                 unready.add(bucket.name());
             }
         }
+        followers.forEach(apply::reportIfStopped);
         if (unready.isEmpty()) {
             for (String name : recovery.restored()) {
                 if (!steps.attempt(
@@ -112,6 +114,21 @@ record ConfigApply(
         return targets;
     }
 
+    private void reportIfStopped(FollowerStatus before) {
+        if (before.kind() == FollowerStatus.Kind.MIRROR
+                && before.state() == FollowerStatus.State.STOPPED
+                && !wasAdopted(before.bucket(), before.target())) {
+            steps.report(
+                    Action.KEEP,
+                    "backup of " + before.bucket(),
+                    before.warning().orElse("its mirror is stopped"));
+        }
+    }
+
+    private boolean wasAdopted(String bucket, String target) {
+        return recovery.adopted().contains(List.of(bucket, target));
+    }
+
     /** Returns whether clients may come. */
     private boolean bucket(BucketConfig saved, Quota quota) throws IOException {
         String subject = "bucket " + saved.name();
@@ -119,22 +136,24 @@ record ConfigApply(
         Optional<BucketInfo> found = new RestoreDestination(cluster, saved.name()).find();
         if (found.isEmpty() && staysRemoved(subject, mark)) {
             return true;
-        } else if (!filesAndSettings(saved, found)) {
-            return recovery.restored().contains(saved.name());
         }
-        steps.attempt(subject, () -> marks.add(mark));
         RecoveryMarks recovered = marks.ofRecovery(found);
-        quota(saved, quota, recovered.has(Mark.PROMOTED));
-        for (Follower follower : saved.followers()) {
-            follower(saved.name(), follower, found);
+        boolean isReady = filesAndSettings(saved, found);
+        boolean hasMirror = found.stream()
+                .flatMap(info -> FollowRule.allIn(info.settings()).stream())
+                .map(Follower::of)
+                .anyMatch(one -> one.isRunningMirror() || wasAdopted(saved.name(), one.target()));
+        if (isReady) {
+            steps.attempt(subject, () -> marks.add(mark));
+            quota(saved, quota, recovered.has(Mark.PROMOTED));
+            for (Follower follower : saved.followers()) {
+                hasMirror |= follower(saved.name(), follower, found);
+            }
+        } else if (!recovery.restored().contains(saved.name())) {
+            return false;
         }
-        boolean getsMirror =
-                !recovered.has(Mark.PROMOTED) && saved.followers().stream().anyMatch(Follower::isRunningMirror);
-        if (recovered.stage() != Stage.NEW
-                && !getsMirror
-                && FollowRule.allIn(found.orElseThrow().settings()).stream()
-                        .map(Follower::of)
-                        .noneMatch(Follower::isRunningMirror)) {
+        if (!hasMirror
+                && (recovered.stage() != Stage.NEW || saved.followers().stream().anyMatch(Follower::isMirror))) {
             steps.report(Action.KEEP, "backup of " + saved.name(), ComparisonText.withoutMirror(saved.name()));
         }
         return true;
@@ -252,12 +271,14 @@ record ConfigApply(
                 && freeFiles + used.olderVersions() > 0;
     }
 
-    private void follower(String bucket, Follower saved, Optional<BucketInfo> found) throws IOException {
+    /** Returns whether it has added a mirror that runs. */
+    private boolean follower(String bucket, Follower saved, Optional<BucketInfo> found) throws IOException {
         String subject = saved.rule().kind().word() + " of " + bucket + " to " + saved.target();
         Optional<String> promotion = found.map(info -> info.settings().notes().get(RestorePlan.PROMOTED));
         String mark = AppliedMarks.ofFollower(bucket, saved.target(), promotion);
         Optional<Follower> present = found.flatMap(info -> FollowRule.in(info.settings(), saved.target()))
                 .map(Follower::of);
+        boolean startsMirror = false;
         if (present.isEmpty()) {
             // A mirror may have been removed to keep a mistaken delete from the backup.
             // That of a promoted bucket waits for an adoption, because its target belongs to the other site.
@@ -266,12 +287,14 @@ record ConfigApply(
             Mirrors.Rule rule =
                     new Mirrors.Rule(saved.rule().kind(), isPaused, saved.rule().options());
             if (staysRemoved(subject, mark) || !addFollower(subject, bucket, new Follower(saved.target(), rule))) {
-                return;
+                return false;
             }
+            startsMirror = saved.isMirror() && !isPaused;
         } else if (!present.get().equals(saved)) {
             steps.report(Action.KEEP, subject, "the bucket has another one. The file has: " + describe(saved.rule()));
         }
         steps.attempt(subject, () -> marks.add(mark));
+        return startsMirror;
     }
 
     private boolean addFollower(String subject, String bucket, Follower wanted) throws IOException {
@@ -279,6 +302,7 @@ record ConfigApply(
         boolean isDone = steps.add(
                 subject,
                 describe(wanted.rule()),
+                () -> nodeTargets.require(wanted.target()),
                 () -> added.add(ClusterAdmin.of(cluster).mirrors().importRule(bucket, wanted.target(), wanted.rule())));
         added.stream()
                 .filter(status -> !wanted.rule().paused() && status.state() == FollowerStatus.State.STOPPED)

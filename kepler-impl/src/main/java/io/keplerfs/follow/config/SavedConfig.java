@@ -4,9 +4,11 @@ import com.google.common.io.ByteStreams;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.PreconditionFailedException;
-import io.keplerfs.admin.ConfigBackup;
 import io.keplerfs.admin.ConfigBackup.Difference;
+import io.keplerfs.follow.config.ApplySteps.Mode;
 import io.keplerfs.follow.config.ClusterConfig.BucketConfig;
+import io.keplerfs.follow.targets.FollowClock;
+import io.keplerfs.restore.InnerConfig;
 import io.keplerfs.restore.InnerCopy;
 import io.keplerfs.text.FileKinds;
 import io.keplerfs.text.TextFile;
@@ -30,7 +32,8 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /** Keeps a configuration in a local file, and starts the runs that apply it. */
-public record SavedConfig(ClusterConfig config, CopyOpener copies, RandomGenerator random) implements ConfigBackup {
+public record SavedConfig(ClusterConfig config, CopyOpener copies, FollowClock clock, RandomGenerator random)
+        implements InnerConfig {
 
     /** The file is read into memory. The most buckets and keys, each with a few kilobytes of rules, stay below this. */
     private static final int MAX_BYTES = 256 << 20;
@@ -119,14 +122,19 @@ public record SavedConfig(ClusterConfig config, CopyOpener copies, RandomGenerat
     }
 
     @Override
+    public List<Difference> preview(KeplerCluster cluster, ApplyOptions options) throws IOException {
+        return ConfigApply.run(this, cluster, options, new ApplySteps(Mode.PREVIEW, unheard -> {}));
+    }
+
+    @Override
     public List<Difference> compare(KeplerCluster cluster, ApplyOptions options) throws IOException {
-        return ConfigApply.run(config, cluster, options, copies, new ApplySteps(true, unheard -> {}));
+        return ConfigApply.run(this, cluster, options, new ApplySteps(Mode.DRY_RUN, unheard -> {}));
     }
 
     @Override
     public List<Difference> apply(KeplerCluster cluster, ApplyOptions options, Consumer<Difference> listener)
             throws IOException {
-        return ConfigApply.run(config, cluster, options, copies, new ApplySteps(false, listener));
+        return ConfigApply.run(this, cluster, options, new ApplySteps(Mode.APPLY, listener));
     }
 
     @Override

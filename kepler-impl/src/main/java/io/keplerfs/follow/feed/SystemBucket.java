@@ -62,6 +62,12 @@ public final class SystemBucket {
         return "leases/" + target;
     }
 
+    /** Says what it means that a target has no lease. */
+    public static String withoutLease(String target) {
+        return "no node has the target '" + target
+                + "'. Name it in TARGETS_FILE (targetsFile) of every node, and restart them";
+    }
+
     public static String state(String target, String bucket) {
         return STATES + target + "/" + bucket;
     }

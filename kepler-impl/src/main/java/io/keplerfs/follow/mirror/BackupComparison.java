@@ -13,6 +13,8 @@ import io.keplerfs.Notes;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorCopy.Finding;
 import io.keplerfs.admin.MirrorCopy.Outcome;
+import io.keplerfs.follow.mirror.FileComparison.Age;
+import io.keplerfs.follow.recovery.SettingsRisk;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.restore.StateDate;
 import io.keplerfs.text.S3Notes;
@@ -40,7 +42,7 @@ record BackupComparison(
     /**
      * How files are judged.
      *
-     * @param rebuiltBefore see {@link FileAge#rebuiltBefore}
+     * @param rebuiltBefore see {@link FileComparison#rebuiltBefore}
      * @param hasLastWord whether the ACLs of the bucket are known to be later than those of the backup
      * @param readsNewer whether it names the files that are newer than their copies, for which it must read them
      */
@@ -65,9 +67,22 @@ record BackupComparison(
             Optional<String> obstacle = copy.origin().isEmpty()
                     ? Optional.empty()
                     : CopySeal.check(files, key, copy, site.open(copy)).obstacle();
+            if (obstacle.isEmpty() && proof.wasDeletedWhilePrivate(key, copy) && promotionPublishes(key, copy)) {
+                return found(
+                        key,
+                        Outcome.FAILED,
+                        "it was deleted while it was private, and the policy would make it public. Delete it in this bucket too, before you add --force");
+            }
             return obstacle.isPresent() ? found(key, Outcome.FAILED, obstacle.get()) : doubt(key, copy);
         });
         return result();
+    }
+
+    private boolean promotionPublishes(String key, Site.Entry copy) throws IOException {
+        MirrorClaim saved = claim.orElseThrow();
+        return saved.bucket().equals(bucket.name())
+                && new SettingsRisk(saved.bucket(), saved.settings(), bucket.name(), saved.settings())
+                        .publishes(key, site.open(copy).description().notes(), true);
     }
 
     /** Adds the settings and the age to what the walk has found. */
@@ -129,33 +144,33 @@ record BackupComparison(
             return found(key, Outcome.EXTRA, "only the target has it");
         }
         FileInfo info = file.get().info();
+        FileComparison compared = new FileComparison(files, info, copy, site::open);
         if (KeyCopy.isOfVersion(copy, info)) {
             return Optional.empty();
-        } else if (RestoredGrants.mayBeRevoked(info, copy, terms.rebuiltBefore)
-                && !RestoredGrants.withoutRevoked(info, copy, site.open(copy), terms.rebuiltBefore)
-                        .equals(info.notes())) {
+        } else if (!compared.withoutRevoked(terms.rebuiltBefore).equals(info.notes())) {
             return found(key, Outcome.DIFFERENT, "the rebuilt file has grants that its copy lacks");
         }
-        FileAge age = FileAge.of(files, terms.rebuiltBefore, info, copy, arrivedAt);
-        boolean isNewer = age == FileAge.NEWER;
-        if ((isNewer && !terms.readsNewer) || CopyCheck.hasSameContent(files, copy, site.open(copy), file.get())) {
-            Optional<Finding> ofAcl = ofAcl(info, copy, terms);
+        Age age = compared.age(terms.rebuiltBefore, arrivedAt);
+        boolean isNewer = age == Age.NEWER;
+        if ((isNewer && !terms.readsNewer) || compared.hasSameContent(file.get())) {
+            Optional<Finding> ofAcl = ofAcl(info, copy, compared, terms);
             return ofAcl.isPresent() ? ofAcl : doubt(key, copy).flatMap(why -> found(key, Outcome.KEPT, why.detail()));
         } else if (isNewer) {
             return found(key, Outcome.KEPT, "the bucket has a newer file with this key");
-        } else if (FileAge.isChosenOver(files, terms.rebuiltBefore, info, copy, arrivedAt)) {
+        } else if (compared.isChosenOver(terms.rebuiltBefore, arrivedAt)) {
             return found(key, Outcome.KEPT, "it was restored to an earlier time, and the target has a later version");
         }
         return found(
                 key,
                 Outcome.DIFFERENT,
-                age == FileAge.OLDER
+                age == Age.OLDER
                         ? "the target has a newer version"
                         : "the target has another version, which may be newer");
     }
 
     /** An ACL has no date. It counts as a decision if a user has written the file after its copy, or has chosen its time. */
-    private Optional<Finding> ofAcl(FileInfo file, Site.Entry copy, Terms terms) throws IOException {
+    private Optional<Finding> ofAcl(FileInfo file, Site.Entry copy, FileComparison compared, Terms terms)
+            throws IOException {
         if (claim.isEmpty() || copy.origin().isEmpty() || KeyCopy.looksLike(copy, file)) {
             return Optional.empty();
         }
@@ -164,7 +179,7 @@ record BackupComparison(
                 && state.time().isAfter(copy.origin().get().writtenAt())) {
             return Optional.empty();
         }
-        Notes saved = site.open(copy).description().notes();
+        Notes saved = compared.notesOfCopy();
         Set<String> own = S3Notes.grantsIn(file.notes().pairs());
         if (own.equals(S3Notes.grantsIn(saved.pairs()))) {
             return Optional.empty();

@@ -182,6 +182,19 @@ final class BackupProof implements AutoCloseable {
                         : "the target has lost the last version that it was sent, and has only an older one");
     }
 
+    /** Whether the mirror has kept the copies of deleted files. */
+    boolean keepsDeleted() {
+        return index.isPresent() && index.get().coverage().keepsDeleted();
+    }
+
+    /** See {@link IndexLine#wasDeletedWhilePrivate}. */
+    boolean wasDeletedWhilePrivate(String key, Site.Entry copy) throws IOException {
+        Optional<IndexLine> line = keepsDeleted() ? index.orElseThrow().find(key) : Optional.empty();
+        return line.isPresent()
+                && line.get().wasDeletedWhilePrivate()
+                && copy.origin().map(Origin::identity).equals(line.map(IndexLine::identity));
+    }
+
     /** Whether the index names the bytes of an object that has no origin. It reads the object. */
     boolean namesBytesOf(String key, Site.Entry object) throws IOException {
         Optional<IndexLine> line = index.isPresent() ? index.get().find(key) : Optional.empty();

@@ -36,7 +36,7 @@ import java.util.function.Function;
  * @param stage tells whether a client can have deleted a file that the bucket lacks
  * @param isBackup whether a mirror has written to the site, as far as that can be told
  * @param isDrill whether it also reads the copies of the files that the bucket has
- * @param rebuiltBefore see {@link FileAge#rebuiltBefore}
+ * @param rebuiltBefore see {@link FileComparison#rebuiltBefore}
  */
 record FileRestore(
         Bucket bucket,
@@ -91,7 +91,7 @@ record FileRestore(
         if (verdict.obstacle().isPresent()) {
             return refused(key, verdict.obstacle().get(), file.isPresent());
         } else if (file.filter(seen -> KeyCopy.isOfVersion(copy, seen.info())).isEmpty()
-                && grants.publishes(key, original)) {
+                && grants.publishes(key, original, proof.wasDeletedWhilePrivate(key, copy))) {
             return refused(
                     key,
                     "the policy of the bucket would make it public, and the backup does not show that it was."
@@ -267,25 +267,26 @@ record FileRestore(
             Site.Entry copy, Site.Content content, Present file, Instant arrivedAt) throws IOException {
         FileInfo info = file.info();
         boolean hasChecksum = copy.origin().isPresent();
+        FileComparison compared = new FileComparison(bucket, info, copy, same -> content);
 
         boolean isSame;
         try {
-            isSame = CopyCheck.hasSameContent(bucket, copy, content, file.open());
+            isSame = compared.hasSameContent(file.open());
         } catch (CorruptFileException | UnavailableException unreadable) {
             // A newer file may be back when its nodes are.
             if ((unreadable instanceof UnavailableException || !hasChecksum)
-                    && whyItStays(copy, info, arrivedAt).isPresent()) {
+                    && whyItStays(copy, info, compared, arrivedAt).isPresent()) {
                 throw unreadable;
             }
             return Optional.empty();
         }
         if (isSame) {
             return KeyProof.obstacle(bucket, info).isEmpty()
-                    ? Optional.of(ofEqual(copy, content, info))
+                    ? Optional.of(ofEqual(copy, content, info, compared.withoutRevoked(rebuiltBefore)))
                     : Optional.empty();
         }
-        Optional<String> why = whyItStays(copy, info, arrivedAt);
-        Notes notes = RestoredGrants.withoutRevoked(info, copy, content, rebuiltBefore);
+        Optional<String> why = whyItStays(copy, info, compared, arrivedAt);
+        Notes notes = compared.withoutRevoked(rebuiltBefore);
         if (why.isPresent() && !notes.equals(info.notes()) && !options.isDryRun()) {
             bucket.versions().replaceNotes(info, notes, false);
         }
@@ -306,13 +307,14 @@ record FileRestore(
     }
 
     /** Empty if the copy may replace the file. */
-    private Optional<String> whyItStays(Site.Entry copy, FileInfo file, Instant arrivedAt) throws IOException {
+    private Optional<String> whyItStays(Site.Entry copy, FileInfo file, FileComparison compared, Instant arrivedAt)
+            throws IOException {
         if (options.overwrites() || KeyCopy.isOfVersion(copy, file)) {
             return Optional.empty();
         } else if (copy.origin().isEmpty()) {
             return Optional.of("the bucket has another file with this key, and the object has no checksum of a mirror");
         }
-        return switch (FileAge.of(bucket, rebuiltBefore, file, copy, arrivedAt)) {
+        return switch (compared.age(rebuiltBefore, arrivedAt)) {
             case OLDER -> Optional.empty();
             case NEWER -> Optional.of("the bucket has a newer file with this key");
             case UNKNOWN ->
@@ -321,11 +323,11 @@ record FileRestore(
     }
 
     /** After a rotation the file is readable, and its copy may not be. */
-    private MirrorCopy.Finding ofEqual(Site.Entry copy, Site.Content content, FileInfo file) throws IOException {
+    private MirrorCopy.Finding ofEqual(Site.Entry copy, Site.Content content, FileInfo file, Notes unrevoked)
+            throws IOException {
         Notes original = content.description().notes();
         boolean hasSameKey = Objects.equals(
                 original.pairs().get(S3Notes.ENCRYPTION), file.notes().pairs().get(S3Notes.ENCRYPTION));
-        Notes unrevoked = RestoredGrants.withoutRevoked(file, copy, content, rebuiltBefore);
         Notes notes = grants.ofEqual(original, unrevoked);
         if (isDrill) {
             CopyCheck.requireIntact(copy, content);

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /**
  * Makes the site's copy of one key equal to the source. Thread-safe.
@@ -58,17 +59,24 @@ record KeyCopy(
      * What a call has left at the site.
      *
      * @param origin of the copy. Empty if there is none that a mirror has written
-     * @param keepsOldBytes whether the last write is known to begin with bytes of the copy that it has replaced
+     * @param isKept whether the file is deleted, and its copy stays
+     */
+    record Result(Optional<Origin> origin, long sentBytes, boolean isKept) {}
+
+    /**
+     * What one put or delete has done.
+     *
+     * @param keepsOldBytes whether the copy is known to begin with bytes of the one that it has replaced
      * @param sharesSpace whether the site stores those bytes only once
      */
-    record Result(Optional<Origin> origin, long sentBytes, boolean keepsOldBytes, boolean sharesSpace) {
-        Result(Optional<Origin> origin, long sentBytes) {
+    private record Written(Optional<Origin> origin, long sentBytes, boolean keepsOldBytes, boolean sharesSpace) {
+        Written(Optional<Origin> origin, long sentBytes) {
             this(origin, sentBytes, false, false);
         }
     }
 
     Result run(String key) throws IOException {
-        Result result = new Result(Optional.empty(), 0);
+        Result result = new Result(Optional.empty(), 0, false);
         for (int round = 1; round <= MOST_ROUNDS; round++) {
             boolean isNew = round == 1 && names.lacks(SiteKeys.ofCopy(key));
             Optional<Site.Entry> copy = isNew ? Optional.empty() : site.stat(SiteKeys.ofCopy(key), Optional.empty());
@@ -80,15 +88,11 @@ record KeyCopy(
                 if (file.isPresent()) {
                     repair(copy.orElseThrow(), file.get());
                 }
-                return new Result(copy.flatMap(Site.Entry::origin), result.sentBytes);
+                return new Result(copy.flatMap(Site.Entry::origin), result.sentBytes, file.isEmpty());
             }
+            Written written;
             try {
-                Result written = write(key, copy, file, round == 1);
-                result = new Result(
-                        written.origin,
-                        result.sentBytes + written.sentBytes,
-                        written.keepsOldBytes,
-                        written.sharesSpace);
+                written = write(key, copy, file, round == 1);
             } catch (UnreadableException unreadable) {
                 if (round == MOST_ROUNDS) {
                     throw new KeyRefusedException(
@@ -103,12 +107,13 @@ record KeyCopy(
                 }
                 continue;
             }
+            result = new Result(written.origin, result.sentBytes + written.sentBytes, false);
             boolean hasChanged = hasChanged(source, key, file);
             // A mirror without deletes is an archive, which must have the last lines of a deleted log.
-            if (file.isEmpty() || result.sharesSpace || !deletes) {
+            if (file.isEmpty() || written.sharesSpace || !deletes) {
                 pacing.forget(key);
             } else if (hasChanged || copy.isPresent()) {
-                pacing.sent(PlainView.storedInfo(file.get()), result.keepsOldBytes);
+                pacing.sent(PlainView.storedInfo(file.get()), written.keepsOldBytes);
             }
             if (!hasChanged || isLeftToFeed(file)) {
                 break;
@@ -161,20 +166,20 @@ record KeyCopy(
     }
 
     /** @param mayReuse whether to try a server-side copy of the bytes that the site has, as after an append or the rotation of a key */
-    private Result write(String key, Optional<Site.Entry> copy, Optional<FileSnapshot> file, boolean mayReuse)
+    private Written write(String key, Optional<Site.Entry> copy, Optional<FileSnapshot> file, boolean mayReuse)
             throws IOException {
         if (file.isEmpty()) {
             guard.requireNotNewer(copy.orElseThrow());
             announcer.announceDeletes(List.of(key));
             guard.requireRunning();
             site.delete(copy.get().key(), copy.get().etag());
-            return new Result(Optional.empty(), 0);
+            return new Written(Optional.empty(), 0);
         }
         FileInfo info = file.get().info();
         Site.Content content;
         String sha256;
         try {
-            content = inMemoryIfSmall(new StoppableContent(StoredContent.of(file.get()), guard));
+            content = inMemoryIfSmall(new Filtered(StoredContent.of(file.get()), this::stoppable, this::stoppable));
             sha256 = CheckedStream.sha256(content);
         } catch (UnavailableException | NotFoundException lacksChunks) {
             throw new UnreadableException(lacksChunks);
@@ -184,7 +189,7 @@ record KeyCopy(
                     && copy.get().origin().orElseThrow().sha256().equals(sha256)
                     && CopySeal.isCurrent(copy.get(), content, keys)) {
                 repair(copy.get(), file.get());
-                return new Result(copy.get().origin(), 0);
+                return new Written(copy.get().origin(), 0);
             }
             guard.requireNotNewer(copy.get());
         }
@@ -199,7 +204,7 @@ record KeyCopy(
                 && copy.isPresent()
                 && hasBytes(copy.get(), info.sizeBytes(), sha256)
                 && site.redescribe(copy.get(), origin, content.description())) {
-            return new Result(Optional.of(origin), 0);
+            return new Written(Optional.of(origin), 0);
         } else if (copy.isPresent()) {
             // The pacing needs the answer for a plain file, and only that of an encrypted one costs a request.
             boolean asks = info.isEncrypted()
@@ -210,16 +215,16 @@ record KeyCopy(
                     mayReuse ? extend(copy.get(), sharedBytes, origin, content) : Optional.empty();
             if (extension.isEmpty()) {
                 guard.requireRunning();
-                site.put(name, origin, new Paced(content, link), copy.map(Site.Entry::etag));
+                site.put(name, origin, paced(content), copy.map(Site.Entry::etag));
             }
-            return new Result(
+            return new Written(
                     Optional.of(origin),
                     extension.map(Site.Extension::sentBytes).orElse(info.sizeBytes()),
                     sharedBytes > 0,
                     extension.filter(Site.Extension::sharesSpace).isPresent());
         }
-        site.putNew(name, origin, new Paced(content, link), () -> names.isApart(name));
-        return new Result(Optional.of(origin), info.sizeBytes());
+        site.putNew(name, origin, paced(content), () -> names.isApart(name));
+        return new Written(Optional.of(origin), info.sizeBytes());
     }
 
     /** A file that a tool has brought back keeps the date of its original, unless it replaces the copy of a later state. */
@@ -269,7 +274,7 @@ record KeyCopy(
         guard.requireRunning();
         return sharedBytes < site.leastSharedBytes()
                 ? Optional.empty()
-                : site.extend(copy, sharedBytes, origin, new Paced(content, link));
+                : site.extend(copy, sharedBytes, origin, paced(content));
     }
 
     private static boolean hasBytes(Site.Entry copy, long sizeBytes, String sha256) {
@@ -296,7 +301,13 @@ record KeyCopy(
         }
     }
 
-    private record Paced(Site.Content content, TargetLink link) implements Site.Content {
+    private Site.Content paced(Site.Content content) {
+        return new Filtered(content, link::paced, UnaryOperator.identity());
+    }
+
+    private record Filtered(
+            Site.Content content, UnaryOperator<InputStream> ofStream, UnaryOperator<InputStream> ofPeek)
+            implements Site.Content {
         @Override
         public long sizeBytes() {
             return content.sizeBytes();
@@ -309,42 +320,29 @@ record KeyCopy(
 
         @Override
         public InputStream stream(long offset, long length) throws IOException {
-            return link.paced(content.stream(offset, length));
+            return ofStream.apply(content.stream(offset, length));
         }
 
         @Override
         public InputStream peek(long offset, long length) throws IOException {
-            return content.peek(offset, length);
+            return ofPeek.apply(content.peek(offset, length));
         }
     }
 
-    /** A file whose streams fail when the mirror is paused or removed. So a large file does not hold that up. */
-    private record StoppableContent(Site.Content content, ClaimGuard guard) implements Site.Content {
-        @Override
-        public long sizeBytes() {
-            return content.sizeBytes();
-        }
+    /** The stream fails when the mirror is paused or removed. So a large file does not hold that up. */
+    private InputStream stoppable(InputStream bytes) {
+        return new FilterInputStream(bytes) {
+            @Override
+            public int read() throws IOException {
+                guard.requireRunning();
+                return in.read();
+            }
 
-        @Override
-        public Site.Description description() {
-            return content.description();
-        }
-
-        @Override
-        public InputStream stream(long offset, long length) throws IOException {
-            return new FilterInputStream(content.stream(offset, length)) {
-                @Override
-                public int read() throws IOException {
-                    guard.requireRunning();
-                    return in.read();
-                }
-
-                @Override
-                public int read(byte[] into, int at, int most) throws IOException {
-                    guard.requireRunning();
-                    return in.read(into, at, most);
-                }
-            };
-        }
+            @Override
+            public int read(byte[] into, int at, int most) throws IOException {
+                guard.requireRunning();
+                return in.read(into, at, most);
+            }
+        };
     }
 }

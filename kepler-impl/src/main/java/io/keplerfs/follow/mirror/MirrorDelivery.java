@@ -2,6 +2,7 @@ package io.keplerfs.follow.mirror;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.Change;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.InvalidRequestException;
@@ -11,8 +12,10 @@ import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.follow.feed.Delivery;
 import io.keplerfs.follow.mirror.index.IndexLine;
+import io.keplerfs.follow.recovery.SettingsRisk;
 import io.keplerfs.follow.targets.KeyRefusedException;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -33,6 +36,7 @@ public final class MirrorDelivery implements Delivery {
 
     private static final Logger log = LoggerFactory.getLogger(MirrorDelivery.class);
 
+    private final KeplerCluster cluster;
     private final Bucket source;
     private final BucketInfo sourceInfo;
     private final Site site;
@@ -47,6 +51,13 @@ public final class MirrorDelivery implements Delivery {
     /** Follows {@link #keepsIndex} between two pages. */
     private boolean hasIndex;
 
+    /** The settings of the last tick. */
+    private BucketSettings ticked;
+
+    /** Settings that are older than each change that is still to be sent, as far as this delivery can tell. */
+    private volatile BucketSettings settled;
+
+    private BooleanSupplier isCaughtUp = () -> false;
     private long checkAtNanos;
 
     /** What the next delivery takes over after a failure. */
@@ -65,6 +76,9 @@ public final class MirrorDelivery implements Delivery {
             Site site,
             TargetLink link,
             SourceNode node) {
+        this.cluster = cluster;
+        this.ticked = source.settings();
+        this.settled = source.settings();
         this.source = cluster.bucket(source.name());
         this.sourceInfo = source;
         this.site = site;
@@ -87,6 +101,10 @@ public final class MirrorDelivery implements Delivery {
                         new MirrorRuns.Outage(link.clock()),
                         new Pacing(link.clock())));
         requireHistory();
+        isCaughtUp = position::isCaughtUp;
+        if (!options.deletes() && settled.notes().containsKey(S3Notes.POLICY)) {
+            settled = SiteCopy.claimAt(site).map(MirrorClaim::settings).orElse(settled);
+        }
         guard.begin(position, memory.outage);
         if (!memory.hasCheckedKey.getAndSet(true)) {
             warnOfKey();
@@ -128,6 +146,7 @@ public final class MirrorDelivery implements Delivery {
 
     @Override
     public void tick(BucketInfo now) throws IOException {
+        ticked = now.settings();
         if (guard.hasOtherSettings(now) || link.clock().isDue(checkAtNanos)) {
             requireHistory();
             guard.check(now);
@@ -166,6 +185,9 @@ public final class MirrorDelivery implements Delivery {
 
     @Override
     public void afterChanges(boolean hasPassedAllFiles, boolean hasFailedKeys) throws IOException {
+        if (isCaughtUp.getAsBoolean()) {
+            settled = ticked;
+        }
         hasIndex = keepsIndex.getAsBoolean();
         if (hasIndex) {
             index().afterChanges(means, hasPassedAllFiles);
@@ -198,7 +220,7 @@ public final class MirrorDelivery implements Delivery {
                     .run(key);
             if (result.origin().isPresent()) {
                 Origin copy = result.origin().get();
-                record(new IndexLine(key, copy.identity(), copy.mark().step()));
+                record(new IndexLine(key, copy.identity(), copy.mark().step(), result.isKept() && !wasPublic(key)));
             } else if (options.deletes()) {
                 record(IndexLine.deleted(key));
             }
@@ -212,6 +234,13 @@ public final class MirrorDelivery implements Delivery {
             record(IndexLine.refused(key, guard.mark().step()));
             throw refused;
         }
+    }
+
+    /** Whether the policy made a file public both before and after its delete. */
+    private boolean wasPublic(String key) throws KeplerException {
+        String name = source.name();
+        return SettingsRisk.isPublic(name, settled, key)
+                && SettingsRisk.isPublic(name, cluster.bucketInfo(name).settings(), key);
     }
 
     private void announceDeletes(List<String> keys) throws IOException {

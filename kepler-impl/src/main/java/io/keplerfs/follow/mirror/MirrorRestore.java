@@ -233,6 +233,12 @@ record MirrorRestore(
         Optional<BucketSettings> saved = options.time().isPresent()
                 ? warnOfLaterGrants(plan.present(), options.time().get())
                 : Optional.empty();
+        if (proof.keepsDeleted()
+                && !CopyGrants.withoutGrants(name, plan.present()).equals(plan.present())) {
+            warnings.accept(
+                    "the backup keeps deleted files, and cannot tell all of them from the others. The grants of " + name
+                            + " will apply to those that return, even if they were deleted earlier");
+        }
         RestoredGrants grants = new RestoredGrants(
                 plan,
                 claim.map(read -> saved.orElse(read.settings()))
@@ -246,7 +252,7 @@ record MirrorRestore(
                 && (!original.equals(name) || options.maxAge().isPresent());
         Instant rebuiltBefore = found.isEmpty()
                 ? Instant.EPOCH
-                : walk.insist(() -> FileAge.rebuiltBefore(cluster, found.get(), claim, clock));
+                : walk.insist(() -> FileComparison.rebuiltBefore(cluster, found.get(), claim, clock));
         FileRestore files = new FileRestore(
                 cluster.bucket(name),
                 site,

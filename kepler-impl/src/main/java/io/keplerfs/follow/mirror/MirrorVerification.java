@@ -222,7 +222,7 @@ final class MirrorVerification {
                     ? Optional.of(read(key, copy.get(), file))
                             .filter(kept -> kept.outcome().needsALook() || kept.lacksMac())
                     : Optional.empty();
-        } else if (!CopyCheck.isSame(site, copy.get(), file.get())) {
+        } else if (!new FileComparison(source, file.get().info(), copy.get(), site::open).isExact(file.get())) {
             return found(
                     key,
                     MirrorCopy.Outcome.DIFFERENT,

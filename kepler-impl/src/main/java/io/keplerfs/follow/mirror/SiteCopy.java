@@ -11,7 +11,6 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
-import io.keplerfs.base.encryption.KeyProof;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.follow.recovery.RecoveryMarks;
@@ -25,20 +24,13 @@ import io.keplerfs.restore.RestorePlan;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayDeque;
-import java.util.Comparator;
-import java.util.List;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
 import java.util.function.Consumer;
 
 /** Does what an operator asks of the copy of one bucket at one site. It runs in the operator's process, and needs no follower. */
 public final class SiteCopy implements InnerCopy {
     private static final int WORKERS = 8;
-
-    /** A missing key file shows in the first encrypted copy. To check all would double the requests of a restore. */
-    private static final int SAMPLED_COPIES = 32;
 
     /** Only adoptions that run at the same time need more than one. */
     private static final int CLAIM_ATTEMPTS = 5;
@@ -130,7 +122,7 @@ public final class SiteCopy implements InnerCopy {
             boolean readsNewer,
             Consumer<Finding> listener)
             throws IOException {
-        Instant rebuiltBefore = FileAge.rebuiltBefore(cluster, source, claim, link.clock());
+        Instant rebuiltBefore = FileComparison.rebuiltBefore(cluster, source, claim, link.clock());
         return walk(listener, walk -> {
             try (BackupProof proof = new BackupProof(site, walk, Optional.empty())) {
                 return new BackupComparison(cluster.bucket(bucket), source, claim, site, walk, proof)
@@ -140,8 +132,22 @@ public final class SiteCopy implements InnerCopy {
     }
 
     @Override
-    public void adopt(Adoption how, Consumer<Finding> listener, Consumer<Report> compared) throws IOException {
-        boolean force = how == Adoption.FORCED || how == Adoption.UNCOMPARED;
+    public void adopt(boolean force, Consumer<Finding> listener) throws IOException {
+        Consumer<Finding> ofObstacles = one -> {
+            boolean isHeard = switch (one.outcome()) {
+                case EXTRA, DIFFERENT, FAILED -> true;
+                case MISSING -> false;
+                default -> one.key().equals(SiteKeys.CLAIM);
+            };
+            if (isHeard) {
+                listener.accept(one);
+            }
+        };
+        adopt(force ? Adoption.UNCOMPARED : Adoption.CHECKED, ofObstacles, report -> {});
+    }
+
+    @Override
+    public void checkAdoption(Adoption how, Consumer<Finding> listener, Consumer<Report> compared) throws IOException {
         String target = link.target().name();
         BucketInfo source = source();
         Optional<String> unfit =
@@ -154,7 +160,7 @@ public final class SiteCopy implements InnerCopy {
         Optional<MirrorClaim> claim = claimAt(site).map(this::amend);
         if (how == Adoption.FORCED) {
             compareIfPossible(source, claim, listener).ifPresent(compared);
-        } else if (!force) {
+        } else if (how != Adoption.UNCOMPARED && how != Adoption.COMPARED) {
             requireNoLaterPromotion(source);
             boolean hasLastWord = how != Adoption.CHECKED || (claim.isPresent() && isCurrent(source, claim.get()));
             Report report = compare(source, claim, hasLastWord, false, listener);
@@ -170,16 +176,23 @@ public final class SiteCopy implements InnerCopy {
                         claim.get().riskFor(source), hasLastWord, claim.get().isOf(source));
             }
         }
+    }
+
+    @Override
+    public void adopt(Adoption how, Consumer<Finding> listener, Consumer<Report> compared) throws IOException {
+        String target = link.target().name();
+        BucketInfo source = source();
+        checkAdoption(how, listener, compared);
         revokeGrantsIfLive(source, listener);
         SystemBucket.create(cluster);
-        if (claim.filter(found -> found.isOf(source)).isEmpty()) {
+        if (claimAt(site).filter(found -> found.isOf(source)).isEmpty()) {
             endRestore(source);
         }
         if (ruleOf(source).isPresent()) {
             // First, because a cursor that has expired would stop the mirror again.
             ClusterAdmin.of(cluster).mirrors().restart(bucket, target, Mirrors.Start.ALL);
         }
-        claim(source, force);
+        claim(source, how == Adoption.FORCED || how == Adoption.UNCOMPARED);
         // Another command may have added the mirror meanwhile.
         if (ruleOf(source()).isPresent()) {
             ClusterAdmin.of(cluster).mirrors().resume(bucket, target);
@@ -395,35 +408,6 @@ public final class SiteCopy implements InnerCopy {
                     completeAt,
                     found.isPresent() && isCurrent(found.get(), claim.get())));
         });
-    }
-
-    @Override
-    public Optional<Finding> sampleUndecryptable() throws IOException {
-        List<String> keys = site.list(Optional.empty()).files().stream()
-                .flatMap(listed -> SiteKeys.ofFile(listed.key()).stream())
-                .limit(SAMPLED_COPIES)
-                .toList();
-        Queue<Finding> failed = new ArrayDeque<>();
-        walk(failed::add, walk -> {
-            keys.forEach(key -> walk.submit(key, () -> undecryptable(key)));
-            return walk.report(Optional.empty());
-        });
-        return failed.stream().min(Comparator.comparing(Finding::key));
-    }
-
-    private Optional<Finding> undecryptable(String key) throws IOException {
-        Optional<Site.Entry> copy = site.stat(SiteKeys.ofCopy(key), Optional.empty());
-        try {
-            return copy.isEmpty()
-                    ? Optional.empty()
-                    : KeyProof.obstacle(
-                                    cluster.bucket(bucket),
-                                    key,
-                                    site.open(copy.get()).description().notes())
-                            .flatMap(obstacle -> FileWalk.found(key, Outcome.FAILED, obstacle));
-        } catch (NotFoundException oldNodeNeedsTheBucket) {
-            return Optional.empty();
-        }
     }
 
     @Override

@@ -66,9 +66,13 @@ public record SettingsRisk(String original, BucketSettings backup, String name, 
                 .equals(CopyGrants.withoutLaterGrants(name, backup, backup));
     }
 
-    /** Whether the policy of the bucket lets anybody read a file that was private under the settings of the backup. */
-    public boolean publishes(String key, Notes file) {
-        if (!isPublic(name, bucket, key) || isPublic(original, backup, key)) {
+    /**
+     * Whether the policy of the bucket lets anybody read a file that was private under the settings of the backup.
+     *
+     * @param predatesPolicy whether the file was deleted before the policy of the backup applied to it
+     */
+    public boolean publishes(String key, Notes file, boolean predatesPolicy) {
+        if (!isPublic(name, bucket, key) || (!predatesPolicy && isPublic(original, backup, key))) {
             return false;
         }
         Set<String> grants = S3Notes.grantsIn(CopyGrants.between(original, backup, "", BucketSettings.DEFAULTS, true)
@@ -77,7 +81,8 @@ public record SettingsRisk(String original, BucketSettings backup, String name, 
         return !grants.contains("READ:*all") && !grants.contains("FULL_CONTROL:*all");
     }
 
-    private static boolean isPublic(String name, BucketSettings settings, String key) {
+    /** Whether the policy in these settings lets anybody read the file. */
+    public static boolean isPublic(String name, BucketSettings settings, String key) {
         BucketRules rules = BucketRules.of(settings);
         AccessRequest read = new AccessRequest(Optional.empty(), "s3:GetObject", name + "/" + key, ANY_REQUEST);
         try {

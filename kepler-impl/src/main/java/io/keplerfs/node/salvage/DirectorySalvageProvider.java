@@ -133,6 +133,9 @@ public final class DirectorySalvageProvider implements SalvageProvider {
 
     private ConfigBackup backupOf(ClusterConfig config) {
         return new SavedConfig(
-                config, (cluster, bucket, target) -> (InnerCopy) openCopy(cluster, bucket, target), new SecureRandom());
+                config,
+                (cluster, bucket, target) -> (InnerCopy) openCopy(cluster, bucket, target),
+                new MachineClock(System::currentTimeMillis),
+                new SecureRandom());
     }
 }

@@ -18,25 +18,27 @@ public final class ManualMirror {
     private final TargetLink link;
     private final MirrorDelivery mirror;
 
-    private ManualMirror(KeplerCluster cluster, String bucket, Site site, TargetLink link, WrappingKeys keys)
+    private ManualMirror(
+            KeplerCluster cluster, String bucket, Site site, TargetLink link, WrappingKeys keys, MirrorOptions options)
             throws IOException {
         this.cluster = cluster;
         this.bucket = bucket;
         this.link = link;
         this.mirror = new MirrorDelivery(
-                cluster,
-                cluster.bucketInfo(bucket),
-                MirrorOptions.defaults(),
-                site,
-                link,
-                new SourceNode(1, () -> 0, () -> true, keys));
+                cluster, cluster.bucketInfo(bucket), options, site, link, new SourceNode(1, () -> 0, () -> true, keys));
     }
 
     /** Claims the site. */
     public static ManualMirror start(
             KeplerCluster cluster, String bucket, Site site, TargetLink link, WrappingKeys keys) throws IOException {
+        return start(cluster, bucket, site, link, keys, MirrorOptions.defaults());
+    }
+
+    public static ManualMirror start(
+            KeplerCluster cluster, String bucket, Site site, TargetLink link, WrappingKeys keys, MirrorOptions options)
+            throws IOException {
         SystemBucket.create(cluster);
-        ManualMirror started = new ManualMirror(cluster, bucket, site, link, keys);
+        ManualMirror started = new ManualMirror(cluster, bucket, site, link, keys, options);
         started.mirror.begin(started.position);
         return started;
     }

@@ -14,12 +14,14 @@ import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.ListOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.ConfigBackup.Action;
 import io.keplerfs.admin.ConfigBackup.ApplyOptions;
 import io.keplerfs.admin.ConfigBackup.Difference;
 import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.admin.MirrorCopy.Outcome;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.admin.Right;
@@ -185,7 +187,8 @@ class ConfigBackupTest {
             cluster.changeBucket("photos", settings -> FollowRule.removeFrom(settings, "offsite"));
             cluster.deleteBucket("plain");
             assertThat(saved.apply(cluster, RESTORE, any -> {}))
-                    .hasSize(5)
+                    .hasSize(6)
+                    .anyMatch(one -> one.detail().contains("no mirror that runs"))
                     .allMatch(one -> one.action() == Action.KEEP);
             assertThat(subjects(saved.apply(cluster, PLAIN.withBringBack(true), any -> {}), Action.ADD))
                     .containsExactly("mirror of photos to offsite", "bucket plain", "access key key-0");
@@ -201,6 +204,8 @@ class ConfigBackupTest {
         tell(7, story -> {
             story.fresh.bucket(SystemBucket.NAME).delete(SystemBucket.lease("hook"));
             SavedConfig saved = story.export(story.old);
+            assertThat(subjects(saved.compare(story.fresh, RESTORE), Action.FAIL))
+                    .containsExactly("webhook of photos to hook");
             assertThat(subjects(story.apply(saved, RESTORE), Action.FAIL)).containsExactly("webhook of photos to hook");
             Story.giveTargets(story.fresh);
             assertThat(story.apply(saved, RESTORE)).hasSize(1);
@@ -335,11 +340,15 @@ class ConfigBackupTest {
                     (into, bucket, target) -> target.name().equals("second")
                             ? new SiteCopy(into, bucket, archive, story.link())
                             : story.copy(into),
+                    story.clusters,
                     new Random(1));
             List<Difference> done = story.apply(
                     saved, PLAIN.withRestore(name -> Target.kepler(name, "http://offsite.invalid", "", "")));
             assertThat(subjects(done, deletes ? Action.FAIL : Action.ADD)).contains("claim of photos at second");
             assertThat(subjects(done, Action.KEEP)).hasSize(deletes ? 0 : 1);
+            List<Difference> again = saved.compare(
+                    story.fresh, PLAIN.withRestore(name -> Target.kepler(name, "http://offsite.invalid", "", "")));
+            assertThat(subjects(again, Action.FAIL)).isEqualTo(subjects(done, Action.FAIL));
         });
     }
 
@@ -368,7 +377,7 @@ class ConfigBackupTest {
                     saved.config().buckets(),
                     List.of());
             story.apply(
-                    new SavedConfig(own, (into, bucket, target) -> story.copy(into), new Random(1)),
+                    new SavedConfig(own, (into, bucket, target) -> story.copy(into), story.clusters, new Random(1)),
                     RESTORE.withBringBack(true));
             assertThat(story.fresh.bucket("photos").find("a")).isPresent();
         });
@@ -451,6 +460,7 @@ class ConfigBackupTest {
             SavedConfig saved = new SavedConfig(
                     story.export(story.old).config(),
                     (into, bucket, target) -> new SiteCopy(into, bucket, site, story.link()),
+                    story.clusters,
                     new Random(1));
 
             assertThat(subjects(story.apply(saved, RESTORE), Action.WAIT)).contains("bucket photos");
@@ -500,11 +510,16 @@ class ConfigBackupTest {
     @Test
     void aDryRunFindsThatTheKeyFileIsMissing() {
         tell(23, story -> {
+            story.old.admin().quotas().set("photos", Quota.NONE);
+            for (int i = 0; i < 40; i++) {
+                story.old.bucket("photos").put("plain" + i, new byte[1]);
+                story.mirror.send(List.of("plain" + i));
+            }
             story.old.changeBucket("photos", BucketSettings::withEncryption);
-            story.writeLater("a");
+            story.writeLater("z");
             KeplerCluster keyless = story.clusters.connect(story.clusters.newCluster(1, false));
             assertThat(subjects(story.export(story.old).compare(keyless, RESTORE), Action.FAIL))
-                    .containsExactly("file photos/a");
+                    .containsExactly("file photos/z", "files of photos");
             assertThat(keyless.buckets()).isEmpty();
         });
     }
@@ -638,6 +653,75 @@ class ConfigBackupTest {
         });
     }
 
+    @Test
+    void aRestoredBucketWhoseMirrorIsPausedGetsAWarning() {
+        tell(30, story -> {
+            story.old.changeBucket(
+                    "photos",
+                    now -> FollowRule.in(now, "offsite").orElseThrow().pause().addTo(now));
+            assertThat(story.apply(story.export(story.old), RESTORE).toString())
+                    .containsOnlyOnce("no mirror that runs");
+        });
+    }
+
+    /** The mirror hears of the policy before it hears of the first delete. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFileThatWasDeletedWhilePrivateDoesNotReturnUnderALaterPolicy(boolean restarts) {
+        tell(31, story -> {
+            story.old.admin().quotas().set("photos", Quota.NONE);
+            story.old.changeBucket("photos", now -> now.withoutNote(S3Notes.POLICY));
+            ManualMirror archive = story.mirrorWithoutDeletes();
+            archive.send(FILES);
+            story.old.bucket("photos").delete("a");
+            story.old.changeBucket("photos", now -> now.withNote(S3Notes.POLICY, policy("Allow", "photos")));
+            archive = restarts ? story.mirrorWithoutDeletes() : archive;
+            archive.send(FILES);
+            story.old.bucket("photos").delete("b");
+            archive.send(List.of("b"));
+
+            MirrorCopy.RestoreOptions latest = MirrorCopy.RestoreOptions.defaults();
+            for (KeplerCluster into : List.of(story.fresh, story.old)) {
+                assertThat(story.copy(into).restore(latest, any -> {}).count(Outcome.FAILED))
+                        .isOne();
+                assertThat(into.bucket("photos").exists("a")).isFalse();
+                assertThat(into.bucket("photos").exists("b")).isTrue();
+                story.copy(into).restore(latest.withApplySettings(true), any -> {});
+                assertThat(into.bucket("photos").exists("a")).isTrue();
+            }
+            List<String> named = new ArrayList<>();
+            MirrorPromotion promotion = new MirrorPromotion(
+                    story.offsite, "photos", story.clusters, story.link()::newWorkers, one -> named.add(one.key()));
+            assertThatThrownBy(() -> promotion.run(false)).hasMessageContaining("was not promoted");
+            assertThat(named).containsExactly("a");
+        });
+    }
+
+    @Test
+    void theListenerOfAnAdoptionHearsOfNoHarmlessDifference() {
+        tell(32, story -> {
+            story.copy(story.fresh).restore(story.writeLater("a").withApplySettings(true), any -> {});
+            List<MirrorCopy.Finding> heard = new ArrayList<>();
+            story.copy(story.fresh).adopt(false, heard::add);
+            assertThat(heard).isEmpty();
+        });
+    }
+
+    @Test
+    void theMarkOfARemovedKeyShowsInNoListing() {
+        tell(33, story -> {
+            KeplerCluster plain = story.clusters.connect(story.clusters.newCluster(1, false));
+            plain.admin().accessKeys().importKey("gone", "the-secret-of-the-key", AccessKeyOptions.named("app"));
+            plain.admin().accessKeys().remove("gone");
+            assertThat(RecoveryMarks.keysBelow(plain, "applied/")).hasSize(1);
+            assertThat(plain.buckets()).isEmpty();
+            assertThat(plain.admin().quotas().usagePage(ListOptions.prefix("")).buckets())
+                    .isEmpty();
+            assertThat(plain.admin().mirrors().list()).isEmpty();
+            assertThat(story.export(plain).buckets()).isEmpty();
+        });
+    }
+
     private static String policy(String effect, String bucket) {
         return "{\"Version\":\"2012-10-17\",\"Statement\":[{\"Effect\":\"" + effect
                 + "\",\"Principal\":\"*\",\"Action\":\"s3:GetObject\",\"Resource\":\"arn:aws:s3:::" + bucket
@@ -676,6 +760,7 @@ class ConfigBackupTest {
     private static final class Story {
         final World world;
         final BackupClusters clusters;
+        final World oldNodes;
         final World freshNodes;
         final KeplerCluster old;
         final KeplerCluster offsite;
@@ -685,7 +770,7 @@ class ConfigBackupTest {
         Story(World world, BackupClusters clusters) throws IOException {
             this.world = world;
             this.clusters = clusters;
-            World oldNodes = clusters.newCluster(1, true);
+            oldNodes = clusters.newCluster(1, true);
             old = clusters.connect(oldNodes);
             offsite = clusters.connect(clusters.newCluster(1, true));
             freshNodes = clusters.newCluster(1, true);
@@ -782,13 +867,26 @@ class ConfigBackupTest {
             old.bucket(SystemBucket.NAME).delete("claims/offsite/photos");
         }
 
+        ManualMirror mirrorWithoutDeletes() throws IOException {
+            return ManualMirror.start(
+                    old,
+                    "photos",
+                    new KeplerSite(offsite, "photos"),
+                    link(),
+                    BackupClusters.keysOf(oldNodes.nodes.get(0)),
+                    MirrorOptions.defaults().withDeletes(false));
+        }
+
         SiteCopy copy(KeplerCluster cluster) {
             return new SiteCopy(cluster, "photos", new KeplerSite(offsite, "photos"), link());
         }
 
         SavedConfig export(KeplerCluster cluster) throws IOException {
             return new SavedConfig(
-                    ClusterConfig.of(cluster, clusters.wall()), (into, bucket, target) -> copy(into), new Random(1));
+                    ClusterConfig.of(cluster, clusters.wall()),
+                    (into, bucket, target) -> copy(into),
+                    clusters,
+                    new Random(1));
         }
 
         List<Difference> apply(SavedConfig saved, ApplyOptions options) throws IOException {

@@ -328,7 +328,7 @@ final class SecondAttempts {
     }
 
     private boolean apply(KeplerCluster cluster, ApplyOptions options) throws IOException {
-        return new SavedConfig(any(exports), (into, bucket, target) -> copyFor(into), new Random(1))
+        return new SavedConfig(any(exports), (into, bucket, target) -> copyFor(into), scene.clusters, new Random(1))
                         .apply(
                                 cluster,
                                 options,
