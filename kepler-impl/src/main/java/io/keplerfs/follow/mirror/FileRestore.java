@@ -125,11 +125,24 @@ record FileRestore(
                                     options.time().isPresent())))
                             .orElse(put));
         }
-        MirrorCopy.Finding restored =
-                inOrder(key, MirrorCopy.Outcome.RESTORED, content, notes, verdict.remark(), ofDelete);
+        MirrorCopy.Finding restored = inOrder(
+                key,
+                MirrorCopy.Outcome.RESTORED,
+                content,
+                notes,
+                verdict.remark(),
+                file.map(this::remarkOnReplaced).orElse(ofDelete));
         return doubt.map(found ->
                         with(found, copy.origin().isPresent() ? "which was restored" : "and was restored unchecked"))
                 .orElse(restored);
+    }
+
+    /** The earlier restore may have undone a delete that is later than this copy too. */
+    private String remarkOnReplaced(Present file) {
+        return switch (StateDate.of(file.info(), rebuiltBefore).writer()) {
+            case MIRROR_RESTORE, MIRROR_RESTORE_TO_A_TIME -> "it has replaced the file of an earlier restore";
+            default -> "";
+        };
     }
 
     /** Without a delete marker, a deleted file looks like one that the bucket has lost or never had. */

@@ -708,6 +708,18 @@ class ConfigBackupTest {
     }
 
     @Test
+    void aRestoreNamesTheRestoredFileThatItReplaces() {
+        tell(34, story -> {
+            MirrorCopy.RestoreOptions one = MirrorCopy.RestoreOptions.defaults().withKey("a");
+            story.copy(story.fresh).restore(one, any -> {});
+            story.writeLater("a");
+            List<MirrorCopy.Finding> findings = new ArrayList<>();
+            story.copy(story.fresh).restore(one, findings::add);
+            assertThat(findings).singleElement().matches(MirrorCopy.Finding::hasRemark);
+        });
+    }
+
+    @Test
     void theMarkOfARemovedKeyShowsInNoListing() {
         tell(33, story -> {
             KeplerCluster plain = story.clusters.connect(story.clusters.newCluster(1, false));
