@@ -46,14 +46,17 @@ class ReadmeTest {
 
     @Test
     void theFiguresAreThoseOfThePageOnPerformance() throws IOException {
-        String results = between(Files.readString(PERFORMANCE), "## Beside other stores", "```");
-        List<String> figures = Pattern.compile("(?<=\\| )[0-9,]+(?= \\|)")
-                .matcher(Files.readString(README))
-                .results()
-                .map(MatchResult::group)
-                .toList();
+        assertThat(firstTable(README, "## Speed"))
+                .isNotEmpty()
+                .isEqualTo(firstTable(PERFORMANCE, "## In an application"));
+    }
 
-        assertThat(figures).isNotEmpty().isSubsetOf(results.split("[ /]"));
+    private static List<String> firstTable(Path page, String heading) throws IOException {
+        return between(Files.readString(page), heading, "\n## ")
+                .lines()
+                .dropWhile(line -> !line.startsWith("|"))
+                .takeWhile(line -> line.startsWith("|"))
+                .toList();
     }
 
     @Test

@@ -5,7 +5,7 @@ import java.math.MathContext;
 import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 
-/** What a report says about each step. The name in lower case is the name in JSON. docs/operating/benchmark.md explains them. */
+/** What a report says about each step. The name in lower case is the name in JSON. The comment of the package explains them. */
 @SuppressWarnings("ImmutableEnumChecker") // the formulas have no state
 enum Figure {
     OPERATIONS_PER_SECOND("operations a second", sample -> sample.timings().itemsPerSecond()),

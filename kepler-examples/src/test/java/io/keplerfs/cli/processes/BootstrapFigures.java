@@ -22,6 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
  * Measures the time from the start of three empty servers until each has a settled view with three owners. They have a secret and the same
  * seeds, and start through the launcher. It reads their logs, because requests would take processor time from them.
  *
+ * <p>The time goes to the start of three JVMs, to about two seconds of timers before one node creates the cluster, and to a chain of
+ * synced writes. If the servers share two cores, the CPU is the limit, so shorter timers gain little.
+ *
  * <p>{@code -Dbaseline=JAR} alternates with another release. {@code -Darchive=true} runs {@code kepler prepare} first, as an image does.
  */
 class BootstrapFigures {

@@ -25,6 +25,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Measures how long a new JVM with default options takes to build a node's options, start it, create a bucket and put a file.
  *
+ * <p>On two cores, the JVM's own work is the limit: compiling, loading classes, and generating classes for lambdas and records.
+ *
  * <p>{@code -Dbaseline=JAR} alternates with the kepler.jar of another release. {@code -Drounds=N} sets the runs of each jar.
  */
 class FirstPutFigures {

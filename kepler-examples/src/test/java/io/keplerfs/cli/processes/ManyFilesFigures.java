@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Compares a node that has many files with one that has 10,000: start to ready, live heap, and operations in alternation. Both
- * are processes with {@code -Xmx256m}. docs/internals/scale.md has the command.
+ * are processes with {@code -Xmx256m}. docs/performance.md has the command.
  */
 class ManyFilesFigures {
     private static final int FEW = 10_000;

@@ -54,7 +54,7 @@ import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
 
 /**
  * Measures how soon files arrive at a mirror, and whether they come back. Each node and the restore have a heap of 256 MB.
- * docs/internals/scale.md has the command.
+ * docs/performance.md has the command.
  */
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 class MirrorFigures {

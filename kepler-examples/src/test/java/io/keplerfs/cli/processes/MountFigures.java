@@ -37,6 +37,9 @@ import org.junit.jupiter.api.io.TempDir;
  * Measures the same calls of one thread on a bucket, through the remote client, and on a {@link SeaweedMount}. Each has three nodes.
  * The two alternate within each round. It needs the program {@code weed}, Linux and FUSE, and takes more than five minutes for all rows.
  *
+ * <p>The two do not promise the same. The mount syncs nothing, even with {@code force}, and its filer has the only copy of all names.
+ * It answers reads from its caches, which may lack what another machine has written. KeplerFS syncs on two nodes, and reads from two.
+ *
  * <p>Options: {@code -Drounds=5 -Dcalls=150 -Dwarmups=5 -Drows=write,append}. A round makes so many calls for each row. The bucket gets
  * so many rounds to warm up, and the mount, which has no JIT compiler, gets one. All rows run by default. {@code -Djvm} adds options
  * to the JVMs of the client and the nodes, such as those of a profiler.

@@ -88,7 +88,7 @@ class SwimFigures {
         print("swim.10000.known_to_all", last);
         print("swim.10000.change_reaches_last", change);
         Figure.print("swim.10000.cpu_seconds", (cpuNanos() - cpu) / 1e9);
-        // The target is 21 s. The constants allow 21.6 s: see docs/internals/scale.md.
+        // The target is 21 s. The constants allow 21.6 s: see docs/reference/limits.md.
         assertThat(GossipStopwatch.percentile(array(first), 99)).isLessThanOrEqualTo(22);
         assertThat(GossipStopwatch.percentile(array(change), 100)).isLessThanOrEqualTo(1.5);
         assertThat(large.watch.wrongDeaths()).isZero();
