@@ -3,11 +3,10 @@ package io.keplerfs;
 import io.keplerfs.inner.CurrentNotes;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Batches;
+import io.keplerfs.work.WholeContent;
 import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.PushbackInputStream;
 import java.io.UncheckedIOException;
 import java.nio.channels.Channels;
 import java.nio.channels.ReadableByteChannel;
@@ -319,7 +318,7 @@ public interface Bucket {
      */
     default byte[] get(String key) throws KeplerException {
         try (FileStream content = open(key)) {
-            return readWhole(content, smallSize(content.info()));
+            return WholeContent.read(content, smallSize(content.info()));
         } catch (KeplerException outcome) {
             throw outcome;
         } catch (IOException impossible) { // only a closed stream throws one
@@ -336,22 +335,6 @@ public interface Bucket {
                 return CompletableFuture.failedFuture(tooLarge);
             }
         }));
-    }
-
-    /** Copies once if all bytes arrive together. Otherwise memory grows with them, so a caller that waits holds little. */
-    private static byte[] readWhole(InputStream content, int sizeBytes) throws IOException {
-        PushbackInputStream in = new PushbackInputStream(content);
-        int first = in.read();
-        if (first < 0) {
-            return new byte[0];
-        }
-        in.unread(first);
-        if (in.available() < sizeBytes) {
-            return in.readNBytes(sizeBytes);
-        }
-        byte[] bytes = new byte[sizeBytes];
-        new DataInputStream(in).readFully(bytes);
-        return bytes;
     }
 
     private static int smallSize(FileInfo file) throws InvalidRequestException {

@@ -45,6 +45,12 @@ public final class FileStream extends FilterInputStream {
         return LocalFile.create(target, this);
     }
 
+    /** Reads the rest of the stream into memory. */
+    @Override
+    public byte[] readAllBytes() throws IOException {
+        return in.readAllBytes();
+    }
+
     /** Copies in pieces of the size that suits the content. */
     @Override
     public long transferTo(OutputStream target) throws IOException {

@@ -6,6 +6,7 @@ import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.BlockStream;
 import io.keplerfs.base.wire.LendingStream;
 import io.keplerfs.files.context.ApplicationCalls;
+import io.keplerfs.work.WholeContent;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -206,6 +207,20 @@ final class ChunkStream extends BlockStream implements ReadableByteChannel, Lend
             reader.goTo(nextOffset);
         }
         return skipped;
+    }
+
+    @Override
+    public byte[] readAllBytes() throws IOException {
+        long leftBytes;
+        synchronized (this) {
+            leftBytes = end - nextOffset;
+        }
+        if (leftBytes > Integer.MAX_VALUE) {
+            return super.readAllBytes();
+        }
+        byte[] bytes = WholeContent.read(this, (int) leftBytes);
+        awaitBytes(); // finds the end, and frees the last piece
+        return bytes;
     }
 
     /** Copies as much at a time as a slow target may hold. */
