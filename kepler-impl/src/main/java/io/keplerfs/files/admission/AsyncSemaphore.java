@@ -4,29 +4,56 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Loop;
 import java.time.Duration;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Hands out a fixed number of permits. Callers that find none free are served in turn and block no thread. Thread-safe. */
-@SuppressWarnings("CollectionUndefinedEquality") // a waiting future is found by its identity
 public final class AsyncSemaphore implements NodeBudget.Limit {
+    /** After so many urgent uploads the oldest caller gets a turn, so that a flood of them starves nobody. */
+    private static final int MOST_JUMPS = 8;
+
     private final String overload;
 
     private final int all;
     private final int mostWaiting;
 
-    /** The permits that each caller needs. The lock is held for a few instructions, never while a future completes. */
+    /** The oldest comes first. The lock is held for a few instructions, never while a future completes. */
     @GuardedBy("this")
-    private final Map<CompletableFuture<@Nullable Void>, Integer> waiting = new LinkedHashMap<>();
+    private final Set<Waiter> waiting = new LinkedHashSet<>();
+
+    /** Those of {@link #waiting} that may jump the line. */
+    @GuardedBy("this")
+    private final Set<Waiter> urgent = new LinkedHashSet<>();
+
+    @GuardedBy("this")
+    private int jumps;
 
     @GuardedBy("this")
     private int available;
 
     @GuardedBy("this")
     private long refused;
+
+    /** Null until a holder has made progress. */
+    private volatile @Nullable Long progressNanos;
+
+    private static final class Waiter {
+        final CompletableFuture<@Nullable Void> acquired = new CompletableFuture<>();
+        final int permits;
+        final long sinceNanos;
+
+        /** Null if the caller leaves at its timeout, even if the line moves. */
+        final @Nullable UploadWait upload;
+
+        Waiter(int permits, long sinceNanos, @Nullable UploadWait upload) {
+            this.permits = permits;
+            this.sinceNanos = sinceNanos;
+            this.upload = upload;
+        }
+    }
 
     /** @param overload the message for a caller that gets no permit in time */
     AsyncSemaphore(int permits, int mostWaiting, String overload) {
@@ -51,11 +78,17 @@ public final class AsyncSemaphore implements NodeBudget.Limit {
 
     /** Completes when a permit was taken. Fails with {@link UnavailableException} after the timeout. */
     public CompletableFuture<@Nullable Void> acquire(Loop loop, Duration timeout) {
-        return acquire(loop, 1, timeout);
+        return acquire(loop, 1, timeout, null);
     }
 
-    private CompletableFuture<@Nullable Void> acquire(Loop loop, int permits, Duration timeout) {
-        CompletableFuture<@Nullable Void> acquired = new CompletableFuture<>();
+    /** The same for an upload, which waits for as long as the holders {@linkplain #noteProgress make progress}. */
+    CompletableFuture<@Nullable Void> acquire(Loop loop, UploadWait upload) {
+        return acquire(loop, 1, upload.timeout(), upload);
+    }
+
+    private CompletableFuture<@Nullable Void> acquire(
+            Loop loop, int permits, Duration timeout, @Nullable UploadWait upload) {
+        Waiter waiter;
         synchronized (this) {
             if (tryTake(permits)) {
                 return CompletableFuture.completedFuture(null);
@@ -63,11 +96,20 @@ public final class AsyncSemaphore implements NodeBudget.Limit {
                 refused++;
                 return CompletableFuture.failedFuture(UnavailableException.overloaded());
             }
-            waiting.put(acquired, permits);
+            boolean stays = upload != null && (waiting.isEmpty() || !upload.cameTooLate(first(waiting).sinceNanos));
+            waiter = new Waiter(permits, loop.nanoTime(), stays ? upload : null);
+            waiting.add(waiter);
+            if (upload != null && upload.isUrgent()) {
+                urgent.add(waiter);
+            }
         }
-        Loop.Timer timer = loop.schedule(timeout, () -> timeOut(acquired, timeout));
-        acquired.whenComplete((permit, failure) -> timer.cancel());
-        return acquired;
+        checkAfter(loop, waiter, timeout);
+        return waiter.acquired;
+    }
+
+    /** Notes that a holder has succeeded. A release alone is no progress, because work that has stalled ends with one too. */
+    void noteProgress(Loop loop) {
+        progressNanos = loop.nanoTime();
     }
 
     /** Starts the work when it has a permit, which is free again when the work has ended. */
@@ -79,17 +121,52 @@ public final class AsyncSemaphore implements NodeBudget.Limit {
     public <T> CompletableFuture<T> inTurn(
             Loop loop, int needed, Duration timeout, Supplier<CompletableFuture<T>> work) {
         int permits = Math.min(needed, all);
-        CompletableFuture<@Nullable Void> turn = acquire(loop, permits, timeout);
-        // The loop passes the turn on. Otherwise a queue of callers that fail at once would overflow the stack.
-        return turn.thenCompose(mine -> work.get())
-                .whenComplete((result, failure) -> turn.thenRun(() -> loop.execute(() -> release(permits))));
+        return runWith(loop, permits, acquire(loop, permits, timeout, null), work);
     }
 
-    private void timeOut(CompletableFuture<@Nullable Void> acquired, Duration timeout) {
-        acquired.completeExceptionally(
-                new UnavailableException(overload + ". Waited for " + timeout.toMillis() + " ms"));
+    /** The same with one permit for an upload, which waits for as long as the work of others succeeds. */
+    public <T> CompletableFuture<T> inTurn(Loop loop, UploadWait upload, Supplier<CompletableFuture<T>> work) {
+        return runWith(loop, 1, acquire(loop, upload), work);
+    }
+
+    private <T> CompletableFuture<T> runWith(
+            Loop loop, int permits, CompletableFuture<@Nullable Void> turn, Supplier<CompletableFuture<T>> work) {
+        return turn.thenCompose(mine -> work.get()).whenComplete((result, failure) -> {
+            if (failure == null) {
+                noteProgress(loop);
+            }
+            // The loop passes the turn on. Otherwise a queue of callers that fail at once would overflow the stack.
+            turn.thenRun(() -> loop.execute(() -> release(permits)));
+        });
+    }
+
+    private void checkAfter(Loop loop, Waiter waiter, Duration delay) {
+        Loop.Timer timer = loop.schedule(delay, () -> {
+            long furtherNanos = furtherWaitNanos(waiter.upload, loop.nanoTime());
+            if (furtherNanos > 0) {
+                checkAfter(loop, waiter, Duration.ofNanos(furtherNanos));
+            } else {
+                timeOut(waiter, Duration.ofNanos(loop.nanoTime() - waiter.sinceNanos));
+            }
+        });
+        waiter.acquired.whenComplete((permit, failure) -> timer.cancel());
+    }
+
+    private long furtherWaitNanos(@Nullable UploadWait upload, long nowNanos) {
+        Long lastNanos = progressNanos;
+        return upload == null || lastNanos == null
+                ? 0
+                : Math.min(
+                        upload.timeout().toNanos() - (nowNanos - lastNanos),
+                        upload.patience().nanosLeft());
+    }
+
+    private void timeOut(Waiter waiter, Duration waited) {
+        waiter.acquired.completeExceptionally(
+                new UnavailableException(overload + ". Waited for " + waited.toMillis() + " ms"));
         synchronized (this) {
-            refused += waiting.remove(acquired) == null ? 0 : 1;
+            urgent.remove(waiter);
+            refused += waiting.remove(waiter) ? 1 : 0;
         }
         // Those behind it may need fewer.
         release(0);
@@ -112,20 +189,29 @@ public final class AsyncSemaphore implements NodeBudget.Limit {
     private void release(int permits) {
         int freed = permits;
         for (var next = takeNext(freed); next != null; next = takeNext(freed)) {
-            freed = next.getKey().complete(null) ? 0 : next.getValue();
+            freed = next.acquired.complete(null) ? 0 : next.permits;
         }
     }
 
-    /** Adds the freed permits, and takes those of the first caller, if they are enough for it. */
-    private synchronized Map.@Nullable Entry<CompletableFuture<@Nullable Void>, Integer> takeNext(int freed) {
+    /** Adds the freed permits, and takes those of the next caller, if they are enough for it. */
+    private synchronized @Nullable Waiter takeNext(int freed) {
         available += freed;
-        var first = waiting.isEmpty() ? null : waiting.entrySet().iterator().next();
-        if (first == null || first.getValue() > available) {
+        if (waiting.isEmpty()) {
             return null;
         }
-        var next = Map.entry(first.getKey(), first.getValue());
-        waiting.remove(next.getKey());
-        available -= next.getValue();
+        boolean isJump = !urgent.isEmpty() && jumps < MOST_JUMPS;
+        Waiter next = first(isJump ? urgent : waiting);
+        if (next.permits > available) {
+            return null;
+        }
+        jumps = isJump ? jumps + 1 : 0;
+        waiting.remove(next);
+        urgent.remove(next);
+        available -= next.permits;
         return next;
+    }
+
+    private static Waiter first(Set<Waiter> line) {
+        return line.iterator().next();
     }
 }

@@ -2,6 +2,7 @@ package io.keplerfs.files.admission;
 
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.Loop;
+import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.wire.BufferPool;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -48,9 +49,9 @@ public final class ChunkBufferPool {
         return directory;
     }
 
-    /** Completes with an empty buffer. Fails with {@link UnavailableException} if none becomes free in time. */
-    public CompletableFuture<ByteBuffer> acquire(Loop loop, Duration timeout) {
-        return permits.acquire(loop, timeout).thenApply(permit -> {
+    /** Completes with an empty buffer. Fails with {@link UnavailableException} if the uploads that hold them stall. */
+    public CompletableFuture<ByteBuffer> acquire(Loop loop, UploadWait upload) {
+        return permits.acquire(loop, upload).thenApply(permit -> {
             ByteBuffer buffer = idle.poll();
             return buffer == null ? BufferPool.SHARED.take(sizeBytes).bytes() : buffer.clear();
         });
@@ -58,7 +59,12 @@ public final class ChunkBufferPool {
 
     /** Counts work that copies a chunk on the heap as one buffer, so that joins and puts share one limit of memory. */
     public <T> CompletableFuture<T> inTurn(Loop loop, Duration timeout, Supplier<CompletableFuture<T>> work) {
-        return permits.inTurn(loop, timeout, work);
+        return permits.inTurn(loop, new UploadWait(timeout, loop.nanoTime(), Patience.ENDLESS), work);
+    }
+
+    /** Notes that a chunk has become durable, so that the uploads that need a buffer wait on. */
+    public void noteProgress(Loop loop) {
+        permits.noteProgress(loop);
     }
 
     /** Whether an upload waits for a buffer. */

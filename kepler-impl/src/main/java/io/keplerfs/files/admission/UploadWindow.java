@@ -3,7 +3,6 @@ package io.keplerfs.files.admission;
 import io.keplerfs.Durability;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.Loop;
-import io.keplerfs.base.async.Patience;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -80,8 +79,8 @@ public final class UploadWindow implements NodeBudget.Limit {
      *
      * @param readBytes how much of its stream was read so far
      */
-    public Place enter(Loop loop, PutOptions options, Patience patience, LongSupplier readBytes) {
-        return new Place(loop, options, patience, readBytes);
+    public Place enter(Loop loop, PutOptions options, UploadWait wait, LongSupplier readBytes) {
+        return new Place(loop, options, wait, readBytes);
     }
 
     /** What one chunk takes of the window. */
@@ -105,7 +104,7 @@ public final class UploadWindow implements NodeBudget.Limit {
     public final class Place {
         private final Loop loop;
         private final PutOptions options;
-        private final Patience patience;
+        private final UploadWait wait;
         private final LongSupplier readBytes;
 
         private CompletableFuture<Boolean> room = CompletableFuture.completedFuture(true);
@@ -117,10 +116,10 @@ public final class UploadWindow implements NodeBudget.Limit {
         private long lookedBytes;
         private boolean wasSlow;
 
-        private Place(Loop loop, PutOptions options, Patience patience, LongSupplier readBytes) {
+        private Place(Loop loop, PutOptions options, UploadWait wait, LongSupplier readBytes) {
             this.loop = loop;
             this.options = options;
-            this.patience = patience;
+            this.wait = wait;
             this.readBytes = readBytes;
         }
 
@@ -189,10 +188,6 @@ public final class UploadWindow implements NodeBudget.Limit {
             }
         }
 
-        private boolean isUrgent() {
-            return patience.nanosLeft() != Long.MAX_VALUE;
-        }
-
         /** A stream that would not fill its chunk within the horizon is no load for the links, and must not hold up others. */
         private void lookAtStream(long nowNanos) {
             if (share == null || nowNanos - lookedNanos < LOOK_NANOS) {
@@ -217,10 +212,10 @@ public final class UploadWindow implements NodeBudget.Limit {
                 return null;
             } else if (waitedNanos >= timeoutNanos && nowNanos - durableAtNanos >= timeoutNanos) {
                 return "none of its chunks was stored for " + options.timeout().toMillis() + " ms";
-            } else if (isUrgent()) {
-                return waitedNanos > patience.nanosLeft() ? "the put would not end in time" : null;
+            } else if (wait.isUrgent()) {
+                return waitedNanos > wait.patience().nanosLeft() ? "the put would not end in time" : null;
             }
-            return askedNanos - oldestAskedNanos > timeoutNanos
+            return wait.cameTooLate(oldestAskedNanos)
                     ? "other puts have waited for more than "
                             + options.timeout().toMillis() + " ms"
                     : null;
@@ -257,7 +252,7 @@ public final class UploadWindow implements NodeBudget.Limit {
     private Place next() {
         if (waiting.size() > 1 && urgentBytes < limitBytes / 2) {
             for (Place place : waiting) {
-                if (place.isUrgent()) {
+                if (place.wait.isUrgent()) {
                     return place;
                 }
             }

@@ -15,6 +15,10 @@
  * of a stream, and cannot predict a wait. So while uploads make progress, a waiting put stays in line beyond its
  * timeout, and only new puts are refused.
  *
+ * <p>The queues for workers and chunk buffers follow the same rule ({@code UploadWait}). The window cannot keep the queue for
+ * buffers short, because it counts neither fast writes nor slow streams, and on a busy machine every stream is slow. In that
+ * queue, the last chunk of a request that has ended goes first.
+ *
  * <h2>Slow peers</h2>
  *
  * <p>Slow readers and senders give their buffers back. So a reader may fetch a chunk twice, and a sender needs disk

@@ -7,6 +7,7 @@ import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.cluster.replication.ChunkWrite;
 import io.keplerfs.files.admission.ChunkBufferPool;
+import io.keplerfs.files.admission.UploadWait;
 import io.keplerfs.files.admission.UploadWindow;
 import io.keplerfs.files.context.IncomingChunk;
 import io.keplerfs.files.context.LocalDisk;
@@ -48,6 +49,7 @@ public final class StreamChunker {
     private final Upload upload;
     private final PutOptions options;
     private final UploadSource source;
+    private final UploadWait wait;
     private final UploadWindow.Place place;
     private final Function<ByteBuffer, ChunkId> hash;
 
@@ -74,7 +76,8 @@ public final class StreamChunker {
         this.upload = upload;
         this.options = upload.options();
         this.source = source;
-        this.place = buffers.window().enter(loop, options, source.call(), source::readBytes);
+        this.wait = source.call().uploadWait(options.timeout());
+        this.place = buffers.window().enter(loop, options, wait, source::readBytes);
         this.hash = hash;
     }
 
@@ -129,7 +132,7 @@ public final class StreamChunker {
     }
 
     private void withBuffer(Consumer<ByteBuffer> use) {
-        after(buffers.acquire(loop, options.timeout()), buffer -> {
+        after(buffers.acquire(loop, wait), buffer -> {
             if (stored.isDone()) {
                 buffers.release(buffer);
             } else {
@@ -185,7 +188,7 @@ public final class StreamChunker {
     /** Gets a buffer for a chunk that a slow stream has completed in a file. */
     private void load(IncomingChunk chunk) {
         CompletableFuture<ByteBuffer> loaded =
-                buffers.acquire(loop, options.timeout()).thenApplyAsync(chunk::load, workers.spooling());
+                buffers.acquire(loop, wait).thenApplyAsync(chunk::load, workers.spooling());
         loaded.whenCompleteAsync((buffer, failure) -> chunk.close(), workers.spooling());
         after(loaded, buffer -> filled(buffer));
     }
@@ -214,6 +217,7 @@ public final class StreamChunker {
         CompletableFuture<Void> sent = write.thenCompose(ChunkWrite::finished).handle((done, failure) -> null);
         write.thenCompose(ChunkWrite::awaited).whenComplete((done, failure) -> buffers.replace(buffer, sent));
 
+        write.thenCompose(ChunkWrite::durable).thenRun(() -> buffers.noteProgress(loop));
         window.add(new SentChunk(write, id, bytes));
         return write;
     }

@@ -8,6 +8,7 @@ import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.async.Patience;
 import io.keplerfs.files.admission.Demand;
+import io.keplerfs.files.admission.UploadWait;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -49,6 +50,11 @@ public final class CallContext implements Patience {
     /** Starts the work in turn with the other calls of the node. */
     public <T> CompletableFuture<T> inTurn(Demand needs, Supplier<CompletableFuture<T>> work) {
         return calls.budget().calls.inTurn(loop, needs, deadline, () -> false, work);
+    }
+
+    /** Describes this call to the queues of uploads. */
+    public UploadWait uploadWait(Duration timeout) {
+        return new UploadWait(timeout, loop.nanoTime() - deadline.age().toNanos(), this);
     }
 
     /** The point of no return. Fails if the caller has given up first. Otherwise the write may appear from now on. */

@@ -10,6 +10,7 @@ import io.keplerfs.base.encryption.Keystream;
 import io.keplerfs.base.wire.PushedStream;
 import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.admission.NodeBudget;
+import io.keplerfs.files.admission.UploadWait;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -110,7 +111,15 @@ public final class UploadSource {
                     call.deadline.suspend();
                     return put.get();
                 });
-        return needsWorker ? budget.workers.inTurn(call.loop, call.left(), admitted) : admitted.get();
+        if (!needsWorker) {
+            return admitted.get();
+        }
+        UploadWait wait = call.uploadWait(call.left());
+        call.deadline.suspend();
+        return budget.workers.inTurn(call.loop, wait, () -> {
+            call.deadline.restart();
+            return admitted.get();
+        });
     }
 
     public CallContext call() {

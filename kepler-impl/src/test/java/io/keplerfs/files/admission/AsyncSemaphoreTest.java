@@ -3,6 +3,7 @@ package io.keplerfs.files.admission;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.Patience;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimProcess;
 import java.time.Duration;
@@ -40,6 +41,65 @@ class AsyncSemaphoreTest {
         assertThat(acquire(1)).isCompleted();
         assertThat(acquire(1)).isCompleted();
         assertThat(acquire(1)).isNotDone();
+    }
+
+    private CompletableFuture<Void> upload(AsyncSemaphore line, Patience patience) {
+        return line.acquire(loop, new UploadWait(Duration.ofSeconds(10), loop.nanoTime(), patience));
+    }
+
+    private Patience clientThatWaits(int seconds) {
+        long endNanos = loop.nanoTime() + Duration.ofSeconds(seconds).toNanos();
+        return new Patience() {
+            @Override
+            public boolean isOver() {
+                return nanosLeft() <= 0;
+            }
+
+            @Override
+            public long nanosLeft() {
+                return endNanos - loop.nanoTime();
+            }
+        };
+    }
+
+    private void progressFor(int seconds) {
+        for (int i = 0; i < seconds; i++) {
+            permits.noteProgress(loop);
+            time.runUntil(() -> false, Duration.ofSeconds(1));
+        }
+    }
+
+    @Test
+    void anUploadWaitsWhileOthersProgressUnlessItCameLateOrItsClientHasLeft() {
+        List.of(1, 1).forEach(this::acquire);
+        CompletableFuture<Void> early = upload(permits, Patience.ENDLESS);
+        CompletableFuture<Void> left = upload(permits, clientThatWaits(15));
+        progressFor(11);
+        CompletableFuture<Void> late = upload(permits, Patience.ENDLESS);
+        progressFor(11);
+
+        assertThat(early).isNotDone();
+        assertThat(left).isCompletedExceptionally();
+        assertThat(late).isCompletedExceptionally();
+        time.runUntil(() -> false, Duration.ofSeconds(10));
+        assertThat(early).isCompletedExceptionally();
+    }
+
+    @Test
+    void uploadsWhoseRequestHasEndedGoFirstAndStarveNobody() {
+        AsyncSemaphore line = new AsyncSemaphore(1, 100, "none free");
+        assertThat(line.tryAcquire()).isTrue();
+        StringBuilder order = new StringBuilder();
+        for (char kind : "ppuuuuuuuuuu".toCharArray()) {
+            upload(line, kind == 'u' ? clientThatWaits(24) : Patience.ENDLESS).thenRun(() -> {
+                order.append(kind);
+                line.release();
+            });
+        }
+
+        line.release();
+
+        assertThat(order).hasToString("uuuuuuuupuup");
     }
 
     @Test

@@ -28,6 +28,10 @@ class UploadWindowTest {
     private long linkFreeNanos;
     private int uploads;
 
+    private UploadWindow.Place enter(PutOptions options, Patience patience) {
+        return window.enter(loop, options, new UploadWait(options.timeout(), loop.nanoTime(), patience), () -> 0);
+    }
+
     private CompletableFuture<?> put(int chunks) {
         return put(chunks, PutOptions.defaults(), Patience.ENDLESS);
     }
@@ -35,7 +39,7 @@ class UploadWindowTest {
     /** Completes when the last chunk was read. */
     private CompletableFuture<?> put(int chunks, PutOptions options, Patience patience) {
         int number = uploads++;
-        UploadWindow.Place place = window.enter(loop, options, patience, () -> 0);
+        UploadWindow.Place place = enter(options, patience);
         return readOn(place, number, chunks).whenComplete((done, failure) -> place.leave());
     }
 
@@ -91,7 +95,7 @@ class UploadWindowTest {
         pass(10);
         assertThat(first).isNotDone();
 
-        window.enter(loop, PutOptions.defaults(), Patience.ENDLESS, () -> 0).leave();
+        enter(PutOptions.defaults(), Patience.ENDLESS).leave();
         pass(5_000);
 
         assertThat(first).isCompleted();
@@ -189,7 +193,7 @@ class UploadWindowTest {
     @Test
     void aThousandStalledStreamsDelayAPutForSeconds() {
         for (int i = 0; i < 1000; i++) {
-            UploadWindow.Place stalled = window.enter(loop, PutOptions.defaults(), Patience.ENDLESS, () -> 0);
+            UploadWindow.Place stalled = enter(PutOptions.defaults(), Patience.ENDLESS);
             loop.when(stalled.awaitRoom(), (room, failure) -> stalled.beginRead());
         }
         CompletableFuture<?> put = put(1);
@@ -201,7 +205,7 @@ class UploadWindowTest {
     @Test
     void uploadsThatFailLeaveTheirRoom() {
         for (int i = 0; i < 20; i++) {
-            UploadWindow.Place place = window.enter(loop, PutOptions.defaults(), Patience.ENDLESS, () -> 0);
+            UploadWindow.Place place = enter(PutOptions.defaults(), Patience.ENDLESS);
             assertThat(place.awaitRoom()).isCompleted();
             if (i % 2 == 0) {
                 place.sent(CHUNK, CompletableFuture.failedFuture(new UnavailableException("no owner")));
