@@ -113,7 +113,7 @@ final class Checkpointer {
                 writing.turn().unlock();
             }
         } else if (++rounds % ROUNDS_PER_TRIAL == 0) {
-            disk.lookForRoom();
+            disk.checkRoom();
             StartReserve reserve = new StartReserve(root, disk);
             if (!reserve.isNeeded()) {
                 reserve.take();

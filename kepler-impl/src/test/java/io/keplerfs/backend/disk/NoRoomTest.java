@@ -12,10 +12,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
+import io.keplerfs.backend.disk.directory.WatchedDisk;
 import io.keplerfs.spi.DiskFullException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -77,5 +82,32 @@ class NoRoomTest {
                     .isNotInstanceOf(DiskFullException.class);
             assertThat(store.usage().isFull()).isFalse();
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"create", "write"})
+    void thePeriodicCheckWritesOneBlockAndNoticesThatInodesOrQuotaAreUsedUp(String refused) throws IOException {
+        Path temporary = Files.createDirectory(root.resolve("tmp"));
+        RecordingDisk disk = new RecordingDisk(root);
+        WatchedDisk watched = new WatchedDisk(disk, root);
+        List<String> steps = new ArrayList<>();
+        AtomicLong firstFileBytes = new AtomicLong();
+        disk.beforeEachStep(step -> {
+            steps.add(step);
+            firstFileBytes.set(temporary.resolve("trial-0").toFile().length());
+        });
+
+        watched.checkRoom();
+
+        assertThat(steps).filteredOn(step -> step.startsWith("create")).hasSize(8);
+        assertThat(steps).filteredOn(step -> step.startsWith("write")).hasSize(1);
+        assertThat(firstFileBytes).hasValue(4096);
+        assertThat(watched.isRefusing()).isFalse();
+
+        disk.because(QUOTA);
+        disk.fail(refused);
+        watched.checkRoom();
+
+        assertThat(watched.freeBytes(root)).isZero();
     }
 }

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntToLongFunction;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +45,9 @@ public final class WatchedDisk implements Disk {
 
     private static final int PIECE_BYTES = 16 * 1024;
 
+    /** Some file systems keep fewer bytes in the inode. */
+    private static final int BLOCK_BYTES = 4096;
+
     private final Disk disk;
     private final Path root;
     private final Path chunks;
@@ -71,10 +75,22 @@ public final class WatchedDisk implements Disk {
     }
 
     /** Begins or ends the state. While there is room, it costs some small files on each file system. */
-    public synchronized void lookForRoom() {
+    public void lookForRoom() {
+        tryFiles(file -> PIECE_BYTES);
+    }
+
+    /**
+     * As {@link #lookForRoom()}, for a store that has started. It needs as many inodes, but writes only one block, which a used-up
+     * quota refuses too.
+     */
+    public void checkRoom() {
+        tryFiles(file -> file == 0 ? BLOCK_BYTES : 0);
+    }
+
+    private synchronized void tryFiles(IntToLongFunction bytesOfFile) {
         for (Path temporary : Set.copyOf(List.of(temporaryFor(root), temporaryFor(chunks)))) {
             if (refusing.contains(temporary)
-                    || refusal(temporary, START_FILES, PIECE_BYTES).isPresent()) {
+                    || refusal(temporary, START_FILES, bytesOfFile).isPresent()) {
                 hasRoom(temporary);
             }
         }
@@ -96,9 +112,9 @@ public final class WatchedDisk implements Disk {
             // The free bytes tell it, and a large trial would take the last ones from the commit log.
             refusing.remove(temporary);
             return disk.freeBytes(temporary) > reserve / 4
-                    && refusal(temporary, 1, 1).isEmpty();
+                    && refusal(temporary, 1, file -> PIECE_BYTES).isEmpty();
         }
-        Optional<IOException> refusal = refusal(temporary, TRIAL_FILES, reserve / 4 / TRIAL_FILES);
+        Optional<IOException> refusal = refusal(temporary, TRIAL_FILES, file -> reserve / 4 / TRIAL_FILES);
         if (refusal.isEmpty()) {
             refusing.remove(temporary);
         } else if (refusing.add(temporary)) {
@@ -111,13 +127,13 @@ public final class WatchedDisk implements Disk {
     }
 
     /** Writes files and deletes them. Returns the error, unless it has another cause than the lack of room. */
-    private Optional<IOException> refusal(Path temporary, int files, long bytesEach) {
+    private Optional<IOException> refusal(Path temporary, int files, IntToLongFunction bytesOfFile) {
         ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
         try {
             for (int i = 0; i < files; i++) {
                 try (Output out = disk.create(temporary.resolve("trial-" + i))) {
-                    for (long left = bytesEach; left > 0; left -= PIECE_BYTES) {
-                        out.write(piece);
+                    for (long left = bytesOfFile.applyAsLong(i); left > 0; left -= PIECE_BYTES) {
+                        out.write(piece.slice(0, (int) Math.min(left, PIECE_BYTES)));
                     }
                 }
             }
