@@ -9,6 +9,7 @@ import io.keplerfs.backend.disk.directory.FileDisk;
 import io.keplerfs.backend.disk.directory.WatchedDisk;
 import io.keplerfs.backend.disk.log.LogEntry;
 import io.keplerfs.backend.disk.tables.RegisterCache;
+import io.keplerfs.base.async.ElasticPool;
 import io.keplerfs.base.async.OutOfMemory;
 import io.keplerfs.base.async.Termination;
 import io.keplerfs.base.wire.FormatLevel;
@@ -22,6 +23,7 @@ import io.keplerfs.values.NodeId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -29,11 +31,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +54,9 @@ public final class DiskStore implements Store {
     /** Tasks that may wait for the readers or the workers. Each chunk among them holds its buffer. */
     private static final int MAX_WAITING = 8_192;
 
+    /** A reader or worker ends after this time without a task. */
+    private static final Duration KEEP_ALIVE = Duration.ofSeconds(5);
+
     private final DataDirectory directory;
     private final MetadataDatabase metadata;
     private final Chunks chunks;
@@ -63,8 +66,8 @@ public final class DiskStore implements Store {
 
     private final BackupWriter backups;
     private final FailureLatch failure = new FailureLatch();
-    private final ThreadPoolExecutor readers;
-    private final ThreadPoolExecutor workers;
+    private final ExecutorService readers;
+    private final ExecutorService workers;
     /** The number of {@link #damagedRows} at the last search for damaged registers that found none. A search reads the whole table. */
     private final AtomicLong searchedForDamage = new AtomicLong();
 
@@ -128,10 +131,9 @@ public final class DiskStore implements Store {
                 usage.totalBytes());
     }
 
-    private ThreadPoolExecutor pool(String role, int threads, DiskOptions options) {
+    private ExecutorService pool(String role, int threads, DiskOptions options) {
         ThreadFactory named = work -> options.thread(role, work);
-        ThreadPoolExecutor pool = new ThreadPoolExecutor(
-                threads, threads, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(MAX_WAITING), named);
+        ExecutorService pool = new ElasticPool(threads, MAX_WAITING, KEEP_ALIVE, named);
         opened.push(() -> {
             pool.shutdown();
             Termination.await(pool, ChronoUnit.FOREVER.getDuration());
@@ -412,11 +414,11 @@ public final class DiskStore implements Store {
         }
     }
 
-    private <T> CompletableFuture<T> on(ThreadPoolExecutor threads, Callable<T> work) {
+    private <T> CompletableFuture<T> on(ExecutorService threads, Callable<T> work) {
         return compose(threads, () -> CompletableFuture.completedFuture(work.call()));
     }
 
-    private <T> CompletableFuture<T> compose(ThreadPoolExecutor threads, Callable<CompletableFuture<T>> work) {
+    private <T> CompletableFuture<T> compose(ExecutorService threads, Callable<CompletableFuture<T>> work) {
         CompletableFuture<T> future = new CompletableFuture<>();
         try {
             threads.execute(() -> {
@@ -430,7 +432,7 @@ public final class DiskStore implements Store {
                 }
             });
         } catch (RejectedExecutionException refused) {
-            String why = threads.isShutdown() ? "closed" : "overloaded: " + MAX_WAITING + " tasks wait; try later";
+            String why = threads.isShutdown() ? "closed" : "overloaded: " + refused.getMessage() + "; try later";
             future.completeExceptionally(new IOException("store of " + directory.root() + " is " + why, refused));
         }
         return future;
