@@ -92,6 +92,11 @@ final class AddressResolver {
         return seeds.stream().flatMap(AddressResolver::addresses).distinct().toList();
     }
 
+    /** Whether {@link #resolveSeeds} needs the name server for these seeds. */
+    static boolean hasNames(List<GossipAddress> seeds) {
+        return seeds.stream().anyMatch(seed -> !InetAddresses.isInetAddress(seed.host()));
+    }
+
     private static Stream<GossipAddress> addresses(GossipAddress seed) {
         if (InetAddresses.isInetAddress(seed.host())) {
             return Stream.of(seed);

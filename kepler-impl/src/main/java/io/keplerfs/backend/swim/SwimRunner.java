@@ -65,6 +65,7 @@ final class SwimRunner implements AutoCloseable {
     private final CompletableFuture<Void> departure = new CompletableFuture<>();
     private final List<Thread> threads;
     private final List<GossipAddress> seeds;
+    private final boolean hasSeedNames;
     private final Optional<ProvidedSeeds> provided;
     private final Optional<ProvidedSeeds> registry;
     private List<GossipAddress> registered = List.of();
@@ -99,6 +100,7 @@ final class SwimRunner implements AutoCloseable {
         protocol = new SwimProtocol(local, timings, host::card, codec, nanoClock.getAsLong());
         members = protocol.members();
         seeds = local.seeds().stream().map(GossipAddress::parse).toList();
+        hasSeedNames = AddressResolver.hasNames(seeds);
         provided = seedProvider.map(provider -> new ProvidedSeeds(provider, local.threads(), this::seedsChanged));
         registry = isRegistry ? provided : Optional.empty();
         resolveSeedsAtNanos = nanoClock.getAsLong();
@@ -170,11 +172,10 @@ final class SwimRunner implements AutoCloseable {
         runSafely(() -> perform(protocol.begin(nanoClock.getAsLong())));
         try {
             while (!closed) {
-                if (host.silent()) {
-                    TimeUnit.NANOSECONDS.sleep(LONGEST_WAIT_NANOS);
-                    continue;
-                }
                 Runnable event = events.poll(waitNanos(), TimeUnit.NANOSECONDS);
+                while (host.silent() && !closed) {
+                    TimeUnit.NANOSECONDS.sleep(LONGEST_WAIT_NANOS);
+                }
                 for (int handled = 1; event != null; handled++) {
                     runSafely(event);
                     event = handled < EVENTS_PER_TURN ? events.poll() : null;
@@ -191,7 +192,10 @@ final class SwimRunner implements AutoCloseable {
     private long waitNanos() {
         long now = nanoClock.getAsLong();
         long wait = protocol.wakeNanos(now) - now;
-        return Math.max(0, Math.min(wait, LONGEST_WAIT_NANOS));
+        // The protocol wakes at least once a second. Nothing else needs a tick, unless seeds can change or a socket can
+        // expire.
+        boolean polls = provided.isPresent() || hasSeedNames || exchanges.hasOpenSockets();
+        return Math.max(0, polls ? Math.min(wait, LONGEST_WAIT_NANOS) : wait);
     }
 
     private static void runSafely(Runnable event) {
@@ -249,9 +253,13 @@ final class SwimRunner implements AutoCloseable {
     /** Looks up the seeds again, because their names may be known late, and may get other addresses. */
     private void resolveSeeds(long now) {
         resolveSeedsAtNanos = now + RESOLVE_SEEDS_NANOS;
+        List<GossipAddress> given = provided.map(ProvidedSeeds::last).orElse(seeds);
+        if (!AddressResolver.hasNames(given)) {
+            protocol.useSeeds(AddressResolver.resolveSeeds(given), now);
+            return;
+        }
         resolvingSeeds = exchanges.run(() -> {
-            List<GossipAddress> addresses = AddressResolver.resolveSeeds(
-                    provided.map(ProvidedSeeds::last).orElse(seeds));
+            List<GossipAddress> addresses = AddressResolver.resolveSeeds(given);
             events.add(() -> {
                 resolvingSeeds = false;
                 protocol.useSeeds(addresses, nanoClock.getAsLong());

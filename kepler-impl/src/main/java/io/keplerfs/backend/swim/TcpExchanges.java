@@ -2,6 +2,7 @@ package io.keplerfs.backend.swim;
 
 import io.keplerfs.backend.swim.DropLog.Reason;
 import io.keplerfs.backend.swim.EnvelopeCodec.Envelope;
+import io.keplerfs.base.async.ElasticPool;
 import io.keplerfs.base.net.Lobby;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
@@ -15,7 +16,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
@@ -68,7 +68,7 @@ final class TcpExchanges implements AutoCloseable {
     private final AddressResolver resolver;
     private final TrafficCounters counters;
     private final LongSupplier nanoClock;
-    private final ThreadPoolExecutor asking;
+    private final ElasticPool asking;
     private final ThreadPoolExecutor answering;
     private final Map<Socket, Long> deadlines = new ConcurrentHashMap<>();
     private volatile boolean closed;
@@ -83,9 +83,7 @@ final class TcpExchanges implements AutoCloseable {
         this.resolver = resolver;
         this.counters = counters;
         this.nanoClock = nanoClock;
-        asking = new ThreadPoolExecutor(
-                MAX_ASKING, MAX_ASKING, 5, TimeUnit.SECONDS, new LinkedBlockingQueue<>(MAX_WAITING_TO_ASK), threads);
-        asking.allowCoreThreadTimeOut(true);
+        asking = new ElasticPool(MAX_ASKING, MAX_WAITING_TO_ASK, Duration.ofSeconds(5), threads);
         answering = new ThreadPoolExecutor(0, MAX_ANSWERING, 5, TimeUnit.SECONDS, new SynchronousQueue<>(), threads);
     }
 
@@ -101,13 +99,9 @@ final class TcpExchanges implements AutoCloseable {
         }
     }
 
-    /** Allows this many requests in progress beyond the usual number. Only one thread may call it. */
+    /** Allows this many requests in progress beyond the usual number. */
     void allowFurther(int requests) {
-        int size = MAX_ASKING + requests;
-        // The pool refuses a maximum below its core size at any moment.
-        asking.setMaximumPoolSize(Math.max(size, asking.getCorePoolSize()));
-        asking.setCorePoolSize(size);
-        asking.setMaximumPoolSize(size);
+        asking.setMaxThreads(MAX_ASKING + requests);
     }
 
     /** Runs a task that may wait for the network. Returns false if too many are waiting. */
@@ -306,6 +300,10 @@ final class TcpExchanges implements AutoCloseable {
         if (closed) {
             throw new IOException("this node is closing");
         }
+    }
+
+    boolean hasOpenSockets() {
+        return !deadlines.isEmpty();
     }
 
     void closeOverdue(long nowNanos) {

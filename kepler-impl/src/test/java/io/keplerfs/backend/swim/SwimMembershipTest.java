@@ -8,6 +8,7 @@ import io.keplerfs.base.net.Lobby;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.values.MemberState;
+import io.keplerfs.values.Network;
 import io.keplerfs.values.NodeAddress;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -53,6 +54,15 @@ class SwimMembershipTest {
     }
 
     // ---- one cluster
+
+    @Test
+    void anIdleMemberWhoseSeedsAreAddressesKeepsThreeThreads() throws Exception {
+        LoopbackNode one = node(1, 1, ONE);
+        one.start("", List.of(one.seed()), Network.LAN);
+        eventually(() -> one.threads.size() > 3);
+
+        eventually(() -> one.threads.stream().filter(Thread::isAlive).count() == 3);
+    }
 
     @Test
     void fiveNodesAgreeOnADeathALeaveAndAReturn() throws Exception {
