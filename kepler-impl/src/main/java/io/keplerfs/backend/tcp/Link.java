@@ -83,6 +83,10 @@ final class Link {
     @GuardedBy("this")
     private boolean addressTaken;
 
+    /** Counts the threads of this link. A call can start the next one before the last one has seen that the link was idle. */
+    @GuardedBy("this")
+    private long threadNumber;
+
     /** When a request was last sent that others had waited for. */
     private volatile long queueMovedNanos;
 
@@ -130,8 +134,9 @@ final class Link {
         if (state != State.IDLE) {
             return null;
         }
+        long number = ++threadNumber;
         try {
-            context.threads().start("tcp-call-" + role(), this::run);
+            context.threads().start("tcp-call-" + role(), () -> run(number));
         } catch (IOException noThread) {
             return calls.notDelivered("cannot be called: " + noThread.getMessage(), noThread);
         }
@@ -176,10 +181,10 @@ final class Link {
 
     // The thread of this link.
 
-    private void run() {
+    private void run(long number) {
         boolean done = false;
         try {
-            while (awaitTurn()) {
+            while (awaitTurn(number)) {
                 Connection opened = connect();
                 if (opened != null) {
                     serve(opened);
@@ -196,9 +201,9 @@ final class Link {
     }
 
     /** Waits until the next connect is due. Returns false if this thread has nothing left to do. */
-    private synchronized boolean awaitTurn() throws InterruptedException {
+    private synchronized boolean awaitTurn(long number) throws InterruptedException {
         while (true) {
-            if (state == State.CLOSED || state == State.IDLE) {
+            if (state == State.CLOSED || state == State.IDLE || number != threadNumber) {
                 return false;
             }
             if (state == State.CONNECTING) {
@@ -366,7 +371,10 @@ final class Link {
         synchronized (this) {
             checkSecret();
             current = connection;
-            boolean unused = calls.isEmpty() && context.passed(context.timings().idle(), lastCalledNanos);
+            Duration kept = lane == Lane.BULK
+                    ? context.timings().idleBulk()
+                    : context.timings().idle();
+            boolean unused = calls.isEmpty() && context.passed(kept, lastCalledNanos);
             if (current != null && unused && current.retire()) {
                 calls.wake();
             }

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Implements {@link Transport} over TCP. The caller opens one connection per peer and lane when it needs it, and closes it
- * after five unused minutes. Thread-safe.
+ * after five unused minutes, or after one on the bulk lane. Thread-safe.
  *
  * <p>A caller may end a future itself (cancel, orTimeout). This withdraws the request. If the request is being sent at that
  * moment, the connection is closed, because its remaining bytes may no longer be read.

@@ -12,6 +12,7 @@ import java.time.Duration;
  * @param silence a peer that owes answers and sends no byte for this time is cut off when a call to it times out
  * @param stalled a peer that stops within a frame, or reads no byte of an answer, is cut off after this time
  * @param idle an unused connection is closed, and an unused peer forgotten, after this time
+ * @param idleBulk an unused bulk connection is closed after this shorter time. It holds two threads on each side
  * @param abandoned an unanswered request releases its memory this time after its connection has ended
  */
 record TransportTimings(
@@ -22,6 +23,7 @@ record TransportTimings(
         Duration silence,
         Duration stalled,
         Duration idle,
+        Duration idleBulk,
         Duration abandoned) {
     static final TransportTimings STANDARD = new TransportTimings(
             Duration.ofSeconds(1),
@@ -31,5 +33,6 @@ record TransportTimings(
             Duration.ofSeconds(2),
             Duration.ofSeconds(30),
             Duration.ofMinutes(5),
+            Duration.ofMinutes(1),
             Duration.ofMinutes(1));
 }

@@ -266,6 +266,21 @@ class BrokenPeersTest {
     }
 
     @Test
+    void anUnusedBulkConnectionEndsItsThreadsWhileTheControlConnectionStays() throws Exception {
+        TcpNodes.Node busy = nodes.start(TcpNodes::echo, timings -> timings.idleBulk = Duration.ZERO);
+        assertThat(words(busy.call(caller.peer(), Lane.CONTROL, message("small"))))
+                .isEqualTo("small");
+        List<String> withControl = nodes.threadNames();
+
+        for (int i = 0; i < 3; i++) {
+            assertThat(words(busy.call(caller.peer(), Lane.BULK, message("large"))))
+                    .isEqualTo("large");
+            await().untilAsserted(() -> assertThat(nodes.threadNames()).isEqualTo(withControl));
+            assertThat(busy.transport().reachable(caller.peer())).isTrue();
+        }
+    }
+
+    @Test
     void bodiesBeingReceivedStayWithinTheBudgetOverAllPeers() throws Exception {
         TcpNodes.Node slow = nodes.start((from, request, responder) -> held.add(responder));
         List<CompletableFuture<Message>> calls = new ArrayList<>();

@@ -46,10 +46,19 @@ final class TcpNodes implements AutoCloseable {
         Duration silence = Duration.ofMillis(400);
         Duration stalled = TIMEOUT;
         Duration idle = Duration.ofMinutes(5);
+        Duration idleBulk = Duration.ofMinutes(5);
 
         private TransportTimings build() {
             return new TransportTimings(
-                    Duration.ofSeconds(1), greeting, failFast, retry, silence, stalled, idle, Duration.ofMillis(300));
+                    Duration.ofSeconds(1),
+                    greeting,
+                    failFast,
+                    retry,
+                    silence,
+                    stalled,
+                    idle,
+                    idleBulk,
+                    Duration.ofMillis(300));
         }
     }
 
