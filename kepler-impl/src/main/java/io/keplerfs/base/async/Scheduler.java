@@ -7,6 +7,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -29,13 +31,42 @@ public final class Scheduler {
 
     private static final Duration WARN_AFTER = Duration.ofMinutes(1);
     private static final Duration WARN_EVERY = Duration.ofHours(1);
+
+    private static final Duration BEAT = Duration.ofMillis(500);
+
+    /** Other delays are rare, or limit the rate of a job, and stay exact. */
+    private static final Set<Duration> ALIGNED_DELAYS = Set.of(BEAT, BEAT.multipliedBy(2));
+
     private static final Logger log = LoggerFactory.getLogger(Scheduler.class);
 
     private final Loop loop;
     private final Map<String, Job> jobs = new ConcurrentSkipListMap<>();
 
+    /** When the first beat was. Empty if each job keeps its own time. */
+    private final OptionalLong firstBeatNanos;
+
     public Scheduler(Loop loop) {
+        this(loop, OptionalLong.empty());
+    }
+
+    private Scheduler(Loop loop, OptionalLong firstBeatNanos) {
         this.loop = loop;
+        this.firstBeatNanos = firstBeatNanos;
+    }
+
+    /**
+     * A scheduler whose frequent jobs share the wake-ups of the loop. A delay of half a second or a second ends at the last beat within it. So
+     * a job comes early once, then keeps its period, and never comes later than it would by itself.
+     */
+    public static Scheduler aligned(Loop loop, long nowNanos) {
+        return new Scheduler(loop, OptionalLong.of(nowNanos));
+    }
+
+    private Duration align(Duration delay) {
+        if (firstBeatNanos.isEmpty() || !ALIGNED_DELAYS.contains(delay)) {
+            return delay;
+        }
+        return delay.minusNanos(Math.floorMod(loop.nanoTime() - firstBeatNanos.getAsLong(), BEAT.toNanos()));
     }
 
     /** A job whose runs are over when the task returns. */
@@ -118,7 +149,7 @@ public final class Scheduler {
         /** Moves the next run to this time. */
         public void startAfter(Duration delay) {
             forgetNext();
-            next = loop.schedule(delay, this::start);
+            next = loop.schedule(align(delay), this::start);
         }
 
         /** Begins no run until it is started again. The current one goes on. */

@@ -30,7 +30,7 @@ public final class ThreadLoop implements Loop, AutoCloseable {
     /** Tasks that have not ended. Whoever raises it from 0 wakes the thread. */
     private final AtomicInteger unfinished = new AtomicInteger();
 
-    private final Scheduler jobs = new Scheduler(this);
+    private final Scheduler jobs = Scheduler.aligned(this, System.nanoTime());
     private final ClusterTime time;
     private final RandomGenerator random;
     private final NodeFailure failure;

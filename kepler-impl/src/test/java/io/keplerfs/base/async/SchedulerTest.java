@@ -122,4 +122,36 @@ class SchedulerTest {
                         first -> assertThat(first).contains("failed 7 times", "no disk"),
                         second -> assertThat(second).contains("failed 367 times"));
     }
+
+    @Test
+    void alignedJobsShareTwoWakeUpsASecondAndNoneComesLate() {
+        Scheduler aligned = Scheduler.aligned(loop, loop.nanoTime());
+        List<List<Long>> runs = new ArrayList<>();
+        for (int i = 0; i < 12; i++) {
+            List<Long> nanos = new ArrayList<>();
+            runs.add(nanos);
+            aligned.every("job-" + i, SECOND, () -> nanos.add(world.nowNanos()))
+                    .startAfter(Duration.ofMillis(7 + 80L * i));
+        }
+
+        pass(10);
+
+        assertThat(runs.stream().flatMap(nanos -> nanos.stream().skip(1)).distinct())
+                .hasSize(19);
+        for (List<Long> nanos : runs) {
+            assertThat(nanos.get(1) - nanos.get(0)).isLessThanOrEqualTo(SECOND.toNanos());
+            assertThat(nanos.get(9) - nanos.get(1)).isEqualTo(8 * SECOND.toNanos());
+        }
+    }
+
+    @Test
+    void anAlignedSchedulerKeepsOtherPausesExact() {
+        Scheduler.aligned(loop, loop.nanoTime())
+                .withPause("a", Duration.ofMillis(900), () -> work(0))
+                .start();
+
+        pass(9);
+
+        assertThat(startSeconds).hasSize(11);
+    }
 }
