@@ -6,6 +6,8 @@ import com.google.common.collect.Iterables;
 import com.google.common.collect.Sets;
 import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.recorded.RecordedSeeds;
+import java.time.Duration;
+import java.util.HashSet;
 import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.stream.Collectors;
@@ -113,6 +115,25 @@ class WorldTest {
                 seed -> Plan.quiet(seed)
                         .from(Plan.OLD_RELEASES.get(release))
                         .with(Order.UPDATE, Order.JOIN, Fault.CRASH, Fault.PARTITION, Feature.COMPRESSION));
+    }
+
+    @Test
+    @Tag("seeds")
+    void lateTasksAndLateDuplicatesLoseNothingAndRepeatNothing() {
+        Set<String> events = new HashSet<>();
+        Seeds.each(Seeds.count(3), seed -> {
+            Plan plan = Plan.quiet(seed)
+                    .seconds(1)
+                    .with(Feature.FAST_WRITES, Feature.APPENDS, Feature.CONDITIONS, Feature.COPIES);
+            plan.taskDelay = Duration.ofMillis(seed % 2 == 0 ? 300 : 3_000);
+            plan.repeatsOldWrites = true;
+            events.addAll(Simulation.check(plan).world.counts.keySet());
+        });
+
+        if (Seeds.areFixed()) {
+            assertThat(events)
+                    .contains("late tasks", "duplicate after more than 64 writes", "retry after more than 64 writes");
+        }
     }
 
     @Test

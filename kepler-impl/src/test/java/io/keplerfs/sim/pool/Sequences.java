@@ -98,7 +98,7 @@ final class Sequences {
         int before = pair.calls.size();
         boolean appends = pool.has(Kind.APPEND) && !world.oneIn(3);
         BucketCaller caller = newCaller();
-        for (int left = REMEMBERED_WRITES + world.random.nextInt(-4, 24); left > 0 && goesOn(); left--) {
+        for (int left = REMEMBERED_WRITES + world.random.nextInt(1, 24); left > 0 && goesOn(); left--) {
             pause(REMEMBERED_WRITES);
             caller = caller.connection.isDead() || world.oneIn(16) ? newCaller() : caller;
             if (appends) {
