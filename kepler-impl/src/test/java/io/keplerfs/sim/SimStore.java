@@ -1,11 +1,15 @@
 package io.keplerfs.sim;
 
+import com.google.common.reflect.Reflection;
+import io.keplerfs.backend.memory.DiskTables;
+import io.keplerfs.backend.memory.DiskTables.Changes;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.NodeId;
+import java.lang.reflect.InvocationHandler;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,7 +41,10 @@ public final class SimStore implements Store {
         CARRY_NOT_SYNCED
     }
 
-    private record Commit(SimTables changes, Runnable acknowledge, Runnable fail) {}
+    /** The value of a damaged row. No other row has this very array. */
+    private static final byte[] DAMAGED = {-1};
+
+    private record Commit(Changes changes, Runnable acknowledge, Runnable fail) {}
 
     private final SimLoop world;
     private final NodeId node;
@@ -45,8 +52,7 @@ public final class SimStore implements Store {
     private final Set<DiskBug> bugs;
     private final Consumer<RegisterRow> observer;
     private final SplittableRandom random;
-    private final SimTables durable;
-    private final SimTables current;
+    private final DiskTables disk;
     private final List<Commit> waiting = new ArrayList<>();
     private final List<Commit> syncing = new ArrayList<>();
     private boolean crashed;
@@ -54,10 +60,11 @@ public final class SimStore implements Store {
     private long stallNanos;
     private boolean breaks;
     private boolean broken;
+    private boolean wasDamaged;
 
     /** @param observer sees every register row that is put, to check invariants */
     public SimStore(SimLoop world, NodeId node, long maxSyncNanos, Set<DiskBug> bugs, Consumer<RegisterRow> observer) {
-        this(world, node, maxSyncNanos, bugs, observer, new SimTables());
+        this(world, node, maxSyncNanos, bugs, observer, new DiskTables());
     }
 
     private SimStore(
@@ -66,15 +73,14 @@ public final class SimStore implements Store {
             long maxSyncNanos,
             Set<DiskBug> bugs,
             Consumer<RegisterRow> observer,
-            SimTables durable) {
+            DiskTables disk) {
         this.world = world;
         this.node = node;
         this.maxSyncNanos = maxSyncNanos;
         this.bugs = bugs;
         this.observer = observer;
         this.random = world.fork();
-        this.durable = durable;
-        this.current = new SimTables(durable);
+        this.disk = disk;
     }
 
     /**
@@ -84,8 +90,10 @@ public final class SimStore implements Store {
     public SimStore crash() {
         crashed = true;
         int survived = syncing.isEmpty() ? 0 : random.nextInt(syncing.size() + 1);
-        syncing.subList(0, survived).forEach(commit -> persist(commit.changes()));
-        return new SimStore(world, node, maxSyncNanos, bugs, observer, durable);
+        syncing.subList(0, survived).forEach(commit -> disk.persist(commit.changes()));
+        SimStore next = new SimStore(world, node, maxSyncNanos, bugs, observer, disk.afterPowerCut());
+        next.wasDamaged = wasDamaged;
+        return next;
     }
 
     /** Makes the next fsync take this much longer. */
@@ -111,7 +119,7 @@ public final class SimStore implements Store {
         List<Commit> lost = new ArrayList<>(syncing);
         lost.addAll(waiting);
         int survived = random.nextInt(syncing.size() + 1);
-        syncing.subList(0, survived).forEach(commit -> persist(commit.changes()));
+        syncing.subList(0, survived).forEach(commit -> disk.persist(commit.changes()));
         syncing.clear();
         waiting.clear();
         lost.forEach(commit -> commit.fail().run());
@@ -128,6 +136,11 @@ public final class SimStore implements Store {
 
     @Override
     public <T> CompletableFuture<T> write(Function<Transaction, T> transaction) {
+        return commit(tables -> transaction.apply(checking(Transaction.class, tables)));
+    }
+
+    /** The transaction can read damaged rows. */
+    private <T> CompletableFuture<T> commit(Function<Transaction, T> transaction) {
         CompletableFuture<T> done = new CompletableFuture<>();
         world.after(0, () -> {
             if (!crashed) {
@@ -142,20 +155,18 @@ public final class SimStore implements Store {
             done.completeExceptionally(inputOutputError());
             return;
         }
-        SimTables changes = new SimTables();
+        Changes changes = new Changes(0);
+        RowsOfTransaction rows = new RowsOfTransaction();
         T result;
         try {
-            result = transaction.apply(new SimTransaction(current, changes));
+            result = disk.change(tables -> transaction.apply(tables.with(rows)), changes);
         } catch (RuntimeException thrown) {
             done.completeExceptionally(thrown);
             return;
         }
-        changes.registers().values().forEach(observer);
-        current.putAll(remembered(changes));
-        waiting.add(new Commit(
-                remembered(changes),
-                () -> done.complete(result),
-                () -> done.completeExceptionally(inputOutputError())));
+        rows.put.forEach(observer);
+        waiting.add(
+                new Commit(changes, () -> done.complete(result), () -> done.completeExceptionally(inputOutputError())));
         if (bugs.contains(DiskBug.ACK_BEFORE_DURABLE)) {
             done.complete(result);
         }
@@ -179,51 +190,47 @@ public final class SimStore implements Store {
             }
             List<Commit> committed = List.copyOf(syncing);
             syncing.clear();
-            committed.forEach(commit -> persist(commit.changes()));
+            committed.forEach(commit -> disk.persist(commit.changes()));
             committed.forEach(commit -> commit.acknowledge().run());
             sync();
         });
     }
 
-    private void persist(SimTables changes) {
-        SimTables kept = new SimTables(changes);
-        if (bugs.contains(DiskBug.PROMISE_NOT_SYNCED)) {
-            kept.registers().values().removeIf(this::isPromiseAlone);
+    /** Collects the rows that one transaction puts, and applies the planted bugs to them. */
+    private final class RowsOfTransaction implements DiskTables.Slip {
+        final List<RegisterRow> put = new ArrayList<>();
+
+        @Override
+        public RegisterRow written(RegisterRow before, RegisterRow row) {
+            put.add(row);
+            if (bugs.contains(DiskBug.PROMISE_DROPPED) && isPromiseAlone(before, row)) {
+                return before;
+            }
+            return bugs.contains(DiskBug.MEMORY_DROPPED)
+                    ? new RegisterRow(row.key(), row.promised(), row.accepted(), row.value(), new byte[0])
+                    : row;
         }
-        if (bugs.contains(DiskBug.CARRY_NOT_SYNCED)) {
-            kept.registers().replaceAll((key, row) -> isPromiseAlone(row) ? row : withoutCarriedPromise(row));
+
+        @Override
+        public RegisterRow synced(RegisterRow before, RegisterRow row) {
+            if (isPromiseAlone(before, row)) {
+                return bugs.contains(DiskBug.PROMISE_NOT_SYNCED) ? before : row;
+            }
+            return bugs.contains(DiskBug.CARRY_NOT_SYNCED)
+                    ? new RegisterRow(row.key(), row.accepted(), row.accepted(), row.value(), row.memory())
+                    : row;
         }
-        durable.putAll(kept);
     }
 
-    private static RegisterRow withoutCarriedPromise(RegisterRow row) {
-        return new RegisterRow(row.key(), row.accepted(), row.accepted(), row.value(), row.memory());
-    }
-
-    private boolean isPromiseAlone(RegisterRow row) {
-        return durable.register(row.key()).accepted().equals(row.accepted());
-    }
-
-    private SimTables remembered(SimTables changes) {
-        SimTables kept = new SimTables(changes);
-        if (bugs.contains(DiskBug.PROMISE_DROPPED)) {
-            kept.registers()
-                    .values()
-                    .removeIf(row -> current.register(row.key()).accepted().equals(row.accepted()));
-        }
-        if (bugs.contains(DiskBug.MEMORY_DROPPED)) {
-            kept.registers()
-                    .replaceAll((key, row) ->
-                            new RegisterRow(key, row.promised(), row.accepted(), row.value(), new byte[0]));
-        }
-        return kept;
+    private static boolean isPromiseAlone(RegisterRow before, RegisterRow row) {
+        return before.accepted().equals(row.accepted());
     }
 
     @Override
     public <T> CompletableFuture<T> read(Function<Snapshot, T> query) {
         CompletableFuture<T> done = new CompletableFuture<>();
         if (starting) {
-            done.complete(query.apply(new SimTransaction(durable, new SimTables())));
+            done.complete(disk.read(tables -> query.apply(checking(Snapshot.class, tables))));
             return done;
         }
         world.after(random.nextLong(10_000, 100_000), () -> {
@@ -232,7 +239,7 @@ public final class SimStore implements Store {
             }
             T result;
             try {
-                result = query.apply(new SimTransaction(durable, new SimTables()));
+                result = disk.read(tables -> query.apply(checking(Snapshot.class, tables)));
             } catch (RuntimeException thrown) {
                 done.completeExceptionally(thrown);
                 return;
@@ -244,14 +251,36 @@ public final class SimStore implements Store {
 
     /** Damages the row of a register. */
     void damage(RegisterKey key) {
-        current.damage(key);
-        durable.damage(key);
+        wasDamaged = true;
+        disk.damage(key, row -> new RegisterRow(key, row.promised(), row.accepted(), DAMAGED, row.memory()));
+    }
+
+    @SuppressWarnings("ArrayEquality") // the mark is this one array
+    private static boolean isDamaged(RegisterRow row) {
+        return row.value() == DAMAGED;
+    }
+
+    /** Returns a view of the tables in which the read of a damaged register fails. */
+    private <T> T checking(Class<T> type, T tables) {
+        if (!wasDamaged) {
+            return tables;
+        }
+        return Reflection.newProxy(type, (view, method, arguments) -> {
+            Object found = method.isDefault()
+                    ? InvocationHandler.invokeDefault(view, method, arguments)
+                    : method.invoke(tables, arguments);
+            if (found instanceof RegisterRow row && isDamaged(row)) {
+                throw new IllegalStateException("the row of " + row.key() + " is damaged");
+            }
+            return found;
+        });
     }
 
     @Override
     public CompletableFuture<List<RegisterRow>> damagedRegisters() {
-        return CompletableFuture.completedFuture(current.registers().values().stream()
-                .filter(SimTables::isDamaged)
+        List<RegisterRow> rows = disk.change(tables -> tables.registersAfter(null, Integer.MAX_VALUE), new Changes(0));
+        return CompletableFuture.completedFuture(rows.stream()
+                .filter(SimStore::isDamaged)
                 .map(SimStore::replacement)
                 .toList());
     }
@@ -265,9 +294,9 @@ public final class SimStore implements Store {
     /** The ballot stands for the checksum. In every other row more than the value is damaged, so no copy fits. */
     @Override
     public CompletableFuture<Boolean> restoreDamaged(RegisterKey key, Ballot accepted, byte[] value) {
-        return write(tables -> {
-            RegisterRow row = ((SimTransaction) tables).stored(key);
-            boolean fits = SimTables.isDamaged(row) && row.accepted().equals(accepted) && accepted.millis() % 2 == 0;
+        return commit(tables -> {
+            RegisterRow row = tables.register(key);
+            boolean fits = isDamaged(row) && row.accepted().equals(accepted) && accepted.millis() % 2 == 0;
             if (fits) {
                 tables.putRegister(new RegisterRow(key, row.promised(), accepted, value, row.memory()));
             }
@@ -277,8 +306,8 @@ public final class SimStore implements Store {
 
     @Override
     public CompletableFuture<Boolean> replaceDamaged(RegisterRow row) {
-        return write(tables -> {
-            boolean damaged = SimTables.isDamaged(((SimTransaction) tables).stored(row.key()));
+        return commit(tables -> {
+            boolean damaged = isDamaged(tables.register(row.key()));
             if (damaged) {
                 tables.putRegister(row);
             }
@@ -295,7 +324,7 @@ public final class SimStore implements Store {
 
     /** Returns the durable row. */
     public RegisterRow onDisk(RegisterKey key) {
-        return durable.register(key);
+        return disk.read(tables -> tables.register(key));
     }
 
     @Override

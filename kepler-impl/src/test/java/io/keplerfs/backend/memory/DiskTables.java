@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,6 +104,12 @@ public final class DiskTables {
         changes.steps.forEach(step -> step.accept(transaction));
     }
 
+    /** Changes a row that exists, behind the back of its digest and its stamp. */
+    public void damage(RegisterKey key, UnaryOperator<RegisterRow> damage) {
+        current.registers.computeIfPresent(key, (same, row) -> damage.apply(row));
+        durable.registers.computeIfPresent(key, (same, row) -> damage.apply(row));
+    }
+
     public <T> T read(Function<? super Store.Snapshot, T> query) {
         return query.apply(new MemorySnapshot(durable));
     }
@@ -115,6 +122,16 @@ public final class DiskTables {
     /** A deliberate mistake in storing a transaction. */
     public interface Slip {
         Slip NONE = new Slip() {};
+
+        /** The row that later transactions find after this one was put. */
+        default RegisterRow written(RegisterRow before, RegisterRow row) {
+            return row;
+        }
+
+        /** What becomes durable of a written row. */
+        default RegisterRow synced(RegisterRow before, RegisterRow row) {
+            return row;
+        }
 
         /** Whether a task is kept. */
         default boolean keeps(QueueRow task) {
@@ -216,8 +233,9 @@ public final class DiskTables {
 
         @Override
         public void putRegister(RegisterRow row) {
-            steps.add(t -> t.putRegister(row));
-            super.putRegister(row);
+            RegisterRow written = slip.written(register(row.key()), row);
+            steps.add(t -> t.putRegister(slip.synced(t.register(row.key()), written)));
+            super.putRegister(written);
         }
 
         @Override
