@@ -29,6 +29,9 @@ public final class DiskTables {
     private final MemoryTables durable;
     private final MemoryTables current;
 
+    /** Null after a change. Nodes ask for their usage far more often than they write. */
+    private @Nullable Long valueBytes;
+
     /** The changes of one transaction. */
     public static final class Changes {
         private final List<Consumer<MemoryTransaction>> steps = new ArrayList<>();
@@ -100,12 +103,14 @@ public final class DiskTables {
     }
 
     public void persist(Changes changes) {
+        valueBytes = null;
         ChunkTransaction transaction = new ChunkTransaction(durable, changes.atMillis, new ArrayList<>());
         changes.steps.forEach(step -> step.accept(transaction));
     }
 
     /** Changes a row that exists, behind the back of its digest and its stamp. */
     public void damage(RegisterKey key, UnaryOperator<RegisterRow> damage) {
+        valueBytes = null;
         current.registers.computeIfPresent(key, (same, row) -> damage.apply(row));
         durable.registers.computeIfPresent(key, (same, row) -> damage.apply(row));
     }
@@ -117,6 +122,16 @@ public final class DiskTables {
     /** What is durable, on a disk without limits. */
     public Store.Usage usage() {
         return durable.usage.withRegisterBytes(durable.registerBytes.get());
+    }
+
+    /** The size of all durable values of registers. */
+    public long valueBytes() {
+        if (valueBytes == null) {
+            valueBytes = durable.registers.values().stream()
+                    .mapToLong(row -> row.value().length)
+                    .sum();
+        }
+        return valueBytes;
     }
 
     /** A deliberate mistake in storing a transaction. */

@@ -41,7 +41,7 @@ class PlantedWorldBugsTest {
                         arguments("DAMAGED_REGISTER_STAYS", "SHRINK DAMAGED_ROW"),
                         arguments("APPEND_IGNORES_A_CLAIM", "APPENDS"),
                         arguments("CHANGE_DROPS_A_FAST_PUT", "fast"),
-                        arguments("OLDER_WRITES_ARE_FORGOTTEN", "old"),
+                        arguments("OLDER_WRITES_ARE_FORGOTTEN", "old unversioned"),
                         arguments("REPEATED_APPEND_HAPPENS_TWICE", "APPENDS"))
                 : RecordedSeeds.countedBugs().stream().map(bug -> arguments(bug, ""));
     }
@@ -86,6 +86,7 @@ class PlantedWorldBugsTest {
                 .count();
         return others <= 3
                 && !plan.cleansUp
+                && plan.repeatsOldWrites == names.contains("old")
                 && plan.features.stream().noneMatch(Feature::isSlow)
                 && plan.has(Order.MERGE) == names.contains("MERGE")
                 && hasAll(plan, needs);
@@ -95,6 +96,7 @@ class PlantedWorldBugsTest {
         return Stream.of(needs.split(" ", -1)).allMatch(name -> switch (name) {
             case "pages" ->
                 plan.pageTime.toSeconds() > 2 && plan.limits.thresholds().pageRows() < 5 && shrinksOnlyAfterMerge(plan);
+            case "unversioned" -> !plan.has(Feature.VERSIONS);
             case "old" -> plan.repeatsOldWrites;
             case "fast" -> plan.has(Feature.FAST_WRITES) && !plan.has(Feature.VERSIONS);
             case "large" -> plan.clusters.get(0) > 3;

@@ -96,8 +96,7 @@ public final class TroubledStore extends ForwardingStore {
                 * node.diskContent.files.values().stream()
                         .mapToLong(bytes -> bytes.length)
                         .sum();
-        long registers =
-                BYTE * rows().stream().mapToLong(row -> row.value().length).sum();
+        long registers = BYTE * node.diskContent.tables.valueBytes();
         long free = Math.max(0, totalBytes - foreignBytes - chunks - registers);
         return new Usage(node.diskContent.files.size(), chunks, free, totalBytes, registers);
     }
