@@ -99,9 +99,10 @@ public class KeplerTemplate {
             Bucket bucket, String prefix, @Nullable String name, @Nullable String contentType, InputStream content) {
         String ending = name == null || name.isBlank() ? "" : "-" + FileNames.sanitize(name, MAX_NAME_BYTES_IN_KEY);
         String key = Objects.requireNonNull(prefix, "prefix") + UUID.randomUUID() + ending;
+        // The UUID makes the key new. With ifAbsent, the put would take up to two more round trips.
         PutOptions options = contentType != null && isInformative(contentType)
-                ? PutOptions.ifAbsent().withContentType(contentType.strip())
-                : PutOptions.ifAbsent().withContentTypeOf(ending);
+                ? PutOptions.defaults().withContentType(contentType.strip())
+                : PutOptions.defaults().withContentTypeOf(ending);
         try {
             FileInfo stored = bucket.put(key, content, options);
             removeAfterRollback(bucket, key, stored.version());
@@ -126,7 +127,8 @@ public class KeplerTemplate {
 
     /**
      * Deletes a file once the transaction of this thread has committed, or at once if there is none. A missing file is no error. A bucket
-     * that keeps versions adds a marker.
+     * that keeps versions adds a marker. Call it after you have changed the row, because a checked or caught exception in between would
+     * commit the delete alone.
      *
      * <p>In a transaction, this call looks up the present version, which needs the right to read. If the file is written again before
      * the commit, it stays. If the delete fails after the commit, the log names the file, and nothing is thrown.

@@ -7,6 +7,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
@@ -14,11 +15,13 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
+import io.keplerfs.PutOptions;
 import io.keplerfs.junit.KeplerTestCluster;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
@@ -142,6 +145,19 @@ class StoredUploadsTest {
                         kepler.storeStream(bucket, "", name, type, InputStream.nullInputStream())))
                 .extracting(FileInfo::contentType)
                 .containsOnly(stored);
+    }
+
+    /** Only a put without a condition commits in one round trip. */
+    @Test
+    void anUploadIsOnePutWithoutACondition() {
+        List<PutOptions> puts = new ArrayList<>();
+        Bucket watched = Reflection.newProxy(Bucket.class, (proxy, method, values) -> {
+            puts.add((PutOptions) values[2]);
+            return method.invoke(files, values);
+        });
+        kepler.store(watched, "", PHOTO);
+        kepler.storeStream(watched, "", "a", "text/csv", InputStream.nullInputStream());
+        assertThat(puts).extracting(PutOptions::onlyIfAbsent).containsExactly(false, false);
     }
 
     @Test
