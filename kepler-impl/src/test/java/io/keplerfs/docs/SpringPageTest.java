@@ -53,6 +53,7 @@ class SpringPageTest {
     void theReadmeQuotesTheUploadAndTheConfigurationForSeveralInstances() throws IOException {
         String readme = Files.readString(Path.of("../README.md"));
         assertThat(blocks("java").get(0)).contains(blocks(readme, "java").get(1).indent(4));
+        assertThat(blocks(readme, "yaml").get(0)).contains("max-file-size", "max-request-size");
         assertThat(blocks(readme, "yaml"))
                 .containsExactly(blocks(page.substring(page.indexOf("## Several instances")), "yaml")
                         .get(0));

@@ -53,8 +53,9 @@ class DocumentController {
     @DeleteMapping("/documents/{id}")
     @Transactional
     void delete(@PathVariable String id) {
-        kepler.deleteAfterCommit(files, find(id).fileKey());
+        String key = find(id).fileKey();
         database.sql("DELETE FROM document WHERE id = ?").param(id).update();
+        kepler.deleteAfterCommit(files, key);
     }
 
     private Document find(String id) {
