@@ -63,7 +63,11 @@ public final class StrictJson {
 
     /** Also takes what released versions took in a request: single quotes, comments, and names and values without quotes. */
     public static JsonElement parseForgiving(String text) {
-        return new StrictJson(text, MAX_VALUES).document(true);
+        try {
+            return new StrictJson(text, MAX_VALUES).document(true);
+        } catch (JsonSyntaxException perhapsOnlyAConsequence) {
+            return parseQuoted(text); // This fails too, and names the first mistake.
+        }
     }
 
     @SuppressWarnings("deprecation") // the successor of setLenient needs Gson 2.11

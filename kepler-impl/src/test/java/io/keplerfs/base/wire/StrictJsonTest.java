@@ -87,7 +87,7 @@ class StrictJsonTest {
     @Test
     void aCommentIsForgivenOnlyBeforeTheEndOfTheValue() {
         assertThat(StrictJson.parseForgiving("{a: /* b */ 'c'}")).hasToString("{\"a\":\"c\"}");
-        assertThatThrownBy(() -> StrictJson.parseForgiving("{a: 1} # , b: 2}"))
+        assertThatThrownBy(() -> StrictJson.parseForgiving("{\"a\": 1} # , b: 2}"))
                 .hasMessageEndingWith("expected the end");
     }
 
