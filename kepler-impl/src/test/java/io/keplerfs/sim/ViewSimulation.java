@@ -31,6 +31,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -153,6 +154,11 @@ final class ViewSimulation implements ViewNode.World {
 
     /** Runs the seed and returns what went wrong. Empty if all is well. */
     List<String> run() {
+        return runUntil(violation -> false);
+    }
+
+    /** Ends early if the faults bring out such a violation, because a broken cluster can be slow to simulate. */
+    List<String> runUntil(Predicate<String> isEnough) {
         nodes.stream().filter(ViewNode::founds).forEach(ViewNode::start);
         if (random.nextInt(3) == 0) {
             loop.runUntil(() -> false, Duration.ofNanos(random.nextLong(60_000_000)));
@@ -176,7 +182,11 @@ final class ViewSimulation implements ViewNode.World {
         if (extent == Extent.LARGE) {
             operator.start();
         }
-        loop.runUntil(() -> false, Duration.ofMillis((long) TROUBLE_MILLIS));
+        if (loop.runUntil(
+                () -> !violations.isEmpty() && violations.stream().anyMatch(isEnough),
+                Duration.ofMillis((long) TROUBLE_MILLIS))) {
+            return violations;
+        }
         clients.keySet().forEach(client -> wakeClient());
         heal();
         if (!loop.runUntil(this::isSettled, SETTLED_WITHIN)) {

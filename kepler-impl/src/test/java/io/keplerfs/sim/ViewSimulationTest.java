@@ -8,6 +8,7 @@ import io.keplerfs.sim.ViewSimulation.Extent;
 import io.keplerfs.sim.recorded.RecordedSeeds;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -95,6 +96,7 @@ class ViewSimulationTest {
     }
 
     private static List<String> violations(ViewSimulation simulation, String symptom) {
-        return simulation.run().stream().filter(what -> what.contains(symptom)).toList();
+        Predicate<String> hasSymptom = what -> what.contains(symptom);
+        return simulation.runUntil(hasSymptom).stream().filter(hasSymptom).toList();
     }
 }
