@@ -89,6 +89,7 @@ record BucketRecovery(
             }
         }
         Optional<BucketSettings> expected = found.map(BucketInfo::settings);
+        boolean isLive = ownsABackup;
         if (!ownsABackup) {
             String source = sorted.get(0).target();
             Summary backup = foreign.remove(sorted.get(0));
@@ -101,14 +102,15 @@ record BucketRecovery(
                 return Optional.empty();
             }
             RecoveryMarks all = found.isEmpty() ? marks : marks.withFilesOf(cluster.bucket(bucket));
+            isLive = all.stage() == Stage.LIVE;
             expected = atTarget(bucket, source, copy -> recover(saved, source, backup, all, copy));
         }
         if (expected.isPresent()) {
-            boolean isLive = ownsABackup || marks.stage() == Stage.LIVE;
+            boolean hasFiles = isLive;
             for (Map.Entry<Follower, Summary> further : foreign.entrySet()) {
                 String target = further.getKey().target();
                 Adoption how = further.getKey().sendsDeletes() ? Adoption.FURTHER : Adoption.FURTHER_WITHOUT_DELETES;
-                atTarget(bucket, target, copy -> Optional.of(adopt(target, further.getValue(), how, isLive, copy)));
+                atTarget(bucket, target, copy -> Optional.of(adopt(target, further.getValue(), how, hasFiles, copy)));
             }
         }
         return expected;
@@ -289,12 +291,12 @@ record BucketRecovery(
 
     private void restoreFiles(String bucket, String target, InnerCopy copy) throws IOException {
         MirrorCopy.RestoreOptions options = MirrorCopy.RestoreOptions.defaults().withDryRun(steps.isDryRun());
-        // The adoption repeats the warnings.
+        Consumer<String> warnings =
+                warning -> steps.report(Action.KEEP, "backup of " + bucket + " at " + target, warning);
         MirrorCopy.Report report = naming(
                 bucket,
                 BucketRecovery::actionOfRestored,
-                listener ->
-                        copy.restoreWithAdvice(options, listener, warning -> {}).report());
+                listener -> copy.restoreWithAdvice(options, listener, warnings).report());
         boolean hasFailed =
                 report.counts().keySet().stream().anyMatch(outcome -> outcome.needsALook() && outcome != Outcome.KEPT);
         if (report.count(Outcome.KEPT) > 0) {

@@ -272,7 +272,9 @@ record MirrorRestore(
             copies.restoreCurrent();
         }
         MirrorCopy.Report report = walk.report(proof.completeAt());
+        // In an apply, the adoption names these files.
         if (replacesOriginal
+                && settingsOfApply.isEmpty()
                 && ofGaps != Stage.NEW
                 && selection().isAll()
                 && options.time().isEmpty()) {

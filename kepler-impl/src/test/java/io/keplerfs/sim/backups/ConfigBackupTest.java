@@ -692,8 +692,20 @@ class ConfigBackupTest {
             List<String> named = new ArrayList<>();
             MirrorPromotion promotion = new MirrorPromotion(
                     story.offsite, "photos", story.clusters, story.link()::newWorkers, one -> named.add(one.key()));
-            assertThatThrownBy(() -> promotion.run(false)).hasMessageContaining("was not promoted");
+            assertThatThrownBy(() -> promotion.run(false))
+                    .hasMessageContainingAll("was not promoted", "--force would publish them");
             assertThat(named).containsExactly("a");
+        });
+    }
+
+    @Test
+    void anApplyWarnsThatGrantsCoverTheDeletedFilesOfAnArchive() {
+        tell(34, story -> {
+            story.old.admin().quotas().set("photos", Quota.NONE);
+            story.old.changeBucket("photos", now -> now.withNote(S3Notes.POLICY, policy("Allow", "photos")));
+            story.mirrorWithoutDeletes().send(FILES);
+            assertThat(story.apply(story.export(story.old), RESTORE).toString())
+                    .containsOnlyOnce("the backup keeps deleted files");
         });
     }
 
