@@ -12,6 +12,7 @@ import io.keplerfs.work.Interrupts.Step;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,6 +27,14 @@ import java.util.Optional;
  * the older versions of a log add two to three times its size plus about 2 MB, and their chunks are freed in groups of about 200.
  */
 final class AppendingFile extends OpenFile {
+    /** An appender that is open for longer is taken for a log that stays open. */
+    private static final Duration LONGEST_RECORD = Duration.ofSeconds(1);
+
+    private static final Duration LOOK_EVERY = Duration.ofMillis(2);
+
+    private final Thread opener = Thread.currentThread();
+    private final long openedNanos = repeats().environment().nanoTime();
+
     /** The size to which the file was truncated after its deletion. It takes the place of the size of the stored version. */
     private Optional<Long> unlinkedBytes = Optional.empty();
 
@@ -181,6 +190,16 @@ final class AppendingFile extends OpenFile {
     /** Tells that one call writes all bytes and closes the file. A reader must not store half of them. */
     void keepTogether() {
         isOneRecord = true;
+    }
+
+    /** Lets another thread finish a record for which it has just opened the file. The caller must not hold the monitor. */
+    void awaitRecord() {
+        boolean waits = !isOneRecord && !opener.equals(Thread.currentThread());
+        while (waits
+                && state().hasChanges()
+                && repeats().environment().nanoTime() - openedNanos < LONGEST_RECORD.toNanos()) {
+            waits = repeats().pause(LOOK_EVERY);
+        }
     }
 
     /** Stores the draft for a reader of the file. That reader fails only if the cluster is unavailable, which leaves the draft as it is. */

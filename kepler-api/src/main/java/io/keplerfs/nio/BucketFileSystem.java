@@ -203,8 +203,9 @@ final class BucketFileSystem extends FileSystem {
 
     /** Lets a reader or a copy see the lines that this file system may truncate next. */
     void storeAppendsTo(BucketPath path) throws IOException {
-        for (AppendingFile appender : unstored) {
+        for (AppendingFile appender : List.copyOf(unstored)) {
             if (appender.isWriterOf(path)) {
+                appender.awaitRecord();
                 appender.storeForReader();
             }
         }

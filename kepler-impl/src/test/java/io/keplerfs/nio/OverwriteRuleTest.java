@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -167,6 +168,23 @@ class OverwriteRuleTest {
                 CREATE,
                 APPEND);
         assertThat(Files.readAllLines(theirs)).hasSize(2);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"100, first half and second half", "5000, first half"})
+    void aReaderGivesAnotherThreadASecondToFinishItsRecord(long millis, String expected) throws Exception {
+        FutureTask<OutputStream> open = new FutureTask<>(() -> Files.newOutputStream(mine, CREATE, APPEND));
+        new Thread(open).start();
+        OutputStream record = open.get();
+        record.write("first half".getBytes(UTF_8));
+        FutureTask<Void> finish = new FutureTask<>(() -> {
+            record.write(" and second half".getBytes(UTF_8));
+            record.close();
+            return null;
+        });
+        Instances.timeOf(mine).repeat(Duration.ofMillis(millis), finish);
+
+        assertThat(Files.readString(mine)).isEqualTo(expected);
     }
 
     @Test

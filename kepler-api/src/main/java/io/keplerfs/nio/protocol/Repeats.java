@@ -78,7 +78,7 @@ public record Repeats(Environment environment) {
     }
 
     /** Returns false if the thread is interrupted, which it then stays. */
-    private boolean pause(Duration time) {
+    public boolean pause(Duration time) {
         try {
             environment.pause(time);
         } catch (InterruptedException interrupt) {
