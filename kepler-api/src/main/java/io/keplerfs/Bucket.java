@@ -1,6 +1,8 @@
 package io.keplerfs;
 
 import io.keplerfs.inner.CurrentNotes;
+import io.keplerfs.inner.InnerNotes;
+import io.keplerfs.inner.OwnHandle;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Batches;
 import io.keplerfs.work.WholeContent;
@@ -627,7 +629,7 @@ public interface Bucket {
             Notes notes = change.apply(seen.notes());
             return version.isPresent()
                     ? versions().replaceNotes(seen, notes, false)
-                    : CurrentNotes.OF_SEEN_VERSION.replace(this, this::versions, seen, notes);
+                    : CurrentNotes.OF_SEEN_VERSION.replace(notesTarget(), seen, notes);
         });
     }
 
@@ -641,7 +643,14 @@ public interface Bucket {
                 .thenCompose(seen -> version.isPresent()
                         ? versions().replaceNotesAsync(seen, change.apply(seen.notes()), false)
                         : CurrentNotes.OF_SEEN_VERSION.replaceAsync(
-                                this, this::versions, seen, change.apply(seen.notes()), false)));
+                                notesTarget(), seen, change.apply(seen.notes()), false)));
+    }
+
+    /** As {@code InnerBucket.notesOf}, which this interface cannot call without a cycle. */
+    private CurrentNotes.Target notesTarget() {
+        Optional<InnerNotes> inner =
+                this instanceof InnerNotes own && !OwnHandle.isImitation(this) ? Optional.of(own) : Optional.empty();
+        return new CurrentNotes.Target(inner, this::versions);
     }
 
     /** @deprecated Use {@link #find}, or {@link #head(String, GetOptions)}, which also fails for a missing file. */

@@ -34,6 +34,14 @@ public enum CurrentNotes {
     /** Changes no other version than the one that was seen. */
     OF_SEEN_VERSION;
 
+    /**
+     * What a change needs of a bucket. {@code Bucket.annotate} calls this class, so the type {@code Bucket} would make a cycle here.
+     *
+     * @param inner takes a change in one step. Empty for a bucket of an application
+     * @param versions is called only if the change cannot take that step
+     */
+    public record Target(Optional<? extends InnerNotes> inner, Supplier<Versions> versions) {}
+
     /** Leaves out the notes that tell how the content is stored. Each append to an encrypted file changes them. */
     public static Notes withoutKey(Notes notes) {
         return notes.without(S3Notes.ENCRYPTION).without(S3Notes.MULTIPART);
@@ -50,14 +58,11 @@ public enum CurrentNotes {
     /**
      * Makes one attempt with any bucket. An application's bucket and an old node need a version, which may no longer be current.
      *
-     * @param bucket takes the change in one step if it has {@link InnerNotes}
-     * @param versions those of that bucket
      * @param seen the version that was current when the caller read its notes
      * @throws PreconditionFailedException if the caller must read the notes again
      */
-    public FileInfo replace(Object bucket, Supplier<Versions> versions, FileInfo seen, Notes notes)
-            throws KeplerException {
-        Optional<InnerNotes> inner = innerFor(bucket, seen, notes);
+    public FileInfo replace(Target bucket, FileInfo seen, Notes notes) throws KeplerException {
+        Optional<? extends InnerNotes> inner = innerFor(bucket, seen, notes);
         if (inner.isPresent()) {
             try {
                 return Waiting.forResult(inOneStep(Waiting.withoutCallbackExecutor(inner.get()), seen, notes, false));
@@ -65,10 +70,12 @@ public enum CurrentNotes {
                 // Invalid notes are refused again below.
             }
         }
-        FileInfo changed = versions.get().replaceNotes(seen, notes, false);
+        FileInfo changed = bucket.versions.get().replaceNotes(seen, notes, false);
         Optional<FileVersion> newest;
         try {
-            newest = needsCheck(seen, notes) ? versions.get().find(seen.key(), Optional.empty()) : Optional.empty();
+            newest = needsCheck(seen, notes)
+                    ? bucket.versions.get().find(seen.key(), Optional.empty())
+                    : Optional.empty();
         } catch (UnavailableException failure) {
             throw unchecked(seen, failure);
         }
@@ -79,9 +86,9 @@ public enum CurrentNotes {
     }
 
     /** Async twin of {@link #replace}. */
-    public CompletableFuture<FileInfo> replaceAsync(
-            Object bucket, Supplier<Versions> versions, FileInfo seen, Notes notes, boolean overridesHold) {
-        Supplier<CompletableFuture<FileInfo>> byVersion = () -> replaceAndCheck(versions, seen, notes, overridesHold);
+    public CompletableFuture<FileInfo> replaceAsync(Target bucket, FileInfo seen, Notes notes, boolean overridesHold) {
+        Supplier<CompletableFuture<FileInfo>> byVersion =
+                () -> replaceAndCheck(bucket.versions, seen, notes, overridesHold);
         return innerFor(bucket, seen, notes)
                 .map(inner -> OldReleases.orElse(
                         inOneStep(inner, seen, notes, overridesHold),
@@ -109,12 +116,8 @@ public enum CurrentNotes {
     }
 
     /** A change of the notes about the stored content can only mean the version that was seen. */
-    private static Optional<InnerNotes> innerFor(Object bucket, FileInfo seen, Notes notes) {
-        return bucket instanceof InnerNotes inner
-                        && !OwnHandle.isImitation(bucket)
-                        && withKeyOf(seen, notes).equals(notes)
-                ? Optional.of(inner)
-                : Optional.empty();
+    private static Optional<? extends InnerNotes> innerFor(Target bucket, FileInfo seen, Notes notes) {
+        return bucket.inner.filter(any -> withKeyOf(seen, notes).equals(notes));
     }
 
     /**

@@ -25,6 +25,11 @@ public interface InnerBucket extends Bucket, InnerNotes {
                 : Optional.empty();
     }
 
+    /** Lets {@link CurrentNotes} change the notes in any bucket. */
+    static CurrentNotes.Target notesOf(Bucket bucket) {
+        return new CurrentNotes.Target(of(bucket), bucket::versions);
+    }
+
     /** As {@link Waiting#needsBlockingCalls}. It also finds an application's wrapper behind one of KeplerFS. */
     static boolean needsBlockingCalls(Bucket bucket) {
         return bucket instanceof Waiting.Direct<?> && of(bucket).isEmpty();

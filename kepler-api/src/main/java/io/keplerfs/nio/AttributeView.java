@@ -7,6 +7,7 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.inner.CurrentNotes;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.PathChange;
 import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.work.Interrupts;
@@ -162,8 +163,8 @@ record AttributeView(BucketPath path, String name) implements PosixFileAttribute
         if (!notes.equals(file.notes())) {
             path.getFileSystem()
                     .repeats()
-                    .untilKnown(() ->
-                            CurrentNotes.OF_ANY_VERSION.replace(path.bucket(), path.bucket()::versions, file, notes));
+                    .untilKnown(
+                            () -> CurrentNotes.OF_ANY_VERSION.replace(InnerBucket.notesOf(path.bucket()), file, notes));
         }
     }
 

@@ -11,6 +11,7 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.inner.CurrentNotes;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.sim.pool.Tenant;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,7 +37,8 @@ class WrappedNotesTest {
         put(Notes.NONE.with("count", "2"));
         Notes next = Notes.NONE.with("count", "1");
 
-        assertThat(cluster.await(CurrentNotes.OF_ANY_VERSION.replaceAsync(tenant, tenant::versions, seen, next, false))
+        assertThat(cluster.await(CurrentNotes.OF_ANY_VERSION.replaceAsync(
+                                InnerBucket.notesOf(tenant), seen, next, false))
                         .notes())
                 .isEqualTo(next);
     }
@@ -52,7 +54,7 @@ class WrappedNotesTest {
         put(Notes.NONE.with("a", a).with("b", b));
         Notes next = Notes.NONE.with("a", "new").with("b", "new");
 
-        var change = CurrentNotes.OF_ANY_VERSION.replaceAsync(tenant, tenant::versions, seen, next, false);
+        var change = CurrentNotes.OF_ANY_VERSION.replaceAsync(InnerBucket.notesOf(tenant), seen, next, false);
 
         if (isRepeated) {
             assertThat(cluster.failureOf(change)).isInstanceOf(PreconditionFailedException.class);
@@ -76,7 +78,7 @@ class WrappedNotesTest {
         }
 
         assertThat(cluster.failureOf(CurrentNotes.OF_ANY_VERSION.replaceAsync(
-                        tenant, tenant::versions, seen, seen.notes().with("state", "new"), false)))
+                        InnerBucket.notesOf(tenant), seen, seen.notes().with("state", "new"), false)))
                 .isInstanceOf(PreconditionFailedException.class);
     }
 }

@@ -8,6 +8,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.inner.CurrentNotes;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.nio.protocol.FileNotes;
 import java.time.Instant;
 import java.util.Map;
@@ -68,7 +69,7 @@ public final class OwnLog {
                 known.notes(), FileNotes.modifiedAt(known), known.etag().hashCode());
         try {
             try {
-                known = CurrentNotes.OF_ANY_VERSION.replace(bucket, bucket::versions, known, noted);
+                known = CurrentNotes.OF_ANY_VERSION.replace(InnerBucket.notesOf(bucket), known, noted);
             } catch (PreconditionFailedException notedByOther) {
                 known = bucket.find(known.key()).orElse(known);
             }

@@ -21,6 +21,7 @@ import io.keplerfs.gateway.http.call.RequestTarget;
 import io.keplerfs.gateway.web.message.RefusedRequestException;
 import io.keplerfs.gateway.web.message.Reply;
 import io.keplerfs.inner.CurrentNotes;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.json.NotesJson;
 import io.keplerfs.text.EntityTag;
 import io.keplerfs.text.Words;
@@ -126,10 +127,10 @@ record VersionRoutes(Admission admission) {
             CompletableFuture<FileInfo> changed;
             if (ifCurrent) {
                 changed = CurrentNotes.OF_SEEN_VERSION.replaceAsync(
-                        bucket, bucket::versions, present, allowed, overridesHold);
+                        InnerBucket.notesOf(bucket), present, allowed, overridesHold);
             } else if (ofCurrent) {
                 changed = CurrentNotes.OF_ANY_VERSION.replaceAsync(
-                        bucket, bucket::versions, present, CurrentNotes.withKeyOf(present, allowed), overridesHold);
+                        InnerBucket.notesOf(bucket), present, CurrentNotes.withKeyOf(present, allowed), overridesHold);
             } else {
                 changed = bucket.versions().replaceNotesAsync(present, allowed, overridesHold);
             }

@@ -22,6 +22,7 @@ import io.keplerfs.gateway.s3.protocol.S3Error;
 import io.keplerfs.gateway.s3.protocol.S3Exception;
 import io.keplerfs.gateway.web.message.Reply;
 import io.keplerfs.inner.CurrentNotes;
+import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.text.HttpDate;
 import io.keplerfs.values.VersionId;
 import java.util.Optional;
@@ -95,8 +96,7 @@ public record ObjectName(Call call, BucketInfo bucket, String key, Optional<Stri
                                 ? versions.replaceNotesAsync(seen, change.apply(seen.notes()), overridesHold)
                                 : CurrentNotes.OF_ANY_VERSION
                                         .replaceAsync(
-                                                files(),
-                                                files()::versions,
+                                                InnerBucket.notesOf(files()),
                                                 seen,
                                                 change.apply(seen.notes()),
                                                 overridesHold)
