@@ -51,18 +51,6 @@ public record MoveClaim(
         return options.withIfMatch(file.etag()).withIfUnclaimed();
     }
 
-    /**
-     * Whether a write changes a part of the version that it names. Clients of every release say so by inheriting from that version under
-     * the condition of {@link #ifUnchanged}. The copy of a move is no patch.
-     */
-    public static boolean isPatch(PutOptions options) {
-        Optional<String> claimed = options.ifMatch().map(etag -> new Trait.Claim(etag, true).tag());
-        return options.inherits()
-                && claimed.isPresent()
-                && claimed.equals(options.ifNotTag())
-                && !options.notes().pairs().containsKey(MoveNote.NAME);
-    }
-
     /** Whether a version has an open claim in its notes, as the source and the copy of a move do. */
     public static boolean isOpenIn(FileInfo file) {
         return in(file.notes()).filter(MoveClaim::isOpen).isPresent();

@@ -1,6 +1,7 @@
 package io.keplerfs.files.commit;
 
 import io.keplerfs.cluster.register.Terms;
+import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;

@@ -6,6 +6,7 @@ import io.keplerfs.Notes;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.context.PutTarget;
+import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.text.MoveNote;
@@ -25,10 +26,20 @@ public sealed interface FileChange {
         PATCH;
 
         public static Origin of(PutTarget put) {
-            if (MoveClaim.isPatch(put.options())) {
+            if (isPatch(put)) {
                 return PATCH;
             }
             return put.call().demand.kind() == Demand.Kind.JOIN ? STORED_FILES : CALLER;
+        }
+
+        /**
+         * Clients of every release mark a patch by inheriting from the version under the condition of {@link MoveClaim#ifUnchanged}. The
+         * copy of a move is no patch.
+         */
+        private static boolean isPatch(PutTarget put) {
+            return put.options().inherits()
+                    && put.condition().excludesClaim()
+                    && !put.options().notes().pairs().containsKey(MoveNote.NAME);
         }
     }
 

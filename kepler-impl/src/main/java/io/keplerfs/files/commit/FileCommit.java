@@ -14,6 +14,7 @@ import io.keplerfs.files.commit.CommitOutcome.Failed;
 import io.keplerfs.files.commit.CommitOutcome.Forward;
 import io.keplerfs.files.commit.CommitOutcome.Returned;
 import io.keplerfs.files.context.ManifestCommitter;
+import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.lookup.BucketCatalog;
 import java.time.Duration;
 import java.util.Optional;

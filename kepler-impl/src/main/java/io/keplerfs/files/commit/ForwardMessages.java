@@ -20,6 +20,7 @@ import io.keplerfs.files.commit.CommitOutcome.Committed;
 import io.keplerfs.files.commit.CommitOutcome.Failed;
 import io.keplerfs.files.commit.CommitOutcome.Returned;
 import io.keplerfs.files.context.ManifestCommitter;
+import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.Manifest;

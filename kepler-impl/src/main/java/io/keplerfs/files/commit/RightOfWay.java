@@ -17,6 +17,7 @@ import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.NodeContext;
+import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.lookup.CurrentVersionReader;

@@ -33,7 +33,7 @@ record SpareFiles(Lister lister) {
         return !put.isFast()
                 && !PartUploadName.isPart(put.register())
                 && (beginsUpload
-                        || put.options().onlyIfAbsent()
+                        || put.condition().onlyIfAbsent()
                         || ReservedKeys.hasLeaseName(put.register().key()));
     }
 
@@ -44,7 +44,7 @@ record SpareFiles(Lister lister) {
             boolean isRenewal = ReservedKeys.hasLeaseName(key)
                     && lister.buckets().known(put.register().bucket()).keepsVersions()
                     && sizeBytes == 0
-                    && put.options().ifMatch().isPresent();
+                    && put.condition().ifMatch().isPresent();
             return completedFuture(isRenewal ? FOR_EMPTY_FILES : 0);
         } else if (key.endsWith("/") && sizeBytes == 0) {
             return count(put, ListOptions.prefix(key).withPageSize(1), any -> true)

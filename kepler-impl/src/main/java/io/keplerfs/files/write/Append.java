@@ -30,7 +30,6 @@ import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.cluster.replication.UploadReleasedException;
 import io.keplerfs.files.commit.FileChange;
 import io.keplerfs.files.commit.FileRules;
-import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.content.Upload;
 import io.keplerfs.files.content.UploadCommit;
@@ -39,6 +38,7 @@ import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.context.UploadSource;
+import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.InlineTail;
 import io.keplerfs.files.format.Manifest;
@@ -303,7 +303,7 @@ final class Append {
                 put.committer()
                         .history()
                         .stateOf(register, current, newest, put.committer().buckets()),
-                new FileChange.Extension(WriteCondition.of(target.options()), passedMove));
+                new FileChange.Extension(target.condition(), passedMove));
     }
 
     /** Completes with the version to extend, if the caller may and wants to do that. */
@@ -322,7 +322,8 @@ final class Append {
 
     private CompletableFuture<FileInfo> attempt(Optional<StoredVersion> base, PutOptions asked)
             throws InvalidRequestException {
-        PutOptions options = AppendOptions.after(base, register, asked, namesState);
+        PutTarget to = AppendOptions.after(base, target, asked, namesState);
+        PutOptions options = to.options();
         NameRules.checkDescription(options);
         if (asked.storedBytes()
                 && (FileEncryption.hasKey(asked.notes())
@@ -330,8 +331,7 @@ final class Append {
             return withKey(
                     options,
                     Optional.empty(),
-                    write -> asStoredPart(
-                            new PutTarget(register, write.options(), call), whole(base.orElseThrow()), asked.notes()));
+                    write -> asStoredPart(to.with(write.options()), whole(base.orElseThrow()), asked.notes()));
         }
         if (staged == null && put.inline().fits(bucket, sizeOf(base) + small.length, options)) {
             // A file without parts has no salt, so it needs a new data key.
@@ -341,7 +341,7 @@ final class Append {
                     write -> base.map(old -> joiner.reader().content(whole(old), asked))
                             .orElseGet(() -> completedFuture(new byte[0]))
                             .thenCompose(old -> put.putInline(
-                                    new PutTarget(register, write.options(), call),
+                                    to.with(write.options()),
                                     new Manifest.Inline(write.encrypt(Bytes.concat(old, small))))));
         }
         return keyOf(base).thenCompose(oldKey -> {
@@ -350,7 +350,9 @@ final class Append {
                             any -> base.orElseThrow().manifest().hasChunks())
                     .or(() -> Optional.ofNullable(staged).flatMap(large -> large.content.key()));
             return withKey(
-                    options, kept, write -> restage(write.key()).thenCompose(fitting -> inChunks(base, oldKey, write)));
+                    options,
+                    kept,
+                    write -> restage(write.key()).thenCompose(fitting -> inChunks(to, base, oldKey, write)));
         });
     }
 
@@ -376,14 +378,12 @@ final class Append {
     }
 
     private CompletableFuture<FileInfo> inChunks(
-            Optional<StoredVersion> base, Optional<DataKey> oldKey, FileEncryption.Write write) {
+            PutTarget attempt, Optional<StoredVersion> base, Optional<DataKey> oldKey, FileEncryption.Write write) {
         PutOptions options = write.options();
-        PutTarget to = new PutTarget(
-                register,
+        PutTarget to = attempt.with(
                 write.key().isEmpty()
                         ? options
-                        : options.withNotes(options.notes().with(S3Notes.MULTIPART, "")),
-                call);
+                        : options.withNotes(options.notes().with(S3Notes.MULTIPART, "")));
         if (base.isEmpty()) {
             return renew(to, write.key(), join -> addNew(join, new byte[0]));
         }

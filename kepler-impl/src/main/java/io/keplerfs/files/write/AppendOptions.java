@@ -3,8 +3,9 @@ package io.keplerfs.files.write;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
-import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.content.FileEncryption;
+import io.keplerfs.files.context.PutTarget;
+import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.inner.AppendDescription;
 import io.keplerfs.spi.RegisterKey;
@@ -16,16 +17,17 @@ final class AppendOptions {
     private AppendOptions() {}
 
     /**
-     * The options of one attempt.
+     * The options and the condition of one attempt.
      *
      * @param asked with the id of the write, and with its last notes
      * @param knowsStates whether the commit may use {@link WriteCondition#stateOf}
      */
-    static PutOptions after(Optional<StoredVersion> base, RegisterKey key, PutOptions asked, boolean knowsStates) {
+    static PutTarget after(Optional<StoredVersion> base, PutTarget target, PutOptions asked, boolean knowsStates) {
         VersionId id = asked.version().orElseThrow();
         PutOptions options = Parts.plain(asked);
         options = asked.isRetry() ? options.retryOf(id) : options.withVersion(id);
-        return describe(WriteCondition.of(asked).ifStill(base, knowsStates).addTo(options), base, key, asked);
+        WriteCondition ifStill = target.condition().ifStill(base, knowsStates);
+        return target.with(ifStill).with(describe(ifStill.addTokenTo(options), base, target.register(), asked));
     }
 
     /** The result has the old data key in its notes, which tells {@link FileEncryption} how to encrypt. Stored bytes inherit nothing. */

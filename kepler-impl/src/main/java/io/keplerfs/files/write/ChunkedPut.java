@@ -19,7 +19,6 @@ import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.commit.CommitOutcome;
-import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.content.RunningUploads;
 import io.keplerfs.files.content.Upload;
@@ -27,6 +26,7 @@ import io.keplerfs.files.content.UploadCommit;
 import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.context.QuotaCredit;
 import io.keplerfs.files.context.UploadSource;
+import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.StoredVersion;
@@ -125,7 +125,7 @@ public record ChunkedPut(
 
     /** Saves the caller from sending gigabytes towards a refusal. The check at the commit is the one that counts. */
     public CompletableFuture<Boolean> checkConditionEarly(PutTarget put) {
-        WriteCondition condition = WriteCondition.of(put.options());
+        WriteCondition condition = put.condition();
         if (condition.isNone() || put.options().isRetry()) {
             return completedFuture(true);
         }
@@ -176,7 +176,7 @@ public record ChunkedPut(
             return completedFuture(put);
         }
         PutOptions quorum = put.options().withDurability(Durability.QUORUM);
-        return upload.raiseToQuorum(manifest).thenApply(stored -> new PutTarget(put.register(), quorum, put.call()));
+        return upload.raiseToQuorum(manifest).thenApply(stored -> put.with(quorum));
     }
 
     /** Asks the quota, the encryption key and the gate. Behind them the file may appear, even if this node crashes. */

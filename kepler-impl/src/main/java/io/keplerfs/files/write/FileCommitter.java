@@ -27,12 +27,12 @@ import io.keplerfs.files.commit.FileChange;
 import io.keplerfs.files.commit.FileCommit;
 import io.keplerfs.files.commit.FileRules;
 import io.keplerfs.files.commit.HistoryWriter;
-import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.commit.WriteForwarder;
 import io.keplerfs.files.content.Upload;
 import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.context.PutTarget;
+import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.fast.FastWrites;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.Manifest;
@@ -80,8 +80,8 @@ public record FileCommitter(
                         : failedFuture(BucketCatalog.deletedMeanwhile(bucket)));
     }
 
-    static void refuseFastConditions(Durability durability, WriteCondition condition) throws InvalidRequestException {
-        if (durability == Durability.FAST && !condition.isNone()) {
+    static void refuseFastConditions(WriteCondition condition) throws InvalidRequestException {
+        if (!condition.isNone()) {
             throw new InvalidRequestException("a fast write asks no other node, so it cannot be conditional. "
                     + "Use durability quorum or all, or drop the condition");
         }
@@ -122,10 +122,9 @@ public record FileCommitter(
     CompletableFuture<CommitOutcome.Committed> commit(
             PutTarget put, VersionId version, Manifest manifest, BallotWindow ballots) {
         Terms terms = Terms.of(put.options(), ballots, put.call(), put.call().left());
-        WriteCondition condition = WriteCondition.of(put.options());
         boolean hasOwnId = put.options().version().isPresent();
         return commit(new CommitRequest(
-                put.register(), version, manifest, condition, FileChange.Origin.of(put), hasOwnId, terms));
+                put.register(), version, manifest, put.condition(), FileChange.Origin.of(put), hasOwnId, terms));
     }
 
     /** @param chunks null for a file that is stored within its manifest */
@@ -195,7 +194,9 @@ public record FileCommitter(
             String bucket, String key, DeleteOptions asked, VersionId version, CallContext call)
             throws InvalidRequestException {
         NameRules.checkFile(bucket, key);
-        refuseFastConditions(asked.durability(), WriteCondition.of(asked));
+        if (asked.durability() == Durability.FAST) {
+            refuseFastConditions(WriteCondition.of(asked));
+        }
         DeleteOptions options = mustReachOwners(asked.durability()) ? asked.withDurability(Durability.QUORUM) : asked;
         return findBucket(bucket, asked.durability(), call.left())
                 .thenCompose(record -> delete(record.registerOf(bucket, key), options, version, call, call.left()));

@@ -25,7 +25,6 @@ import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.base.rules.CopyGrants;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.files.admission.AsyncSemaphore;
-import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.content.PartLists;
 import io.keplerfs.files.content.Upload;
@@ -34,6 +33,7 @@ import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.context.QuotaCredit;
+import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.StoredVersion;
@@ -180,8 +180,8 @@ public final class FileJoiner {
                     boolean readsItself = pieces.stream()
                             .anyMatch(piece ->
                                     piece.bucket().equals(bucket) && piece.key().equals(key));
-                    PutTarget to = new PutTarget(
-                            known.registerOf(bucket, key), forCommit(target.options(), readsItself), call);
+                    PutTarget to = forCommit(
+                            new PutTarget(known.registerOf(bucket, key), target.options(), call), readsItself);
                     call.deadline.suspend();
                     return sources.gather(bucket).thenCompose(tooLarge -> {
                         call.deadline.restart();
@@ -196,12 +196,10 @@ public final class FileJoiner {
                 }));
     }
 
-    private static PutOptions forCommit(PutOptions options, boolean readsItself) {
+    private static PutTarget forCommit(PutTarget to, boolean readsItself) {
         return readsItself
-                ? WriteCondition.of(options)
-                        .readingOwnFile(options.version().orElseThrow())
-                        .addTo(options)
-                : options;
+                ? to.with(to.condition().readingOwnFile(to.options().version().orElseThrow()))
+                : to;
     }
 
     PieceReader reader() {
@@ -308,8 +306,8 @@ public final class FileJoiner {
             FileEncryption.Write target,
             QuotaCredit credit,
             CallContext call) {
-        PutOptions options = forCommit(target.options(), register.equals(source.register()));
-        PutTarget to = new PutTarget(register, options, call, credit);
+        PutTarget to =
+                forCommit(new PutTarget(register, target.options(), call, credit), register.equals(source.register()));
         if (source.manifest().content() instanceof Manifest.Inline inline
                 && target.key().isEmpty()
                 && !PieceReader.needsDecryption(source, given)) {

@@ -6,13 +6,13 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.files.admission.Demand;
-import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.context.PutContent;
 import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.context.UploadSource;
+import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.usage.QuotaGuard;
@@ -76,7 +76,9 @@ public record FilePut(
     public static void check(String bucket, String key, PutOptions options) throws InvalidRequestException {
         NameRules.checkFile(bucket, key);
         NameRules.checkDescription(options);
-        FileCommitter.refuseFastConditions(options.durability(), WriteCondition.of(options));
+        if (options.durability() == Durability.FAST) {
+            FileCommitter.refuseFastConditions(WriteCondition.of(options));
+        }
     }
 
     /** A stream that has ended within the size of a manifest goes on as an array does, with a new deadline. */

@@ -19,16 +19,17 @@ import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.encryption.SaltedTag;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.cluster.register.value.BallotWindow;
-import io.keplerfs.files.commit.WriteCondition;
 import io.keplerfs.files.content.RunningUploads;
 import io.keplerfs.files.context.CallContext;
 import io.keplerfs.files.context.PutTarget;
 import io.keplerfs.files.context.QuotaCredit;
+import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.PartUploadName;
 import io.keplerfs.files.lookup.BucketCatalog;
 import io.keplerfs.files.usage.KeptRanges;
 import io.keplerfs.files.write.PartUploadRecord.Attempt;
+import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
 import java.util.Comparator;
 import java.util.List;
@@ -186,17 +187,20 @@ public final class PartCompletion {
             }
         };
         return buckets.registerOf(BucketNames.bucketOf(name.bucket()), name.key(), call.left())
-                .thenCompose(file -> parts.joiner()
-                        .write(new PutTarget(file, options(open, choice), call), join -> addParts(join, tags), gate))
+                .thenCompose(
+                        file -> parts.joiner().write(targetOf(file, open, choice), join -> addParts(join, tags), gate))
                 .exceptionallyCompose(failure -> reopen(open, failure).thenCompose(tried -> failedFuture(failure)))
                 .thenCompose(this::finish);
     }
 
+    private PutTarget targetOf(RegisterKey file, PartUploadRecord open, String choice) {
+        WriteCondition condition = WriteCondition.of(given).orElse(open.condition());
+        return new PutTarget(file, condition.addTokenTo(options(open, choice)), condition, call, QuotaCredit.NONE);
+    }
+
     /** An earlier attempt that may have happened is repeated under its id, so that the file is written once at most. */
     private PutOptions options(PartUploadRecord open, String choice) {
-        PutOptions options = WriteCondition.of(given)
-                .orElse(open.condition())
-                .addTo(Parts.plain(given))
+        PutOptions options = Parts.plain(given)
                 .withContentType(open.contentType())
                 .withMetadata(open.metadata())
                 .withNotes(given.notes().equals(Notes.NONE) ? open.notes() : given.notes());

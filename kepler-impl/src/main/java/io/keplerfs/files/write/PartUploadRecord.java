@@ -10,7 +10,7 @@ import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.value.RegisterValue;
-import io.keplerfs.files.commit.WriteCondition;
+import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.PartUploadName;

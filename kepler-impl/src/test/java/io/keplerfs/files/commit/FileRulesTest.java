@@ -15,6 +15,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.commit.FileChange.Origin;
+import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.HistoryFormat;
 import io.keplerfs.files.format.Manifest;

@@ -18,7 +18,7 @@ import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.view.Release;
-import io.keplerfs.files.commit.WriteCondition;
+import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.format.ChunkPage;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.sim.Patch;

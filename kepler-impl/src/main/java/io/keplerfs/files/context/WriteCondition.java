@@ -1,4 +1,4 @@
-package io.keplerfs.files.commit;
+package io.keplerfs.files.context;
 
 import com.google.common.hash.Hashing;
 import io.keplerfs.DeleteOptions;
@@ -8,7 +8,6 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.value.RegisterValue;
-import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.inner.MoveClaim;
@@ -110,13 +109,8 @@ public record WriteCondition(
         return isAboutVersion() ? this : new WriteCondition(ifMatch, false, token, false, required, ownId);
     }
 
-    public PutOptions addTo(PutOptions plain) {
-        PutOptions options = onlyIfAbsent
-                ? plain.withIfAbsent()
-                : ifMatch.map(plain::withIfMatch).orElse(plain);
-        options = onlyIfPresent ? options.withIfPresent() : options;
-        options = required.map(Trait::tag).map(options::withIfTag).orElse(options);
-        options = excluded.map(Trait::tag).map(options::withIfNotTag).orElse(options);
+    /** A manifest takes its fencing token from the options. */
+    public PutOptions addTokenTo(PutOptions options) {
         return token.isPresent() ? options.withFencingToken(token.getAsLong()) : options;
     }
 
@@ -125,17 +119,24 @@ public record WriteCondition(
         return ifMatch.isPresent() || onlyIfAbsent || onlyIfPresent || excluded.isPresent();
     }
 
-    boolean namesState() {
+    public boolean namesState() {
         return required.orElse(null) instanceof Trait.State;
     }
 
-    boolean excludesMoves() {
+    public boolean excludesMoves() {
         return excluded.orElse(null) instanceof Trait.InMove;
     }
 
     /** Whether the version that it names must be claimed, or must be unclaimed. */
-    boolean asksForClaim() {
+    public boolean asksForClaim() {
         return required.orElse(null) instanceof Trait.Claim claim && ifMatch.equals(Optional.of(claim.etag()));
+    }
+
+    /** Whether it is the condition of {@link MoveClaim#ifUnchanged}. */
+    public boolean excludesClaim() {
+        return excluded.orElse(null) instanceof Trait.Claim claim
+                && claim.isClaimed()
+                && ifMatch.equals(Optional.of(claim.etag()));
     }
 
     /** The version that no move may have claimed. */

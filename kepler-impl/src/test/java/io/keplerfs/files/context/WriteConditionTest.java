@@ -1,4 +1,4 @@
-package io.keplerfs.files.commit;
+package io.keplerfs.files.context;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -44,7 +44,8 @@ class WriteConditionTest {
         WriteCondition.of(ifTag).check(key, RegisterValue.NONE, file);
         WriteCondition never = WriteCondition.of(contradiction);
         assertThatThrownBy(() -> never.check(key, RegisterValue.NONE, file)).hasMessageContaining("its tag is " + tag);
-        assertThat(never.addTo(PutOptions.defaults())).isEqualTo(contradiction);
+        assertThat(never.required().map(Trait::tag)).contains(tag);
+        assertThat(never.excluded().map(Trait::tag)).contains(tag);
         assertThat(never.unclaimedVersion()).isEmpty();
     }
 }
