@@ -4,11 +4,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
-import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PutOptions;
-import io.keplerfs.UnavailableException;
-import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Times;
@@ -30,6 +27,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /** Admits the changes that file systems leave to this node, and ends the moves that other changes meet. {@link PathCall} runs one change. Thread-safe. */
 public record PathChanges(
@@ -62,27 +60,13 @@ public record PathChanges(
         if (change instanceof PathChange.Move move) {
             NameRules.checkFile(bucket, move.targetKey());
         }
-        int requestHash = Objects.hash(bucket, key, change);
-        if (spent.isDone(id, requestHash)) {
-            return completedFuture(id);
-        }
-        return stepsIn(bucket, "", call)
-                .thenCompose(steps -> new PathCall(steps, key, change, options, id).run())
-                .thenApply(done -> {
-                    if (options.version().isPresent()) {
-                        spent.noteDone(id, requestHash);
-                    }
-                    return id;
-                })
-                .exceptionallyCompose(failure -> options.version().isPresent() && isFinal(failure)
-                        ? spent.spend(id).thenCompose(told -> CompletableFuture.failedFuture(failure))
-                        : CompletableFuture.failedFuture(failure));
-    }
-
-    /** After the other failures, the caller may send the same id again. */
-    private static boolean isFinal(Throwable failure) {
-        Throwable outcome = CompletionFailures.unwrap(failure);
-        return !(outcome instanceof IndeterminateException || outcome instanceof UnavailableException);
+        Supplier<CompletableFuture<?>> attempt = () ->
+                stepsIn(bucket, "", call).thenCompose(steps -> new PathCall(steps, key, change, options, id).run());
+        // Nobody can repeat a request whose id this node has made.
+        CompletableFuture<?> changed = options.version().isPresent()
+                ? spent.once(id, Objects.hash(bucket, key, change), attempt)
+                : attempt.get();
+        return changed.thenApply(done -> id);
     }
 
     /** How long a change waits for a move that this node cannot end. */

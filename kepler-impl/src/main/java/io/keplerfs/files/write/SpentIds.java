@@ -1,5 +1,11 @@
 package io.keplerfs.files.write;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.keplerfs.IndeterminateException;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.RegisterValue;
@@ -52,6 +58,24 @@ public final class SpentIds {
         });
     }
 
+    /** Runs a change unless this node has made it already. If the change fails for good, its id is spent before the caller learns that. */
+    CompletableFuture<?> once(VersionId id, int requestHash, Supplier<CompletableFuture<?>> change) {
+        if (isDone(id, requestHash)) {
+            return completedFuture(id);
+        }
+        return change.get()
+                .thenRun(() -> noteDone(id, requestHash))
+                .exceptionallyCompose(failure -> isFinal(failure)
+                        ? spend(id).thenCompose(told -> failedFuture(failure))
+                        : failedFuture(failure));
+    }
+
+    /** After the other failures, the caller may send the same id again. */
+    private static boolean isFinal(Throwable failure) {
+        Throwable outcome = CompletionFailures.unwrap(failure);
+        return !(outcome instanceof IndeterminateException || outcome instanceof UnavailableException);
+    }
+
     /** Never fails. It waits for a silent node until the id is no longer new. An older release refuses both the message and the copy. */
     CompletableFuture<?> spend(VersionId id) {
         remember(id);
@@ -83,12 +107,12 @@ public final class SpentIds {
     }
 
     /** The owners of a busy file forget a change before its retry arrives. This node then still knows the outcome. */
-    synchronized void noteDone(VersionId id, int requestHash) {
+    private synchronized void noteDone(VersionId id, int requestHash) {
         done.put(id, requestHash);
         trim(done.keySet());
     }
 
-    synchronized boolean isDone(VersionId id, int requestHash) {
+    private synchronized boolean isDone(VersionId id, int requestHash) {
         return Integer.valueOf(requestHash).equals(done.get(id));
     }
 
