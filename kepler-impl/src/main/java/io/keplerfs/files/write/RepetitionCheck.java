@@ -34,14 +34,15 @@ import java.util.concurrent.CompletableFuture;
  * memory              remembers                        where                  without it
  * RegisterValue       16 ancestors                     in each value          no retry finds a write that was replaced
  * WriteHistory        64 accepted writes               on each owner's disk   a plain put erases all evidence
- * OlderWrites         what WriteHistory has dropped    in each owner's heap   a late request for a busy file ends in doubt
+ * OlderWrites         what WriteHistory has dropped    in each owner's heap   a late request happens again, or ends in doubt
  * SeenWrites          the writes that a node has read  in that node's heap    each write in a long queue asks the owners
  * SpentIds            the ends of changes of paths     in each node's heap    the copy of a declined request changes a later file
  * RepeatedFastWrites  the fast writes of a node        in that node's heap    a write that was replaced before its delivery returns
  * </pre>
  *
- * <p>This class reads the first four. The last two know requests that have reached no register, and serve {@link PathCall} and the
- * delivery of fast writes.
+ * <p>This class reads the first four. The last two know requests that have reached no register, so each wraps the one step that it
+ * guards: {@link SpentIds#once} a {@link PathCall}, and {@code RepeatedFastWrites.deliver} a delivery. {@code SeenWrites} saves requests,
+ * and each of the others keeps a promise of docs/guarantees.md. The tests are listed in src/test/resources/promises.md.
  *
  * <p>Writes that the owners have forgotten are a reason for doubt only in the first look of a request that has arrived late. Otherwise a
  * slow stream or a long queue would make a first attempt fail. See docs/internals/protocol.md#at-most-once.
