@@ -31,9 +31,8 @@ record RemoteFileSnapshot(
             throw new IllegalArgumentException("the range of " + length + " bytes from byte " + offset
                     + " is not within the " + info.sizeBytes() + " bytes of " + info.bucket() + "/" + info.key());
         }
-        return content.isPresent()
-                ? content.get().stream(offset, length)
-                : new RemoteStream(info, source, offset, length);
+        return content.flatMap(kept -> kept.stream(offset, length))
+                .orElseGet(() -> new RemoteStream(info, source, offset, length));
     }
 
     @Override

@@ -23,15 +23,20 @@ import org.junit.jupiter.api.io.TempDir;
 class SnapshotMemoryTest {
     @Test
     void snapshotsThatExceedTheHeapOutliveTheirFile(@TempDir Path directory) throws Exception {
-        hold(900, directory, directory);
+        hold(900, true, directory, directory);
     }
 
     @Test
     void withoutATemporaryDirectoryAllThatFitIntoTheHeapOutliveTheirFile(@TempDir Path directory) throws Exception {
-        hold(300, directory, directory.resolve("missing"));
+        hold(300, true, directory, directory.resolve("missing"));
     }
 
-    private static void hold(int count, Path directory, Path temporary) throws Exception {
+    @Test
+    void withoutATemporaryDirectoryThoseThatExceedTheHeapAreFetchedAgain(@TempDir Path directory) throws Exception {
+        hold(900, false, directory, directory.resolve("missing"));
+    }
+
+    private static void hold(int count, boolean deletes, Path directory, Path temporary) throws Exception {
         Path output = directory.resolve("output");
         try (RealGateways cluster = new RealGateways(1, options -> options)) {
             Process child = new ProcessBuilder(
@@ -40,12 +45,14 @@ class SnapshotMemoryTest {
                             "-Xmx48m",
                             "-XX:+ExitOnOutOfMemoryError",
                             "-XX:TieredStopAtLevel=1",
+                            "-XX:SoftRefLRUPolicyMSPerMB=60000", // so a slow machine frees no more than a fast one
                             "-Djava.io.tmpdir=" + temporary,
                             "-cp",
                             System.getProperty("java.class.path"),
                             Program.class.getName(),
                             cluster.url(0),
-                            Integer.toString(count))
+                            Integer.toString(count),
+                            Boolean.toString(deletes))
                     .redirectErrorStream(true)
                     .redirectOutput(output.toFile())
                     .start();
@@ -70,7 +77,9 @@ class SnapshotMemoryTest {
                 while (held.size() < Integer.parseInt(arguments[1])) {
                     held.add(bucket.snapshot("small", GetOptions.defaults()));
                 }
-                bucket.delete("small");
+                if (Boolean.parseBoolean(arguments[2])) {
+                    bucket.delete("small");
+                }
                 for (FileSnapshot snapshot : held) {
                     assertThat(Arrays.mismatch(snapshot.stream().readAllBytes(), content))
                             .isEqualTo(-1);

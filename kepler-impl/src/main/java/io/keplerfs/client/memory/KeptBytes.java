@@ -6,7 +6,9 @@ import io.keplerfs.work.PartBuffer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 
 /**
  * Holds bytes that a remote client may need again. All of them share one budget, beyond which they go to an encrypted temporary file.
@@ -31,15 +33,19 @@ public final class KeptBytes implements AutoCloseable {
 
     /** Reads ranges of bytes that were kept. */
     public interface Content {
-        InputStream stream(long offset, long length);
+        /** Empty if the garbage collector has freed the bytes. */
+        Optional<InputStream> stream(long offset, long length);
     }
 
-    /** Keeps bytes that cannot be fetched again. If neither the budget nor a temporary file has room, they stay in their array. */
+    /** If neither the budget nor a temporary file has room, the bytes stay in their array for as long as the heap can spare it. */
     public static Content of(byte[] content) {
         KeptBytes kept = new KeptBytes(PartBuffer.MEMORY_BYTES);
-        return kept.tryAdd(ByteBuffer.wrap(content))
-                ? kept::stream
-                : (offset, length) -> new ByteArrayInputStream(content, (int) offset, (int) length);
+        if (kept.tryAdd(ByteBuffer.wrap(content))) {
+            return (offset, length) -> Optional.of(kept.stream(offset, length));
+        }
+        SoftReference<byte[]> array = new SoftReference<>(content);
+        return (offset, length) -> Optional.ofNullable(array.get())
+                .map(bytes -> new ByteArrayInputStream(bytes, (int) offset, (int) length));
     }
 
     /** Returns false, and frees all bytes, if neither the memory nor a temporary file has room. */
