@@ -18,6 +18,7 @@ import io.keplerfs.admin.Quota;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.follow.config.ClusterConfig.BucketConfig;
 import io.keplerfs.follow.config.ClusterConfig.Follower;
+import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.follow.recovery.RecoveryMarks;
 import io.keplerfs.follow.recovery.RecoveryMarks.Mark;
 import io.keplerfs.follow.recovery.RecoveryMarks.Stage;
@@ -298,11 +299,20 @@ record ConfigApply(
     }
 
     private boolean addFollower(String subject, String bucket, Follower wanted) throws IOException {
+        if (steps.isDryRun() && !steps.isPreview() && !nodeTargets.has(wanted.target())) {
+            // A spare node on which somebody only tests the file needs no targets.
+            boolean passes = steps.differences().stream().anyMatch(earlier -> earlier.action() == Action.ADD);
+            steps.report(
+                    passes ? Action.ADD : Action.FAIL,
+                    subject,
+                    describe(wanted.rule()) + ". A real run would fail here, because "
+                            + SystemBucket.withoutLease(wanted.target()));
+            return passes;
+        }
         List<FollowerStatus> added = new ArrayList<>();
         boolean isDone = steps.add(
                 subject,
                 describe(wanted.rule()),
-                () -> nodeTargets.require(wanted.target()),
                 () -> added.add(ClusterAdmin.of(cluster).mirrors().importRule(bucket, wanted.target(), wanted.rule())));
         added.stream()
                 .filter(status -> !wanted.rule().paused() && status.state() == FollowerStatus.State.STOPPED)

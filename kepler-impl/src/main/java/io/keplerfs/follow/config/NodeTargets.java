@@ -1,7 +1,6 @@
 package io.keplerfs.follow.config;
 
 import io.keplerfs.KeplerCluster;
-import io.keplerfs.NotFoundException;
 import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.follow.recovery.RecoveryMarks;
 import io.keplerfs.follow.targets.FollowClock;
@@ -22,13 +21,14 @@ final class NodeTargets {
         this.clock = clock;
     }
 
-    void require(String target) throws IOException {
+    boolean has(String target) throws IOException {
         String lease = SystemBucket.lease(target);
         while (!RecoveryMarks.keysBelow(cluster, lease).contains(lease)) {
             if (++waitedSeconds > MOST_WAITED_SECONDS) {
-                throw new NotFoundException(SystemBucket.withoutLease(target));
+                return false;
             }
             clock.pauseCall(Duration.ofSeconds(1));
         }
+        return true;
     }
 }

@@ -204,9 +204,12 @@ class ConfigBackupTest {
         tell(7, story -> {
             story.fresh.bucket(SystemBucket.NAME).delete(SystemBucket.lease("hook"));
             SavedConfig saved = story.export(story.old);
+            assertThat(saved.compare(story.fresh, RESTORE))
+                    .noneMatch(Difference::needsALook)
+                    .anyMatch(one -> one.detail().contains("no node has the target 'hook'"));
+            assertThat(subjects(story.apply(saved, RESTORE), Action.FAIL)).containsExactly("webhook of photos to hook");
             assertThat(subjects(saved.compare(story.fresh, RESTORE), Action.FAIL))
                     .containsExactly("webhook of photos to hook");
-            assertThat(subjects(story.apply(saved, RESTORE), Action.FAIL)).containsExactly("webhook of photos to hook");
             Story.giveTargets(story.fresh);
             assertThat(story.apply(saved, RESTORE)).hasSize(1);
             story.assertHas(saved);
