@@ -3,6 +3,7 @@ package io.keplerfs.spring;
 import io.keplerfs.SeedProvider;
 import io.keplerfs.jdbc.JdbcSeeds;
 import io.keplerfs.spring.KeplerProperties.Discovery;
+import java.util.List;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.BeanCreationException;
@@ -16,11 +17,16 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
 /** Makes the {@link JdbcSeeds} for {@code kepler.discovery: jdbc}. It borrows no connection itself. */
 record JdbcDiscovery(KeplerProperties properties, Environment environment, ConfigurableListableBeanFactory beans) {
     private static final String INITIALIZED = "keplerDatabaseInitialized";
+
+    /** Flyway calls the beans of these types during a migration. */
+    private static final List<String> MIGRATION_BEANS =
+            List.of("org.flywaydb.core.api.migration.JavaMigration", "org.flywaydb.core.api.callback.Callback");
 
     /** Has a bean that Spring Boot makes only after Flyway, Liquibase and its own scripts have run. */
     @Configuration(proxyBeanMethods = false)
@@ -62,6 +68,9 @@ record JdbcDiscovery(KeplerProperties properties, Environment environment, Confi
      * If a migration itself needs the node, the node starts first. A declared dependency would fail such a start.
      */
     private void initializeDatabase() {
+        if (hasMigrationBeans()) {
+            return;
+        }
         try {
             beans.getBean(INITIALIZED);
         } catch (BeanCreationException failed) {
@@ -69,6 +78,15 @@ record JdbcDiscovery(KeplerProperties properties, Environment environment, Confi
                 throw failed;
             }
         }
+    }
+
+    /** Such a bean may look up another one that is waiting for the node. Its migration would then fail halfway. */
+    private boolean hasMigrationBeans() {
+        ClassLoader loader = beans.getBeanClassLoader();
+        return MIGRATION_BEANS.stream()
+                .filter(type -> ClassUtils.isPresent(type, loader))
+                .anyMatch(type ->
+                        beans.getBeanNamesForType(ClassUtils.resolveClassName(type, loader), true, false).length > 0);
     }
 
     private JdbcSeeds named(String name, DataSource database) {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.jdbc.JdbcSeeds;
+import java.lang.reflect.Proxy;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
@@ -18,12 +19,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcConnectionPool;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.asm.ClassWriter;
+import org.springframework.asm.Opcodes;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.sql.init.dependency.DatabaseInitializationDependencyConfigurer;
 import org.springframework.boot.sql.init.dependency.DatabaseInitializerDetector;
@@ -100,13 +105,49 @@ class JdbcDiscoveryTest {
         }
     }
 
-    private void assertStartsWith(Class<?> migration, boolean createsTable) throws Exception {
+    static final class LooksTheClusterUp {
+        LooksTheClusterUp(ObjectProvider<KeplerCluster> cluster, AtomicInteger runs) throws Exception {
+            assertThat(runs.incrementAndGet()).as("runs of the migration").isOne();
+            cluster.getObject().bucket("files").put("key", new byte[1]);
+        }
+    }
+
+    /** Stands in for Flyway, which would configure itself in other tests if it were on their class path. */
+    private <T> ApplicationContextRunner withBeanOf(Class<T> type, ApplicationContextRunner application) {
+        return application.withBean(
+                type,
+                () -> type.cast(Proxy.newProxyInstance(
+                        type.getClassLoader(),
+                        new Class<?>[] {type},
+                        (proxy, method, arguments) -> method.invoke(this, arguments))));
+    }
+
+    private Class<?> defineInterface(String name, ClassLoader loader) throws Exception {
+        String path = name.replace('.', '/');
+        ClassWriter type = new ClassWriter(0);
+        type.visit(
+                Opcodes.V17,
+                Opcodes.ACC_PUBLIC | Opcodes.ACC_ABSTRACT | Opcodes.ACC_INTERFACE,
+                path,
+                null,
+                "java/lang/Object",
+                null);
+        Files.createDirectories(home.resolve(path).getParent());
+        Files.write(home.resolve(path + ".class"), type.toByteArray());
+        return loader.loadClass(name);
+    }
+
+    private void assertStartsWith(Class<?> migration, boolean createsTable, String... beanTypes) throws Exception {
         Files.writeString(
                 Files.createDirectories(home.resolve("META-INF")).resolve("spring.factories"),
                 DatabaseInitializerDetector.class.getName() + "=" + MigrationDetector.class.getName());
         try (var loader =
                 new URLClassLoader(new URL[] {home.toUri().toURL()}, getClass().getClassLoader())) {
-            application("a")
+            ApplicationContextRunner application = application("a").withBean(AtomicInteger.class, AtomicInteger::new);
+            for (String type : beanTypes) {
+                application = withBeanOf(defineInterface(type, loader), application);
+            }
+            application
                     .withClassLoader(loader)
                     .withUserConfiguration(MigrationDetector.class)
                     .withPropertyValues(
@@ -127,6 +168,11 @@ class JdbcDiscoveryTest {
     @Test
     void aMigrationMayUseTheCluster() throws Exception {
         assertStartsWith(WritesFile.class, true);
+    }
+
+    @Test
+    void aMigrationBeanThatLooksTheClusterUpRunsOnce() throws Exception {
+        assertStartsWith(LooksTheClusterUp.class, true, "org.flywaydb.core.api.migration.JavaMigration");
     }
 
     @Test
