@@ -38,7 +38,7 @@ interface SeedRows extends AutoCloseable {
     /** Inserts or renews a row. */
     void write(String cluster, String address, String label) throws SQLException;
 
-    /** Returns the rows of this name in the order of {@link Kind}, and within each kind the newest first. */
+    /** Returns the rows of this name in the order of {@link Kind}, and within each kind the newest first. Clusters and nodes each have the limit. */
     List<Row> read(String cluster, int limit) throws SQLException;
 
     void delete(String cluster, String address) throws SQLException;

@@ -128,10 +128,21 @@ final class SeedTable implements SeedRows {
 
     @Override
     public List<Row> read(String cluster, int most) throws SQLException {
+        List<Row> rows = read(cluster, most, /* withClusters= */ true);
+        if (rows.size() == most && rows.get(0).kind() == Kind.CLUSTER) {
+            // The rows of clusters never expire, and an environment whose disks do not last adds one with each deploy.
+            rows.removeIf(row -> row.kind() != Kind.CLUSTER);
+            rows.addAll(read(cluster, most, /* withClusters= */ false));
+        }
+        return rows;
+    }
+
+    private List<Row> read(String cluster, int most, boolean withClusters) throws SQLException {
         RowLimit limit = RowLimit.of(most, connection);
         String isCluster = "cluster_name = '" + CLUSTERS + "'";
         String select = "SELECT CASE WHEN " + isCluster + " THEN 0 WHEN " + writtenWithin(FRESH)
-                + " THEN 1 ELSE 2 END AS row_kind, address FROM " + table() + " WHERE cluster_name = ? OR (" + isCluster
+                + " THEN 1 ELSE 2 END AS row_kind, address FROM " + table() + " WHERE cluster_name = ? OR ("
+                + (withClusters ? isCluster : "1 = 0")
                 + " AND label = ?) ORDER BY row_kind, written_millis DESC" + limit.clause();
         List<Kind> kinds = List.of(Kind.CLUSTER, Kind.FRESH_NODE, Kind.OUTDATED_NODE);
         Call<List<Row>> read = statement -> {

@@ -35,6 +35,9 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry 
     /** The names of internal buckets begin with a dollar sign, and all others sort after this key. */
     private static final RegisterKey BEFORE_FILES = new RegisterKey("%", 0, "");
 
+    /** An environment whose disks do not last leaves a cluster behind with each deploy. */
+    private static final int MOST_NAMED = 3;
+
     private static final int PAGE = 64;
     private static final Logger log = LoggerFactory.getLogger(ClusterMemory.class);
 
@@ -142,15 +145,18 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry 
 
     private Optional<String> others() {
         History known = history.last();
-        String ids = known.clusters().stream()
+        List<String> ids = known.clusters().stream()
                 .filter(id -> !cluster().equals(Optional.of(id)) && !hasLeft(id))
                 .map(UUID::toString)
                 .sorted()
-                .collect(Collectors.joining(" and "));
+                .toList();
+        String named = ids.stream().limit(MOST_NAMED).collect(Collectors.joining(" and "))
+                + (ids.size() > MOST_NAMED ? " and " + (ids.size() - MOST_NAMED) + " more" : "");
         return ids.isEmpty()
                 ? Optional.empty()
-                : Optional.of("discovery remembers the cluster " + ids
-                        + ", which has files. Start its nodes with their data directories. If those files are not needed, "
+                : Optional.of("discovery remembers the cluster " + named
+                        + ", which has files. If its nodes run in this environment, check the network and whether the cluster secret has changed."
+                        + " If they are down, start them with their data directories. If those files are not needed, "
                         + known.remedy());
     }
 }

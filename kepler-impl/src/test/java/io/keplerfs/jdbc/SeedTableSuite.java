@@ -169,6 +169,21 @@ abstract class SeedTableSuite {
     }
 
     @Test
+    void rememberedClustersHideNoNode() throws Exception {
+        JdbcSeeds a = node("a:1");
+        a.seeds();
+        for (int i = 0; i < 3; i++) {
+            a.rememberCluster(new UUID(0, i));
+        }
+
+        try (SeedRows table = SeedTable.in(pool.source()).connect()) {
+            assertThat(table.read("shop", 2))
+                    .extracting(SeedRows.Row::kind)
+                    .containsExactly(SeedRows.Kind.CLUSTER, SeedRows.Kind.CLUSTER, SeedRows.Kind.FRESH_NODE);
+        }
+    }
+
+    @Test
     void aNodeKeepsToTheSchemaInWhichItFoundItsTable() throws Exception {
         JdbcSeeds a = started(shop().withTableCreation(), options(), "a:1");
         a.seeds();

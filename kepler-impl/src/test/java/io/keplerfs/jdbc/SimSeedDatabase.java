@@ -4,13 +4,13 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.SeedProvider;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Keeps the table of {@link JdbcSeeds} in memory, by the clock of a simulation. Only the SQL is replaced. For one thread. */
 public final class SimSeedDatabase {
@@ -107,11 +107,12 @@ public final class SimSeedDatabase {
 
         @Override
         public List<Row> read(String cluster, int limit) {
-            return rows.stream()
-                    .filter(row -> row.cluster().equals(cluster) || row.remembers(cluster))
+            return Stream.concat(
+                            rows.stream().filter(row -> row.remembers(cluster)).limit(limit),
+                            rows.stream()
+                                    .filter(row -> row.cluster().equals(cluster))
+                                    .limit(limit))
                     .map(row -> new Row(kindOf(row), row.address()))
-                    .sorted(Comparator.comparing(Row::kind))
-                    .limit(limit)
                     .toList();
         }
 

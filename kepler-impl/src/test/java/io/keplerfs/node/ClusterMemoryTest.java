@@ -182,6 +182,26 @@ class ClusterMemoryTest {
     }
 
     @Test
+    void theWarningCountsManyFormerClusters() {
+        for (int i = 0; i < 5; i++) {
+            start(false).stores("files").stop();
+        }
+
+        assertThat(start(false).memory.warning()).contains(" and 2 more,");
+    }
+
+    @Test
+    void aNodeWithAChangedSecretLearnsTheWayBackFirst() {
+        start(true).stores("files");
+        Node next = new Node(database, true);
+        next.secret = "changed";
+        pass(4);
+
+        assertThat(next.memory.veto().orElseThrow())
+                .containsSubsequence("in this environment", "secret", "DELETE FROM");
+    }
+
+    @Test
     void theRowIsWrittenAfterAnOutageAndAtAStop() {
         Node node = start(true);
         database.setDown(true);
