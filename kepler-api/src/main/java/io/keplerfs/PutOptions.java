@@ -383,7 +383,7 @@ public final class PutOptions {
     /**
      * The time for the whole put, with all its waits on a busy node. Content that is read piece by piece may take any time: a stream, a
      * large array or a large copy has the timeout for its turn, anew for each free buffer, and anew for the commit.
-     * Such a put waits longer for a thread, a buffer or a slow link, as long as other puts make progress.
+     * As long as other puts make progress, it waits longer for a slow link, and with a timeout above 10 s also for a thread or a buffer.
      * A node that takes no byte of a chunk for 15 s counts
      * as failed, whatever this timeout is.
      */

@@ -24,12 +24,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Nodes get 200 uploads at once, and need several timeouts to pass them on. The time is virtual. */
 class UploadBurstTest {
     private static final int UPLOADS = 200;
-    private static final PutOptions OPTIONS = PutOptions.defaults().withTimeout(Duration.ofSeconds(6));
+    private static final PutOptions OPTIONS = PutOptions.defaults().withTimeout(Duration.ofSeconds(11));
 
     private final VirtualCluster cluster = new VirtualCluster(3, VirtualCluster.NO_PERIODIC_JOBS);
     private final Map<NodeId, Double> linkFreeMillis = new HashMap<>();
     private final List<CompletableFuture<FileInfo>> puts = new ArrayList<>();
-    private int millisPerChunk = 70;
+    private int millisPerChunk = 128;
 
     /** Each source meets another queue. */
     enum Source {
@@ -122,10 +122,10 @@ class UploadBurstTest {
     @EnumSource
     void aBurstEndsInErrorsWhenTheOwnersStall(Source source) {
         burst(1, source);
-        cluster.pass(Duration.ofSeconds(7));
+        cluster.pass(Duration.ofSeconds(12));
 
         millisPerChunk = 7_200_000;
-        cluster.pass(Duration.ofSeconds(90));
+        cluster.pass(Duration.ofSeconds(165));
 
         assertThat(puts.stream().filter(put -> !put.isDone()).count()).isZero();
         assertThat(puts.stream()

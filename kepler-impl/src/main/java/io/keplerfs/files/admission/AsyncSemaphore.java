@@ -96,7 +96,9 @@ public final class AsyncSemaphore implements NodeBudget.Limit {
                 refused++;
                 return CompletableFuture.failedFuture(UnavailableException.overloaded());
             }
-            boolean stays = upload != null && (waiting.isEmpty() || !upload.cameTooLate(first(waiting).sinceNanos));
+            boolean stays = upload != null
+                    && !upload.hasShortTimeout()
+                    && (waiting.isEmpty() || !upload.cameTooLate(first(waiting).sinceNanos));
             waiter = new Waiter(permits, loop.nanoTime(), stays ? upload : null);
             waiting.add(waiter);
             if (upload != null && upload.isUrgent()) {

@@ -11,6 +11,14 @@ import java.time.Duration;
  * @param patience of the client
  */
 public record UploadWait(Duration timeout, long calledNanos, Patience patience) {
+    /** Well below the default, because a queue may get only the rest of a timeout, for example after a retry. */
+    private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(10);
+
+    /** Whether the caller has asked for a quick refusal. Its wait for a worker or a buffer then ends at the timeout. */
+    boolean hasShortTimeout() {
+        return timeout.compareTo(SHORT_TIMEOUT) <= 0;
+    }
+
     /** Whether the time of the client runs, because its request has ended. */
     boolean isUrgent() {
         return patience.nanosLeft() != Long.MAX_VALUE;

@@ -44,7 +44,7 @@ class AsyncSemaphoreTest {
     }
 
     private CompletableFuture<Void> upload(AsyncSemaphore line, Patience patience) {
-        return line.acquire(loop, new UploadWait(Duration.ofSeconds(10), loop.nanoTime(), patience));
+        return line.acquire(loop, new UploadWait(Duration.ofSeconds(30), loop.nanoTime(), patience));
     }
 
     private Patience clientThatWaits(int seconds) {
@@ -73,16 +73,25 @@ class AsyncSemaphoreTest {
     void anUploadWaitsWhileOthersProgressUnlessItCameLateOrItsClientHasLeft() {
         List.of(1, 1).forEach(this::acquire);
         CompletableFuture<Void> early = upload(permits, Patience.ENDLESS);
-        CompletableFuture<Void> left = upload(permits, clientThatWaits(15));
-        progressFor(11);
+        CompletableFuture<Void> left = upload(permits, clientThatWaits(45));
+        progressFor(31);
         CompletableFuture<Void> late = upload(permits, Patience.ENDLESS);
-        progressFor(11);
+        progressFor(31);
 
         assertThat(early).isNotDone();
         assertThat(left).isCompletedExceptionally();
         assertThat(late).isCompletedExceptionally();
-        time.runUntil(() -> false, Duration.ofSeconds(10));
+        time.runUntil(() -> false, Duration.ofSeconds(30));
         assertThat(early).isCompletedExceptionally();
+    }
+
+    @Test
+    void anUploadWithAShortenedTimeoutLeavesALineThatMoves() {
+        List.of(1, 1).forEach(this::acquire);
+        var hurried = permits.acquire(loop, new UploadWait(Duration.ofSeconds(5), loop.nanoTime(), Patience.ENDLESS));
+        progressFor(6);
+
+        assertThat(hurried).isCompletedExceptionally();
     }
 
     @Test
