@@ -26,7 +26,7 @@ class Cluster:
             self.problems.append(problem)
 
     def start(self, *arguments, library="current", disk=None):
-        self.instances.append(Instance([f"--spring.application.name={self.name}", *arguments], library, disk))
+        self.instances.append(Instance([f"--kepler.discovery-name={self.name}", *arguments], library, disk))
         return self.instances[-1]
 
     def await_ready(self):

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The libraries of kepler-examples/spring-start, with health, PostgreSQL and Flyway. The script "run" sets the versions. -->
+<!-- The libraries of kepler-examples/spring-start, with PostgreSQL and Flyway. The script "run" sets the versions. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>com.example</groupId>
