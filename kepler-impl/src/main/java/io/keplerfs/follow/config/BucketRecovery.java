@@ -309,7 +309,7 @@ record BucketRecovery(
                             + "'. Otherwise move these files to other keys, or replace each with 'kepler mirror restore "
                             + target + " " + bucket + "/KEY --overwrite', or give up their backup with "
                             + adoption(bucket, target) + " --force'");
-        } else if (!hasFailed || report.count(Outcome.RESTORED) + report.count(Outcome.EQUAL) > 0) {
+        } else if (!hasFailed || lacksOnlySingleFiles(report)) {
             restored.add(bucket);
         }
         if (hasFailed) {
@@ -320,6 +320,12 @@ record BucketRecovery(
                                     : "Remove the cause, and repeat this command")
                             + ". To give up what is missing, run " + adoption(bucket, target) + " --force'");
         }
+    }
+
+    /** Once clients may come, only single keys can be fetched. That is no remedy for an outdated key file or a target that went down. */
+    private static boolean lacksOnlySingleFiles(MirrorCopy.Report report) {
+        long present = report.count(Outcome.RESTORED) + report.count(Outcome.EQUAL);
+        return present > 0 && report.count(Outcome.FAILED) <= Math.min(present, MAX_NAMED_FILES);
     }
 
     private static Optional<Action> actionOfRestored(Finding one) {

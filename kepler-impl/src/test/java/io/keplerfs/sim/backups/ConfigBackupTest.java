@@ -527,6 +527,29 @@ class ConfigBackupTest {
         });
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 4})
+    void aBucketStaysClosedAndRestoringIfMostFilesHaveFailed(int encrypted) {
+        tell(23, story -> {
+            story.old.admin().quotas().set("photos", Quota.NONE);
+            BucketSettings unencrypted = story.old.bucketInfo("photos").settings();
+            story.old.changeBucket("photos", BucketSettings::withEncryption);
+            for (int i = 0; i < encrypted; i++) {
+                story.writeLater("z" + i);
+            }
+            story.old.changeBucket("photos", any -> unencrypted);
+            story.writeLater("a");
+            KeplerCluster keyless = story.clusters.connect(story.clusters.newCluster(1, false));
+            SavedConfig saved = story.export(story.old);
+            saved.apply(keyless, RESTORE, any -> {});
+
+            boolean haveMostFailed = encrypted > FILES.size();
+            assertThat(keyless.admin().accessKeys().list().isEmpty()).isEqualTo(haveMostFailed);
+            assertThat(subjects(saved.apply(keyless, RESTORE, any -> {}), haveMostFailed ? Action.FAIL : Action.WAIT))
+                    .contains("file photos/z0");
+        });
+    }
+
     @Test
     void aClusterThatHasGoneBackIsOnlyCompared() {
         tell(24, story -> {
