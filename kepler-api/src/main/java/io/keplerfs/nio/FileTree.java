@@ -251,9 +251,7 @@ final class FileTree {
 
     private static void deleteWith(List<OpenFile> writers, BucketPath path, boolean mayBeMissing) throws IOException {
         boolean existed = deleteEntry(path, mayBeMissing);
-        if (!mayBeMissing) {
-            path.getFileSystem().hints().sawDelete(existed);
-        }
+        path.getFileSystem().hints().sawDelete(mayBeMissing, existed);
         List<OpenFile> ended = writers.stream()
                 .filter(writer -> existed || writer.wouldCreate())
                 .toList();
@@ -266,7 +264,7 @@ final class FileTree {
     /** Returns false if the path names nothing. */
     private static boolean deleteEntry(BucketPath path, boolean mayBeMissing) throws IOException {
         BucketFileSystem files = path.getFileSystem();
-        if ((mayBeMissing || files.hints().expectsMissingFile())
+        if (files.hints().expectsMissingFile(mayBeMissing)
                 && files.declinesSlowly()
                 && findFile(path).isEmpty()) {
             Optional<Entry> directory = findDirectory(path);

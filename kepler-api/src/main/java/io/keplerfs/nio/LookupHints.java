@@ -15,6 +15,8 @@ final class LookupHints {
     /** A key has up to a kilobyte. */
     private static final int MOST_DIRECTORIES = 256;
 
+    private static final int HITS_UNTIL_EXPECTED = 4;
+
     /** A call that writes a name, whether that exists or not. */
     enum Write {
         OPEN,
@@ -28,6 +30,9 @@ final class LookupHints {
     private final Set<Write> replacing = EnumSet.noneOf(Write.class);
 
     private boolean hasDeleteMissed;
+
+    /** How many more calls of {@code deleteIfExists} in a row must find their file until the next one expects a file too. */
+    private int hitsLeft = HITS_UNTIL_EXPECTED;
 
     /** The key that is most likely to prove that a directory exists. */
     synchronized String witnessOf(BucketPath directory) {
@@ -59,13 +64,17 @@ final class LookupHints {
         }
     }
 
-    /** Whether the last {@code Files.delete} has found nothing. Some programs catch its exception instead of asking first. */
-    synchronized boolean expectsMissingFile() {
-        return hasDeleteMissed;
+    /** Whether a delete is likely to find nothing. Some programs catch the exception of {@code Files.delete} instead of asking first. */
+    synchronized boolean expectsMissingFile(boolean ifExists) {
+        return ifExists ? hitsLeft > 0 : hasDeleteMissed;
     }
 
-    synchronized void sawDelete(boolean existed) {
-        hasDeleteMissed = !existed;
+    synchronized void sawDelete(boolean ifExists, boolean existed) {
+        if (ifExists) {
+            hitsLeft = existed ? Math.max(0, hitsLeft - 1) : HITS_UNTIL_EXPECTED;
+        } else {
+            hasDeleteMissed = !existed;
+        }
     }
 
     /** A program tends to write either new names or existing ones. Only a new name needs a listing. */

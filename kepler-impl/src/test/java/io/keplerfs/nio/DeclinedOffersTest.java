@@ -22,13 +22,16 @@ class DeclinedOffersTest {
     static final Instances INSTANCES = new Instances();
 
     private final AtomicInteger offers = new AtomicInteger();
+    private final AtomicInteger lookups = new AtomicInteger();
     private Path root;
 
     @BeforeEach
     void begin() throws IOException {
         INSTANCES.begin(Instances.Setup.REMOTE);
         Intercepted network = (name, arguments, call) -> {
-            if (name.equals("changePath")) {
+            if (name.equals("find")) {
+                lookups.incrementAndGet();
+            } else if (name.equals("changePath")) {
                 offers.incrementAndGet();
             }
             return call.run();
@@ -49,6 +52,19 @@ class DeclinedOffersTest {
         assertThat(Files.deleteIfExists(root.resolve("f"))).isTrue();
         assertThat(offers).hasValue(1);
         assertThat(INSTANCES.keys()).isEmpty();
+    }
+
+    @Test
+    void aProgramWhoseFilesExistStopsLookingThemUpUntilOneIsMissing() throws IOException {
+        for (int name = 0; name < 20; name++) {
+            INSTANCES.bucket.put("f" + name, new byte[0]);
+            assertThat(Files.deleteIfExists(root.resolve("f" + name))).isTrue();
+        }
+        assertThat(lookups).hasValue(4);
+
+        assertThat(Files.deleteIfExists(root.resolve("missing"))).isFalse();
+        assertThat(Files.deleteIfExists(root.resolve("missing"))).isFalse();
+        assertThat(offers).hasValue(21);
     }
 
     @Test
