@@ -310,6 +310,9 @@ record HealthService(
             return ". Nodes outside this cluster have called with the names " + replaced + ClusterContact.IF_LOST;
         }
         String silent = ClusterContact.labels(view, member -> isSilent(member.id(), answering));
+        if (views.candidacy().autopilot().isOn() && !silent.isEmpty()) {
+            return ". Start " + silent + " again with the same data" + ClusterContact.IF_LOST;
+        }
         boolean waitsToHeal = view.members().stream().anyMatch(member -> guard.hasForgotten(member.id()));
         return (waitsToHeal && !silent.isEmpty() ? ". Start " + silent : "") + ClusterContact.IF_LOST;
     }

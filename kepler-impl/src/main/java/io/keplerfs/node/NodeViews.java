@@ -95,6 +95,10 @@ final class NodeViews implements ClusterViews {
                 .map(id -> ownership.member(id).orElseThrow())
                 .map(member -> describe(ownership, member))
                 .toList();
+        // A rolling update must wait for a restarted node, but nobody waits for a drained one.
+        List<NodeId> departed = newest.departed().stream()
+                .filter(id -> !id.equals(rpc.self()) || !views.candidacy().isReturning())
+                .toList();
         return CompletableFuture.allOf(members.toArray(CompletableFuture[]::new))
                 .thenCombine(
                         redundancy.obstacle(),
@@ -108,7 +112,7 @@ final class NodeViews implements ClusterViews {
                                         .sorted(Comparator.comparing(ViewStatus.Member::label)
                                                 .thenComparing(ViewStatus.Member::id))
                                         .toList(),
-                                newest.departed(),
+                                departed,
                                 views.suspension().or(() -> obstacle).orElse("")));
     }
 

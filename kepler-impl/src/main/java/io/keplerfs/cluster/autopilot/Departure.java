@@ -2,6 +2,7 @@ package io.keplerfs.cluster.autopilot;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.google.common.collect.Sets;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.repair.compare.AntiEntropy;
@@ -119,7 +120,7 @@ public final class Departure {
     private boolean mayStop(boolean hasUndeliveredWrites) {
         Ownership now = views.ownership().orElse(null);
         if (now == null || !now.newest().has(self)) {
-            return !views.candidacy().mayBeJoining() && (!hasDrained || stops("it has handed its data over"));
+            return !views.candidacy().mayBeJoining() && (now == null || !hasDrained || stopsAfterDrain(now));
         } else if (!admin.hasLivingMajorities(now)) {
             return stops("too few other owners run to take its data");
         } else if (now.newest().isDraining(self)) {
@@ -141,7 +142,20 @@ public final class Departure {
         } else if (hasUndeliveredWrites) {
             log.warn("this node stops with data that other owners lack, such as fast writes. Keep its disk if you can");
         }
+        Set<NodeId> dead = admin.deadAmong(now.newest().owners());
+        if (!dead.isEmpty() && now.lacksMajority(Sets.difference(now.allMembers(), Sets.union(dead, Set.of(self))))) {
+            log.warn(
+                    "this node stops while another owner is down, so files are unavailable until one of them returns. Keep its disk");
+        }
         return stops("it keeps its data, because the cluster needs this owner");
+    }
+
+    private boolean stopsAfterDrain(Ownership now) {
+        if (now.newest().departed().contains(self)) {
+            return stops("it has handed its data over");
+        }
+        log.warn("this node was evicted before its hand-over had ended. Keep its disk until the cluster is redundant");
+        return true;
     }
 
     /** The next look sees the outcome, and asks again if that is still right. */

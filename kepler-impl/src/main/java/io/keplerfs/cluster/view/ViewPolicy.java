@@ -44,17 +44,17 @@ public record ViewPolicy(
                 view.owners().stream().filter(owner -> !owner.equals(member)).toList();
         long living = others.stream().filter(owner -> !dead.contains(owner)).count();
         if (joining > 0 || living == others.size()) {
-            return living + joining >= floorForStop();
+            return living + joining >= floorForStop(view);
         }
         List<ViewMember> drained = view.members().stream()
                 .map(each -> each.id().equals(member) ? each.withDraining(true) : each)
                 .toList();
-        return others.size() >= floorForStop() && hasMajorities(Ownership.settled(view.successor(drained)), dead);
+        return others.size() >= floorForStop(view) && hasMajorities(Ownership.settled(view.successor(drained)), dead);
     }
 
     /** One of two owners is no majority, so it could neither serve calls nor admit a replacement. */
-    private int floorForStop() {
-        return autopilot.floor() == 2 ? minimumOwners.orElse(1) : autopilot.floor();
+    private int floorForStop(View view) {
+        return autopilot.floor() == 2 || view.owners().size() == 2 ? minimumOwners.orElse(1) : autopilot.floor();
     }
 
     /** Whether the floor of the autopilot holds without one dead owner. Further dead ones count, so that each new node takes one place. */

@@ -10,12 +10,15 @@ import io.keplerfs.Durability;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.PutOptions;
+import io.keplerfs.admin.ClusterRepair;
+import io.keplerfs.admin.ViewStatus;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.policy.Autopilot;
 import io.keplerfs.node.NodeParts;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.values.ChunkId;
+import io.keplerfs.values.RepairJob;
 import java.io.ByteArrayInputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -59,6 +62,10 @@ class AutopilotStoriesTest {
 
         View view() {
             return ownership().newest();
+        }
+
+        ViewStatus status() {
+            return await(cluster().admin().views().statusAsync());
         }
 
         void awaitReady(Duration limit) {
@@ -196,18 +203,114 @@ class AutopilotStoriesTest {
     }
 
     @Test
-    void noSecondOwnerIsEvictedBeforeTheReplacementOfTheFirstHasItsReplicas() {
+    void aSecondOwnerIsEvictedOnlyOnceTheReplacementOfTheFirstHasItsReplicas() {
         List<Instance> all = cluster(3);
         world.wipe(all.get(2));
         Instance first = new Instance();
+        world.loop.runUntil(() -> all.get(0).view().has(first.id()), ofSeconds(90));
+        ClusterRepair repair = all.get(0).cluster().admin().repair();
+        var unused = repair.pauseAsync(RepairJob.QUEUE, List.of(first.id()));
         assertThat(world.loop.runUntil(() -> all.get(0).ownership().current().has(first.id()), ofSeconds(90)))
                 .isTrue();
 
         all.get(1).crash();
-        start(1);
-        world.pass(ofMinutes(3));
-
+        Instance second = new Instance();
+        world.pass(ofMinutes(2));
         assertThat(all.get(0).view().has(all.get(1).id())).isTrue();
+
+        await(repair.resumeAsync(RepairJob.QUEUE, List.of(first.id())));
+
+        second.awaitReady(ofSeconds(90));
+        assertThat(second.view().members()).hasSize(3);
+        assertFiles(second);
+    }
+
+    @Test
+    void aSurvivorOfAnEvictionThatIsKilledDuringItsDrainIsEvictedToo() {
+        List<Instance> all = cluster(5);
+        Instance killed = all.get(3);
+        world.wipe(all.get(4));
+        world.loop.runUntil(() -> !killed.view().has(all.get(4).id()), ofSeconds(90));
+        var unused = killed.stop();
+        world.loop.runUntil(() -> killed.ownership().current().isDraining(killed.id()), ofSeconds(30));
+        world.wipe(killed);
+
+        Instance later = new Instance();
+
+        later.awaitReady(ofSeconds(90));
+        assertFiles(later);
+    }
+
+    @Test
+    void filesThatOnlyKilledNodesHaveAreReportedAndReturnWithTheirDisks() {
+        files = 100;
+        world.evictAfter = ofSeconds(30);
+        List<Instance> all = cluster(6);
+        List<Instance> blue = all.subList(0, 3);
+        Instance green = all.get(3);
+        await(green.cluster()
+                .admin()
+                .views()
+                .drainAllButAsync(all.subList(3, 6).stream().map(Instance::id).toList()));
+        world.loop.runUntil(() -> green.ownership().current().owners().size() == 3, ofSeconds(30));
+        blue.forEach(Instance::crash);
+        world.pass(ofSeconds(70));
+        assertThat(green.status().obstacle()).contains("missing");
+
+        blue.forEach(Instance::start);
+
+        world.require(() -> green.status().obstacle().isEmpty(), ofMinutes(2), "the files stay missing");
+        assertFiles(green);
+    }
+
+    @Test
+    void oneOfTwoOwnersHandsOverEvenIfThreeAreExpected() {
+        List<Instance> all = cluster(2);
+
+        await(all.get(0).stop());
+
+        assertFiles(all.get(1));
+    }
+
+    @Test
+    void theClusterIsNotRedundantWhileAStoppingOwnerWaitsForItsSuccessor() {
+        List<Instance> all = cluster(3);
+        world.require(() -> all.get(0).status().obstacle().isEmpty(), ofSeconds(30), "not redundant");
+        start(1);
+        world.pass(ofSeconds(3));
+
+        var unused = all.get(2).stop();
+
+        assertThat(all.get(0).status().obstacle()).contains("is stopping");
+    }
+
+    /** The command {@code status --await-redundant} does not wait at a node that calls itself drained. */
+    @Test
+    void aNodeThatIsAboutToJoinAgainDoesNotCallItselfDrained() {
+        List<Instance> all = cluster(4);
+        Instance restarted = all.get(3);
+        await(restarted.parts.handOver(Departure.DEFAULT_TIMEOUT));
+        assertThat(restarted.status().departed()).containsExactly(restarted.id());
+        all.forEach(Instance::crash);
+
+        restarted.start();
+        world.pass(ofSeconds(15));
+
+        assertThat(restarted.status().departed()).isEmpty();
+    }
+
+    @Test
+    void aNodeThatHasHandedOverServesItsLastRequestsWhileOthersLeave() {
+        List<Instance> all = cluster(6);
+        Instance slow = all.get(0);
+        await(slow.parts.handOver(Departure.DEFAULT_TIMEOUT));
+        all.subList(1, 3).stream().map(Instance::stop).toList().forEach(this::await);
+
+        assertFiles(slow);
+        put(slow, files++, Durability.FAST);
+        world.wipe(slow);
+
+        assertFiles(all.get(3));
     }
 
     @Test

@@ -88,6 +88,51 @@ class PlatformTest {
         });
     }
 
+    @Test
+    void theStopThatEndsAMajorityWarns() {
+        PlatformPlan plan = new PlatformPlan(1);
+        plan.keepsDisks = true;
+
+        PlatformRun.check(plan, run -> {
+            List<Instance> stopped = run.platform.wanted().subList(0, 2);
+            run.judge.beginOutage();
+            for (Instance instance : stopped) {
+                assertThat(run.story()).doesNotContain("WARN this node stops");
+                run.platform.stop(instance);
+                run.world.pass(Duration.ofSeconds(10));
+            }
+
+            assertThat(run.story()).contains("WARN this node stops while another owner is down");
+            assertThat(run.platform.wanted().get(0).askForHealth().reason()).contains("again with the same data");
+            stopped.forEach(instance -> run.platform.start(instance, true));
+        });
+    }
+
+    @Test
+    void aNodeThatIsEvictedDuringItsDrainDoesNotClaimAHandOver() {
+        PlatformPlan plan = new PlatformPlan(1);
+        plan.instances = 4;
+        plan.latencyMillis = 5;
+
+        PlatformRun.check(plan, run -> {
+            Instance frozen = run.platform.wanted().get(3);
+            run.traffic.pause();
+            run.world.pass(Duration.ofSeconds(5));
+            run.platform.grace = Duration.ofMinutes(3);
+            run.platform.stop(frozen);
+            run.world.loop.runUntil(() -> frozen.ownership().current().isDraining(frozen.id()), Duration.ofSeconds(10));
+            run.world.pass(Duration.ofMillis(110));
+
+            frozen.life().pause(Duration.ofSeconds(90));
+            run.platform.wanted().forEach(other -> cut(run, frozen, other));
+            run.world.pass(Duration.ofSeconds(89));
+            run.world.network().heal();
+            run.world.pass(Duration.ofSeconds(10));
+
+            assertThat(run.story()).contains("WARN this node was evicted before its hand-over had ended");
+        });
+    }
+
     /** In https://github.com/keycloak/keycloak/issues/41561, both sides of a split reach the database, and serve different data. */
     @Test
     void instancesThatReachOnlyTheDatabaseServeNothing() {

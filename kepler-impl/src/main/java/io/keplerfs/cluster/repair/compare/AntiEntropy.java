@@ -82,6 +82,7 @@ public final class AntiEntropy implements PausableJob {
     private volatile long informedEpoch;
     private volatile long comparedEpoch;
     private volatile long lastComparedEpoch;
+    private volatile long reachableReadEpoch;
 
     /** Whether this node has looked for partitions of others on its disk in this view. */
     private boolean searched;
@@ -150,6 +151,11 @@ public final class AntiEntropy implements PausableJob {
     /** Whether {@link #comparedEpoch} has been that of the view, even if a peer has become unreachable since. Thread-safe. */
     public boolean hasComparedIn(View view) {
         return lastComparedEpoch == view.epoch();
+    }
+
+    /** Whether this node has queued all chunks that it lacks in the view, as far as its reachable peers have them. Thread-safe. */
+    public boolean hasReadReachablePeersIn(View view) {
+        return reachableReadEpoch == view.epoch();
     }
 
     /**
@@ -250,6 +256,9 @@ public final class AntiEntropy implements PausableJob {
         pairings.values().forEach(pairing -> pairing.planProof(proofOf(pairing)));
         comparedEpoch =
                 searched && pairings.values().stream().allMatch(pairing -> pairing.compared) ? informedEpoch : 0;
+        boolean hasReadReachable = pairings.row(Topic.TAKE_REFERENCES).values().stream()
+                .allMatch(pairing -> pairing.compared || pairing.readUninformed || !pairing.reachable);
+        reachableReadEpoch = hasReadReachable ? mine.view().epoch() : 0;
         if (comparedEpoch > 0) {
             lastComparedEpoch = comparedEpoch;
             gaining = null;
@@ -405,6 +414,7 @@ public final class AntiEntropy implements PausableJob {
                 log.debug("comparison with {} ended early and will be repeated: {}", pairing.peer, failure.toString());
                 pairing.failed();
             } else if (informs && informedEpoch == 0 && !mine.mayRelyOn(client.lowestInformedEpoch())) {
+                pairing.readUninformed = comparison.imported().retry() == 0;
                 pairing.failed();
             } else if (mine.equals(owned)) {
                 pairing.succeeded(comparison, client.wasInformed());

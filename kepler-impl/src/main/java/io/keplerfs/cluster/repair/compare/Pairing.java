@@ -38,6 +38,9 @@ public final class Pairing {
     /** Whether a comparison has left nothing undone since the peer became reachable. */
     boolean compared;
 
+    /** Whether a comparison has taken all references of a peer that may not know all of its own yet. */
+    boolean readUninformed;
+
     /** Whether the collector waits for the next comparison. */
     boolean demanded;
 
@@ -92,6 +95,7 @@ public final class Pairing {
 
     /** What was equal counts only in the view in which it was found. */
     void viewChanged() {
+        readUninformed = false;
         equalSinceMillis = NEVER;
     }
 

@@ -110,7 +110,7 @@ public final class RedundancyCheck {
                 .filter(now -> isOutside(node.self(), now.current()))
                 .isPresent()) {
             return held.get().thenApply(kinds -> activity(kinds).orElse(Work.NONE));
-        } else if (stopping) {
+        } else if (stopping || node.views().candidacy().isHandingOver()) {
             return CompletableFuture.completedFuture(Work.busy("is stopping"));
         } else if (node.views().reasonToBeBehind().isPresent()) {
             return CompletableFuture.completedFuture(Work.BEHIND);

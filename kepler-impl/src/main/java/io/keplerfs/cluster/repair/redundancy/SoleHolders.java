@@ -34,8 +34,9 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * request                u8 kind
  * answer                 long stage | bool brings files | bool has unique data | bool has chunks | bool lacks nothing | holders
- *                          | [ bool true: has no copy queued ], only with an autopilot
- * setting "sole holders" holders
+ *                          | [ bool awaits no copy | [ survivors ] ], only with an autopilot
+ * setting "sole holders" holders | [ survivors ]
+ * survivors              list of uuid: the holders that are only noted because of an eviction
  * holders                list of (uuid member | bool its own report counts)
  * </pre>
  */
@@ -59,7 +60,12 @@ public final class SoleHolders implements EvictionCheck {
         /** The member must report that it has no unique data. No other node knows which files it has brought. */
         OWN_REPORT,
         /** The other owners must have all their chunks. */
-        COPIES
+        COPIES,
+        /**
+         * As {@link #COPIES}, but other nodes know the references of the member. If it dies, it is therefore enough that the living owners
+         * await no copy. They could never finish a comparison with it.
+         */
+        REFILL
     }
 
     /** What a member answers, in its present stage. */
@@ -72,7 +78,7 @@ public final class SoleHolders implements EvictionCheck {
             Map<NodeId, Awaited> holders,
             boolean awaitsNoCopy) {
         static Answer read(WireReader in) {
-            return new Answer(
+            Answer answer = new Answer(
                     in.int64(),
                     in.bool(),
                     in.bool(),
@@ -80,12 +86,16 @@ public final class SoleHolders implements EvictionCheck {
                     in.bool(),
                     readHolders(in),
                     in.remaining() > 0 && in.bool());
+            readSurvivors(in, answer.holders());
+            return answer;
         }
 
         WireWriter write(WireWriter out) {
             out.int64(stage).bool(bringsFiles).bool(hasUniqueData).bool(hasChunks);
             writeHolders(out.bool(lacksNothing), holders);
-            return awaitsNoCopy ? out.bool(true) : out;
+            return awaitsNoCopy || holders.containsValue(Awaited.REFILL)
+                    ? writeSurvivors(out.bool(awaitsNoCopy), holders)
+                    : out;
         }
     }
 
@@ -112,7 +122,9 @@ public final class SoleHolders implements EvictionCheck {
     /** Reads what earlier runs knew, and serves the other members. Call it once, before any message arrives, and not on the loop. */
     public void load() {
         holders = node.store()
-                .read(tables -> tables.setting(SETTING).map(bytes -> readHolders(new WireReader(bytes))))
+                .read(tables -> tables.setting(SETTING)
+                        .map(bytes -> new WireReader(bytes))
+                        .map(in -> readSurvivors(in, readHolders(in))))
                 .join()
                 .orElse(Map.of());
         node.rpc().answer(MessageKind.SOLE_HOLDERS, (from, head, body) -> {
@@ -120,13 +132,16 @@ public final class SoleHolders implements EvictionCheck {
             // Comparisons fill the queue, so they must have ended before an empty queue proves anything.
             boolean hasCompared =
                     node.settledView().filter(antiEntropy::hasComparedIn).isPresent();
+            boolean hasReadReachable = node.settledView()
+                    .filter(antiEntropy::hasReadReachablePeersIn)
+                    .isPresent();
             return node.store()
-                    .read(tables -> answer(tables, ownStage, hasCompared))
+                    .read(tables -> answer(tables, ownStage, hasCompared, hasReadReachable))
                     .thenApply(answer -> answer.write(new WireWriter()).toMessage());
         });
     }
 
-    private Answer answer(Store.Snapshot tables, long ownStage, boolean hasCompared) {
+    private Answer answer(Store.Snapshot tables, long ownStage, boolean hasCompared, boolean hasReadReachable) {
         List<Kind> held = unique.held(tables);
         boolean awaitsNoCopy = tables.copiesQueued(Set.of(node.self()), 1) == 0;
         return new Answer(
@@ -137,7 +152,9 @@ public final class SoleHolders implements EvictionCheck {
                 !tables.chunksAfter(null, 1).isEmpty(),
                 hasCompared && awaitsNoCopy,
                 holders,
-                awaitsNoCopy && node.views().candidacy().autopilot().isOn());
+                hasReadReachable
+                        && awaitsNoCopy
+                        && node.views().candidacy().autopilot().isOn());
     }
 
     /** Follows the views from now on. Call it once, on the loop. */
@@ -198,13 +215,14 @@ public final class SoleHolders implements EvictionCheck {
 
         Map<NodeId, Awaited> next = new TreeMap<>(holders);
         if (hasOneReplica(now.current()) || now.current().isBridge()) {
+            next.replaceAll((holder, awaited) -> awaited == Awaited.REFILL ? Awaited.COPIES : awaited);
             now.current().owners().forEach(owner -> next.putIfAbsent(owner, Awaited.COPIES));
         }
         if (node.views().candidacy().autopilot().evictsEarly()
                 && !now.newest().ids().containsAll(now.current().owners())) {
             now.current().owners().stream()
                     .filter(owner -> now.newest().has(owner) && node.rpc().reachable(owner))
-                    .forEach(owner -> next.putIfAbsent(owner, Awaited.COPIES));
+                    .forEach(owner -> next.putIfAbsent(owner, Awaited.REFILL));
         }
         for (Set<NodeId> members : List.of(next.keySet(), newcomers)) {
             members.retainAll(now.allMembers());
@@ -233,12 +251,13 @@ public final class SoleHolders implements EvictionCheck {
         Set<NodeId> asked = new TreeSet<>(newcomers);
         if (mayEnd) {
             asked.addAll(holders.keySet());
-            asked.addAll(holders.containsValue(Awaited.COPIES) ? now.current().owners() : List.of());
+            boolean awaitsOwners = holders.containsValue(Awaited.COPIES) || holders.containsValue(Awaited.REFILL);
+            asked.addAll(awaitsOwners ? now.current().owners() : List.of());
         }
         node.loop().when(ask(asked), (answers, never) -> {
             if (answers != null && beganNanos == stageBeganNanos) {
                 answers.values().removeIf(answer -> answer.stage() != now.stage());
-                learn(now.current(), answers, mayEnd);
+                learn(now, answers, mayEnd);
                 long pauseNanos = (node.loop().nanoTime() - beganNanos) / PAUSES_PER_WAIT;
                 Duration pause = Duration.ofNanos(
                         Math.max(FIRST_PAUSE.toNanos(), Math.min(LONGEST_PAUSE.toNanos(), pauseNanos)));
@@ -247,12 +266,16 @@ public final class SoleHolders implements EvictionCheck {
         });
     }
 
-    private void learn(View view, Map<NodeId, Answer> answers, boolean mayEnd) {
+    private void learn(Ownership now, Map<NodeId, Answer> answers, boolean mayEnd) {
+        View view = now.current();
         Map<NodeId, Awaited> next = new TreeMap<>(holders);
         if (mayEnd) {
-            next.entrySet()
-                    .removeIf(
-                            holder -> holder.getValue() == Awaited.COPIES && isCopied(holder.getKey(), view, answers));
+            next.entrySet().removeIf(holder -> switch (holder.getValue()) {
+                case OWN_REPORT -> false;
+                case COPIES -> isCopied(holder.getKey(), view, answers);
+                case REFILL ->
+                    isCopied(holder.getKey(), view, answers) || isRefilledWithout(holder.getKey(), now, answers);
+            });
         }
         answers.forEach((member, answer) -> {
             if (newcomers.remove(member) && answer.bringsFiles()) {
@@ -275,6 +298,17 @@ public final class SoleHolders implements EvictionCheck {
                         .allMatch(answer -> answer != null && answer.lacksNothing());
     }
 
+    private boolean isRefilledWithout(NodeId holder, Ownership settled, Map<NodeId, Answer> answers) {
+        Set<NodeId> living = new TreeSet<>(settled.allMembers());
+        living.removeIf(member -> !node.rpc().reachable(member));
+        return !living.contains(holder)
+                && !settled.lacksMajority(living)
+                && settled.current().owners().stream()
+                        .filter(living::contains)
+                        .map(answers::get)
+                        .allMatch(answer -> answer != null && answer.awaitsNoCopy());
+    }
+
     /** A member of an older release answers with an error, which leaves everything as it is. */
     private CompletableFuture<Map<NodeId, Answer>> ask(Collection<NodeId> members) {
         return node.loop()
@@ -289,7 +323,8 @@ public final class SoleHolders implements EvictionCheck {
             return false;
         }
         holders = next;
-        byte[] record = writeHolders(new WireWriter(), next).toBytes();
+        byte[] record =
+                writeSurvivors(writeHolders(new WireWriter(), next), next).toBytes();
         CompletableFuture<Boolean> stored = node.store().write(tables -> {
             tables.putSetting(SETTING, record);
             return true;
@@ -312,6 +347,21 @@ public final class SoleHolders implements EvictionCheck {
         Map<NodeId, Awaited> holders = new TreeMap<>();
         in.list(reader -> Map.entry(reader.node(), reader.bool() ? Awaited.OWN_REPORT : Awaited.COPIES))
                 .forEach(holder -> holders.put(holder.getKey(), holder.getValue()));
+        return holders;
+    }
+
+    private static WireWriter writeSurvivors(WireWriter out, Map<NodeId, Awaited> holders) {
+        List<NodeId> survivors = holders.keySet().stream()
+                .filter(holder -> holders.get(holder) == Awaited.REFILL)
+                .toList();
+        return survivors.isEmpty() ? out : out.list(survivors, WireWriter::node);
+    }
+
+    /** Marks the survivors among these holders, and returns the same map. */
+    private static Map<NodeId, Awaited> readSurvivors(WireReader in, Map<NodeId, Awaited> holders) {
+        if (in.remaining() > 0) {
+            in.list(WireReader::node).forEach(survivor -> holders.replace(survivor, Awaited.REFILL));
+        }
         return holders;
     }
 

@@ -143,6 +143,11 @@ public final class Candidacy {
         return isDelayed() && !hasJoined;
     }
 
+    /** Whether this node has restarted with an autopilot, and is about to undo the drain of its last run. */
+    public boolean isReturning() {
+        return autopilot.isOn() && wasMember && isCandidate() && isStable() && !closing;
+    }
+
     public boolean wasMember() {
         return wasMember;
     }
