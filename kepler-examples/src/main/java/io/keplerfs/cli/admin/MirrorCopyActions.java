@@ -188,7 +188,10 @@ final class MirrorCopyActions {
             if (ClusterAdmin.of(cluster).mirrors().list().stream()
                     .noneMatch(one -> one.bucket().equals(bucket)
                             && one.kind() == FollowerStatus.Kind.MIRROR
-                            && !idle.contains(one.state()))) {
+                            && !idle.contains(one.state())
+                            // What is left of the mirror of a deleted bucket is stopped, and has no options.
+                            && (one.state() != FollowerStatus.State.STOPPED
+                                    || one.options().isPresent()))) {
                 note(ComparisonText.withoutMirror(bucket), output);
             }
         } catch (KeplerException unknown) {

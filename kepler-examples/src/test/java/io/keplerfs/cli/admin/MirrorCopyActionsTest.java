@@ -117,6 +117,30 @@ class MirrorCopyActionsTest {
     }
 
     @Test
+    void anAdoptionDoesNotCountTheMirrorOfADeletedBucket(@TempDir Path folder) throws IOException {
+        try (KeplerNode offsite = KeplerNode.start(options("offsite").build())) {
+            versionedPhotos(offsite);
+            Path file = targetsFile(folder, offsite.httpUri().orElseThrow().toString());
+            try (KeplerNode node =
+                    KeplerNode.start(options("a").targetsFile(file).build())) {
+                node.cluster().createBucket("photos");
+                Mirrors mirrors = ClusterAdmin.of(node.cluster()).mirrors();
+                mirrors.add("photos", "offsite", MirrorOptions.defaults());
+                await().atMost(Duration.ofMinutes(1))
+                        .until(() -> mirrors.list().get(0).lag().isPresent());
+                node.cluster().deleteBucket("photos");
+                node.cluster().createBucket("photos");
+
+                var adopted =
+                        new Terminal().calling(node).run("mirror", "adopt", "photos", "offsite", "--targets=" + file);
+
+                assertThat(adopted.out()).contains("has adopted");
+                assertThat(adopted.err()).contains("no mirror that runs");
+            }
+        }
+    }
+
+    @Test
     void manyLaterFilesDoNotHideALostOne(@TempDir Path folder) throws IOException {
         try (KeplerNode offsite = KeplerNode.start(options("offsite").build())) {
             Bucket copies = versionedPhotos(offsite);
