@@ -55,6 +55,7 @@ public final class Departure {
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
     private long beganNanos;
+    private int ownersAtStop;
     private boolean asking;
     private boolean hasDrained;
     private boolean lacksRoom;
@@ -85,6 +86,9 @@ public final class Departure {
         if (hasBegun.compareAndSet(false, true)) {
             loop.execute(() -> {
                 beganNanos = loop.nanoTime();
+                ownersAtStop = views.ownership()
+                        .map(now -> now.current().owners().size())
+                        .orElse(Integer.MAX_VALUE);
                 look(timeout);
             });
         }
@@ -130,12 +134,12 @@ public final class Departure {
                     && stops("the running owners have its data");
         } else if (hasDrained && views.isAfterCancel(now.newest())) {
             return stops("the other owners could not take its data");
-        } else if (!lacksRoom && admin.leavesEnoughOwners(now.newest(), /* withNewNodes= */ false)) {
+        } else if (!lacksRoom && admin.leavesEnoughOwners(now.newest(), ownersAtStop, /* withNewNodes= */ false)) {
             askForDrain(now);
             return false;
         }
         boolean awaitsNewNodes = !lacksRoom
-                && admin.leavesEnoughOwners(now.newest(), /* withNewNodes= */ true)
+                && admin.leavesEnoughOwners(now.newest(), ownersAtStop, /* withNewNodes= */ true)
                 && !hasWaited(NEW_NODES_WITHIN);
         if (awaitsNewNodes || (hasUndeliveredWrites && !hasWaited(DELIVERY_WITHIN))) {
             return false;
@@ -170,7 +174,9 @@ public final class Departure {
                 lacksRoom = true;
             } else {
                 loop.when(
-                        drainOfStop.remember().thenCompose(stored -> admin.drainForStop(() -> !ended.isDone())),
+                        drainOfStop
+                                .remember()
+                                .thenCompose(stored -> admin.drainForStop(ownersAtStop, () -> !ended.isDone())),
                         (agreed, failure) -> asking = false);
             }
         });

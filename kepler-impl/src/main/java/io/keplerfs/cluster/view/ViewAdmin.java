@@ -106,16 +106,17 @@ public record ViewAdmin(
      * Drains this node if the autopilot allows that, and otherwise changes nothing. The owners are counted in the edit, because nodes that
      * stop together would all find enough others before it.
      */
-    public CompletableFuture<View> drainForStop(BooleanSupplier isStillWanted) {
+    public CompletableFuture<View> drainForStop(int ownersAtStop, BooleanSupplier isStillWanted) {
         return proposer.request(
                 TIMEOUT,
-                current -> isStillWanted.getAsBoolean() && leavesEnoughOwners(current, /* withNewNodes= */ false)
+                current -> isStillWanted.getAsBoolean()
+                                && leavesEnoughOwners(current, ownersAtStop, /* withNewNodes= */ false)
                         ? current.successor(draining(current, rpc.self(), true))
                         : current);
     }
 
     /** Whether the floor of the autopilot holds without this node. A new node with the label of a member adds no owner. */
-    public boolean leavesEnoughOwners(View view, boolean withNewNodes) {
+    public boolean leavesEnoughOwners(View view, int ownersAtStop, boolean withNewNodes) {
         long newNodes = membership.get().stream()
                 .filter(node -> withNewNodes && node.ownsData() && !NextView.isDead(node))
                 .filter(node -> !view.has(node.id()) && !view.departed().contains(node.id()))
@@ -123,7 +124,7 @@ public record ViewAdmin(
                         || view.members().stream()
                                 .noneMatch(member -> member.label().equals(node.label())))
                 .count();
-        return policy.allowsDrainForStop(rpc.self(), view, deadAmong(view.ids()), (int) newNodes);
+        return policy.allowsDrainForStop(rpc.self(), view, deadAmong(view.ids()), (int) newNodes, ownersAtStop);
     }
 
     /** Whether every partition and the voters have a living majority. */

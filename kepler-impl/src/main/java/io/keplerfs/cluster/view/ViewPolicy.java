@@ -39,22 +39,26 @@ public record ViewPolicy(
      * Whether an owner that stops leaves the owners that the autopilot needs, if so many new nodes join. Dead owners count while the others
      * are a majority everywhere, because a second owner that stops without a drain would end that majority.
      */
-    boolean allowsDrainForStop(NodeId member, View view, Set<NodeId> dead, int joining) {
+    boolean allowsDrainForStop(NodeId member, View view, Set<NodeId> dead, int joining, int ownersAtStop) {
+        int floor = floorForStop(Math.min(ownersAtStop, view.owners().size()));
         List<NodeId> others =
                 view.owners().stream().filter(owner -> !owner.equals(member)).toList();
         long living = others.stream().filter(owner -> !dead.contains(owner)).count();
         if (joining > 0 || living == others.size()) {
-            return living + joining >= floorForStop(view);
+            return living + joining >= floor;
         }
         List<ViewMember> drained = view.members().stream()
                 .map(each -> each.id().equals(member) ? each.withDraining(true) : each)
                 .toList();
-        return others.size() >= floorForStop(view) && hasMajorities(Ownership.settled(view.successor(drained)), dead);
+        return others.size() >= floor && hasMajorities(Ownership.settled(view.successor(drained)), dead);
     }
 
-    /** One of two owners is no majority, so it could neither serve calls nor admit a replacement. */
-    private int floorForStop(View view) {
-        return autopilot.floor() == 2 || view.owners().size() == 2 ? minimumOwners.orElse(1) : autopilot.floor();
+    /**
+     * One of two owners is no majority, so it could neither serve calls nor admit a replacement. Nodes that join so few owners during the
+     * stop do not bring the floor back, because they have no replicas yet.
+     */
+    private int floorForStop(int fewestOwners) {
+        return autopilot.floor() == 2 || fewestOwners <= 2 ? minimumOwners.orElse(1) : autopilot.floor();
     }
 
     /** Whether the floor of the autopilot holds without one dead owner. Further dead ones count, so that each new node takes one place. */

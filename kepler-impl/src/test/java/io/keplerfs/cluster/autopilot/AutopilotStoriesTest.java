@@ -28,6 +28,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Scripts the rules of the autopilot one by one, on whole nodes in virtual time. */
 @Tag("long")
@@ -76,6 +78,20 @@ class AutopilotStoriesTest {
         CompletableFuture<Void> stop() {
             return parts.handOver(Departure.DEFAULT_TIMEOUT).thenRun(this::crash);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 1", "1, 2", "2, 1", "2, 2", "2, 3"})
+    void fewOwnersThatStopTogetherWaitForSuccessorsThatHaveNotJoinedYet(int owners, int successors) {
+        List<Instance> blue = cluster(owners);
+        List<Instance> green = start(successors);
+        world.pass(ofSeconds(3));
+
+        var stops = blue.stream().map(Instance::stop).toList();
+        world.pass(ofSeconds(30));
+
+        assertThat(stops).allMatch(stop -> stop.isDone());
+        assertFiles(green.get(0));
     }
 
     @Test
