@@ -183,7 +183,9 @@ final class Judge {
 
     void warned(String line) {
         warnings.add(line);
-        if (demandsSilence && killed.isEmpty()) {
+        // Each new owner of a file must report that an earlier kill has taken its bytes.
+        boolean reportsTornPut = line.contains("data is missing") && run.traffic.hasTornFastPut();
+        if (demandsSilence && killed.isEmpty() && !reportsTornPut) {
             broken(Law.QUIET_RESTART, "a deploy or a change of scale logs: " + line);
         }
     }
