@@ -37,6 +37,9 @@ final class NextView {
     /** If more than one member in this many is dead at the same time, the cause is probably the network. */
     static final int LARGEST_DEAD_FRACTION = 4;
 
+    /** The owners have mostly fetched what they lack from each other by then. */
+    private static final Duration WARN_OF_CUT_DRAINS_AFTER = Duration.ofSeconds(30);
+
     private static final Logger log = LoggerFactory.getLogger(NextView.class);
 
     private final ViewPolicy policy;
@@ -51,6 +54,7 @@ final class NextView {
 
     private Autopilot.Replicas replicas = Autopilot.Replicas.AWAITED;
     private long replicasEpoch;
+    private long warnedEpoch;
 
     NextView(ViewPolicy policy, Predicate<NodeId> hasOnlyReplicas) {
         this.hasOnlyReplicas = hasOnlyReplicas;
@@ -76,6 +80,25 @@ final class NextView {
     void noteReplicas(View view, Autopilot.Replicas found) {
         replicas = found;
         replicasEpoch = view.epoch();
+    }
+
+    /** Warns once in a view if the owners lack chunks, and so many members have died in their drains that only they may have them. */
+    void warnOfCutDrains(View view, long nowNanos) {
+        List<String> cutOff = view.members().stream()
+                .filter(ViewMember::draining)
+                .filter(member -> nowNanos - deadSinceNanos.getOrDefault(member.id(), nowNanos)
+                        >= WARN_OF_CUT_DRAINS_AFTER.toNanos())
+                .map(ViewMember::label)
+                .sorted()
+                .toList();
+        if (replicas == Autopilot.Replicas.AWAITED
+                && cutOff.size() > view.replication() / 2
+                && warnedEpoch != view.epoch()) {
+            warnedEpoch = view.epoch();
+            log.warn(
+                    "{} stopped before the end of the hand-over, so some files may be unavailable. If the disks still exist, start these nodes again, and give their next stop more time",
+                    cutOff);
+        }
     }
 
     /**

@@ -243,6 +243,7 @@ public final class ViewProposer {
             loop.when(evictionCheck.replicasAt(living, settled), (found, never) -> {
                 askingForReplicas = false;
                 rules.noteReplicas(view, found == null ? Autopilot.Replicas.AWAITED : found);
+                rules.warnOfCutDrains(view, loop.nanoTime());
             });
         }
     }

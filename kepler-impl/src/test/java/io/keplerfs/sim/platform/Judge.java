@@ -249,7 +249,10 @@ final class Judge {
             return false;
         }
         Set<NodeId> running = idsOf(platform.running());
-        return newest().map(stage -> stage.lacksMajority(running)).orElse(true)
+        // Instances that have just returned with their disks know no stage yet.
+        return newest().or(() -> stages.values().stream().max(Comparator.comparing(Ownership::stage)))
+                        .map(stage -> stage.lacksMajority(running))
+                        .orElse(true)
                 || run.traffic.lacksChunks(platform.running());
     }
 

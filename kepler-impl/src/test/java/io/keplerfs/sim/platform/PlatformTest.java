@@ -34,6 +34,11 @@ class PlatformTest {
     }
 
     @Test
+    void healthAndLogReportTheFilesOfThreeInstancesThatWereKilledInTheirDrains() {
+        assertThat(PlatformRun.check(PlatformPlan.draw(7300119)).world.counts).containsKey("beyond the limit");
+    }
+
+    @Test
     void aSeedGivesOneRun() {
         PlatformPlan plan = new PlatformPlan(1, Step.of(Scene.BLUE_GREEN, 3));
 

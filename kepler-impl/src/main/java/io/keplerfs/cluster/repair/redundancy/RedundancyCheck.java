@@ -215,8 +215,10 @@ public final class RedundancyCheck {
     }
 
     private String silence(ViewMember member) {
+        boolean isCutOff =
+                member.draining() && node.views().candidacy().autopilot().isOn();
         return "no answer from " + member.label()
-                + (soleHolders.hasOnlyReplicas(member.id())
+                + (isCutOff || soleHolders.hasOnlyReplicas(member.id())
                         ? ", which may have the only replicas of some files. Keep its disk, and start it again"
                         : "");
     }
