@@ -37,7 +37,7 @@ final class NextView {
     /** If more than one member in this many is dead at the same time, the cause is probably the network. */
     static final int LARGEST_DEAD_FRACTION = 4;
 
-    /** The owners have mostly fetched what they lack from each other by then. */
+    /** The owners need some seconds in each view to learn what they lack, and to fetch that from each other. */
     private static final Duration WARN_OF_CUT_DRAINS_AFTER = Duration.ofSeconds(30);
 
     private static final Logger log = LoggerFactory.getLogger(NextView.class);
@@ -54,6 +54,7 @@ final class NextView {
 
     private Autopilot.Replicas replicas = Autopilot.Replicas.AWAITED;
     private long replicasEpoch;
+    private long replicasSinceNanos;
     private long warnedEpoch;
 
     NextView(ViewPolicy policy, Predicate<NodeId> hasOnlyReplicas) {
@@ -77,23 +78,27 @@ final class NextView {
                 && deadSinceNanos.keySet().stream().anyMatch(view::isDraining);
     }
 
-    void noteReplicas(View view, Autopilot.Replicas found) {
+    void noteReplicas(View view, Autopilot.Replicas found, long nowNanos) {
+        if (found != replicas || view.epoch() != replicasEpoch) {
+            replicasSinceNanos = nowNanos;
+        }
         replicas = found;
         replicasEpoch = view.epoch();
+        if (found == Autopilot.Replicas.AWAITED
+                && nowNanos - replicasSinceNanos >= WARN_OF_CUT_DRAINS_AFTER.toNanos()) {
+            warnOfCutDrains(view);
+        }
     }
 
     /** Warns once in a view if the owners lack chunks, and so many members have died in their drains that only they may have them. */
-    void warnOfCutDrains(View view, long nowNanos) {
+    private void warnOfCutDrains(View view) {
         List<String> cutOff = view.members().stream()
                 .filter(ViewMember::draining)
-                .filter(member -> nowNanos - deadSinceNanos.getOrDefault(member.id(), nowNanos)
-                        >= WARN_OF_CUT_DRAINS_AFTER.toNanos())
+                .filter(member -> deadSinceNanos.containsKey(member.id()))
                 .map(ViewMember::label)
                 .sorted()
                 .toList();
-        if (replicas == Autopilot.Replicas.AWAITED
-                && cutOff.size() > view.replication() / 2
-                && warnedEpoch != view.epoch()) {
+        if (cutOff.size() > view.replication() / 2 && warnedEpoch != view.epoch()) {
             warnedEpoch = view.epoch();
             log.warn(
                     "{} stopped before the end of the hand-over, so some files may be unavailable. If the disks still exist, start these nodes again, and give their next stop more time",

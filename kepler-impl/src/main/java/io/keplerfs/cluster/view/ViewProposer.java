@@ -242,8 +242,7 @@ public final class ViewProposer {
                     .toList();
             loop.when(evictionCheck.replicasAt(living, settled), (found, never) -> {
                 askingForReplicas = false;
-                rules.noteReplicas(view, found == null ? Autopilot.Replicas.AWAITED : found);
-                rules.warnOfCutDrains(view, loop.nanoTime());
+                rules.noteReplicas(view, found == null ? Autopilot.Replicas.AWAITED : found, loop.nanoTime());
             });
         }
     }
