@@ -1,4 +1,4 @@
-"""The instances of one application, and the steps that scenes are made of. The actuator is read-only, so no step can give a command."""
+"""The instances of one application, and the steps that scenes are made of. The actuator is read-only unless a scene opens it."""
 import json
 import secrets
 import shutil

@@ -1,11 +1,13 @@
 """The scenes, and their checks. The script "run" prepares what they need."""
 import os
+import re
+import subprocess
 import sys
 import time
 from collections import namedtuple
 
 from cluster import Cluster
-from instances import Stuck, wait_until
+from instances import BUILT, Stuck, wait_until
 
 # 200 MB in 2,000 files.
 SIZES = ([2_000] * 50 + [100_000] * 49 + [5_000_000]) * 20
@@ -139,6 +141,24 @@ def forgotten_volume(cluster):
     cluster.stop(*empty)
     cluster.check(not any(instance.was_ready for instance in empty), "an instance got ready without the files")
     bring_back(cluster, stopped)
+
+
+@scene()
+def blue_green_by_pipeline(cluster):
+    """Runs the script of the manual, and kills the old instances as soon as it returns. A repetition must succeed too."""
+    blue = cluster.running
+    green = [cluster.start("--management.endpoint.kepler.access=unrestricted") for _ in blue]
+    cluster.await_ready()
+    cluster.traffic.deregister(blue)
+    script = re.sub(r"green-(\d)", lambda host: green[int(host[1]) - 1].address, (BUILT / "shrink.sh").read_text())
+
+    def shrink():
+        ended = subprocess.run(["timeout", "300", "sh", "-ec", script], capture_output=True, text=True, env=dict(os.environ, no_proxy="*"))
+        cluster.check(ended.returncode == 0, f"the script has ended with {ended.returncode}: {ended.stderr[-200:]}")
+
+    shrink()
+    cluster.stop(*blue, grace=0)
+    shrink()
 
 
 @scene(more_files=[5_000_000] * 160)
