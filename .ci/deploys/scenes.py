@@ -143,22 +143,25 @@ def forgotten_volume(cluster):
     bring_back(cluster, stopped)
 
 
+def run_pipeline(**colours):
+    """Runs the script of the manual. Each argument lists the instances behind the hosts of one colour."""
+    script = re.sub(r"(blue|green)-(\d)", lambda host: colours[host[1]][int(host[2]) - 1].address, (BUILT / "shrink.sh").read_text())
+    return subprocess.run(["timeout", "300", "sh", "-c", script], capture_output=True, text=True, env=dict(os.environ, no_proxy="*"))
+
+
 @scene()
 def blue_green_by_pipeline(cluster):
-    """Runs the script of the manual, and kills the old instances as soon as it returns. A repetition must succeed too."""
+    """The old instances get no grace period, so the script alone must save their files."""
     blue = cluster.running
     green = [cluster.start("--management.endpoint.kepler.access=unrestricted") for _ in blue]
     cluster.await_ready()
     cluster.traffic.deregister(blue)
-    script = re.sub(r"green-(\d)", lambda host: green[int(host[1]) - 1].address, (BUILT / "shrink.sh").read_text())
-
-    def shrink():
-        ended = subprocess.run(["timeout", "300", "sh", "-ec", script], capture_output=True, text=True, env=dict(os.environ, no_proxy="*"))
-        cluster.check(ended.returncode == 0, f"the script has ended with {ended.returncode}: {ended.stderr[-200:]}")
-
-    shrink()
+    for attempt in "the script", "its repetition":
+        ended = run_pipeline(blue=blue, green=green)
+        cluster.check(ended.returncode == 0, f"{attempt} has ended with {ended.returncode}: {(ended.stdout + ended.stderr)[-300:]}")
     cluster.stop(*blue, grace=0)
-    shrink()
+    # The call has nobody to wait for, as in a separate cluster.
+    cluster.check(run_pipeline(blue=green, green=green).returncode == 1, "the script has passed instances that still own data")
 
 
 @scene(more_files=[5_000_000] * 160)
