@@ -226,6 +226,14 @@ public final class Losses {
         nodes.forEach(this::noteLoss);
     }
 
+    /**
+     * Call it when a view was forced without these members. The manual says: "An acknowledged write or delete is lost if no survivor has a
+     * replica of it."
+     */
+    void leaveOut(List<WholeNode> members) {
+        members.forEach(member -> excuseReplicas(members, member, any -> true));
+    }
+
     /** As {@link #lose}, but excuses neither these fast writes nor the chunks that only they need. */
     private void loseExcept(WholeNode node, Predicate<PendingWriteRow> mustSurvive) {
         Set<VersionId> uploads = pendingOf(node).stream()

@@ -541,7 +541,7 @@ public final class Operator {
         });
     }
 
-    /** Names every member whose disk exists, and never has two such commands running. */
+    /** Names every member that the node knows and whose disk exists, and never has two such commands running. */
     private void force(WholeNode node) {
         withStatus(
                 node,
@@ -554,14 +554,25 @@ public final class Operator {
                         List<NodeId> ids = survivors.stream().map(WholeNode::id).toList();
                         // A forced view ends the orders that it meets, and may be settled before its answer.
                         List<Enum<?>> met = run.overlaps.inEffect();
+                        List<WholeNode> leftOut = membersUnknownTo(node, status);
                         CompletableFuture<?> forced = command(
                                 node, Order.FORCE, World.names(survivors), views -> views.forceAsync(ids), () -> {
                                     survivors.forEach(leaving::remove);
+                                    run.losses.leaveOut(leftOut);
                                     run.overlaps.met(Order.FORCE, met);
                                 });
                         world.when(forced, (done, failure) -> isForcing = false);
                     }
                 }));
+    }
+
+    /** The members that have joined while this node was cut off. */
+    private List<WholeNode> membersUnknownTo(WholeNode node, ViewStatus status) {
+        return run.newestAround(node).stream()
+                .flatMap(known ->
+                        run.owners().stream().filter(other -> known.newest().has(other.id())))
+                .filter(other -> !membersOf(status).contains(other))
+                .toList();
     }
 
     private void merge() {

@@ -15,6 +15,7 @@ import io.keplerfs.FileSnapshot;
 import io.keplerfs.FileVersion;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.GetOptions;
+import io.keplerfs.Hold;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.ListOptions;
@@ -687,6 +688,13 @@ public final class FileWorkload implements Workload {
                         refused -> bucket.versions().deleteAsync(key, id, options.withHoldOverridden())));
     }
 
+    /** A lost page can hide a held version of another page, whose hold can be cleared only after the lost page is given up. */
+    private static CompletableFuture<FileInfo> releaseHold(Bucket bucket, FileInfo file) {
+        return file.notes().hold().legal()
+                ? bucket.annotateAsync(file.key(), Optional.of(file.version()), notes -> notes.withHold(Hold.NONE))
+                : completedFuture(file);
+    }
+
     private CompletableFuture<?> eraseOnce(String name, String key, DeleteOptions options) {
         return on(
                 world.someNode(),
@@ -696,8 +704,9 @@ public final class FileWorkload implements Workload {
                                 deleted -> bucket.versions().listPageAsync(ListOptions.prefix(key), Optional.empty()))
                         .thenCompose(page -> collect(
                                 page.versions(),
-                                version -> bucket.versions()
-                                        .deleteAsync(key, version.file().version(), options)))
+                                version -> releaseHold(bucket, version.file())
+                                        .thenCompose(free -> bucket.versions()
+                                                .deleteAsync(key, version.file().version(), options))))
                         .thenCompose(removed -> bucket.conflicts().listPageAsync(ListOptions.prefix(key)))
                         .thenCompose(page -> collect(
                                 page.conflicts(),
