@@ -227,11 +227,18 @@ public final class Losses {
     }
 
     /**
-     * Call it when a view was forced without these members. The manual says: "An acknowledged write or delete is lost if no survivor has a
-     * replica of it."
+     * Call it before a view is forced on this node, and run the result when that has succeeded. The view leaves out the members that have
+     * joined while the node was cut off. The manual says: "An acknowledged write or delete is lost if no survivor has a replica of it."
+     *
+     * @param listed the members that the node has reported
      */
-    void leaveOut(List<WholeNode> members) {
-        members.forEach(member -> excuseReplicas(members, member, any -> true));
+    Runnable forceOn(WholeNode node, List<WholeNode> listed) {
+        List<WholeNode> leftOut = run.newestAround(node).stream()
+                .flatMap(known ->
+                        run.owners().stream().filter(other -> known.newest().has(other.id())))
+                .filter(other -> !listed.contains(other))
+                .toList();
+        return () -> leftOut.forEach(member -> excuseReplicas(leftOut, member, any -> true));
     }
 
     /** As {@link #lose}, but excuses neither these fast writes nor the chunks that only they need. */

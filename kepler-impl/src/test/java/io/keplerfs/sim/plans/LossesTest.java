@@ -62,4 +62,17 @@ class LossesTest {
 
         assertThat(run.losses.any()).isEqualTo(!isFound);
     }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void aForcedViewExcusesOnlyWhatNoListedMemberHas(int unlisted) {
+        world.nodes(node -> node != wiped && node != harmed).forEach(node -> node.diskContent.files.remove(chunk));
+        List<WholeNode> leftOut = List.of(wiped, harmed).subList(0, unlisted);
+
+        Runnable isForced = run.losses.forceOn(asked, world.nodes(node -> !leftOut.contains(node)));
+        assertThat(run.losses.any()).isFalse();
+        isForced.run();
+
+        assertThat(run.losses.any()).isEqualTo(unlisted == 2);
+    }
 }

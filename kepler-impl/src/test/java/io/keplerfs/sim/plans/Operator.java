@@ -554,25 +554,16 @@ public final class Operator {
                         List<NodeId> ids = survivors.stream().map(WholeNode::id).toList();
                         // A forced view ends the orders that it meets, and may be settled before its answer.
                         List<Enum<?>> met = run.overlaps.inEffect();
-                        List<WholeNode> leftOut = membersUnknownTo(node, status);
+                        Runnable isForced = run.losses.forceOn(node, membersOf(status));
                         CompletableFuture<?> forced = command(
                                 node, Order.FORCE, World.names(survivors), views -> views.forceAsync(ids), () -> {
                                     survivors.forEach(leaving::remove);
-                                    run.losses.leaveOut(leftOut);
+                                    isForced.run();
                                     run.overlaps.met(Order.FORCE, met);
                                 });
                         world.when(forced, (done, failure) -> isForcing = false);
                     }
                 }));
-    }
-
-    /** The members that have joined while this node was cut off. */
-    private List<WholeNode> membersUnknownTo(WholeNode node, ViewStatus status) {
-        return run.newestAround(node).stream()
-                .flatMap(known ->
-                        run.owners().stream().filter(other -> known.newest().has(other.id())))
-                .filter(other -> !membersOf(status).contains(other))
-                .toList();
     }
 
     private void merge() {

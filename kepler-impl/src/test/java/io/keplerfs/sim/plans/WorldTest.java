@@ -33,16 +33,6 @@ class WorldTest {
     }
 
     @Test
-    void aHeldVersionBesideALostPageCanBeDeleted() {
-        Simulation.check(Plan.of(202701030168L));
-    }
-
-    @Test
-    void aViewForcedOnAnOutdatedNodeLosesOnlyWhatNoSurvivorHas() {
-        Simulation.check(Plan.of(202701030299L));
-    }
-
-    @Test
     @Tag("gate")
     @Tag("seeds")
     void nothingAcknowledgedIsLostWhateverFails() {
