@@ -3,6 +3,7 @@ package io.keplerfs.sim.recovery;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Iterables;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
@@ -10,6 +11,7 @@ import io.keplerfs.CorruptFileException;
 import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileVersion;
 import io.keplerfs.ForbiddenException;
+import io.keplerfs.Hold;
 import io.keplerfs.ListOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
@@ -42,6 +44,10 @@ class LostPageStoriesTest {
     @BeforeEach
     void putManyVersions() {
         keepVersions(false);
+        fillAPage();
+    }
+
+    private void fillAPage() {
         for (int version = 0; version < VERSIONS; version++) {
             PutOptions wordy = PutOptions.defaults().withMetadata("text", "x".repeat(900));
             story.world.await(files(0).putAsync(KEY, new byte[] {(byte) version}, wordy));
@@ -50,7 +56,7 @@ class LostPageStoriesTest {
         page = Losses.rowsOf(story.node(0)).stream()
                 .filter(row -> row.key().key().equals(KEY))
                 .flatMap(row -> History.of(RegisterValue.decode(row.value())).pages())
-                .findFirst()
+                .reduce((newer, older) -> older)
                 .orElseThrow();
     }
 
@@ -101,6 +107,30 @@ class LostPageStoriesTest {
         assertThat(removePage(DeleteOptions.defaults().withHoldOverridden())).isPresent();
     }
 
+    @Test
+    void aVersionOfARescuedPageKeepsItsHold() {
+        keepVersions(true);
+        VersionId held = Iterables.getLast(versions(0));
+        setHold(0, held, Hold.NONE.withLegal(true));
+        // The change of a version opens its page, and later versions push it into a new one.
+        fillAPage();
+        assertThat(page.mayHave(held)).isTrue();
+        List<VersionId> all = versions(1);
+        rotOn(0, 1, 2);
+        assertThatThrownBy(() -> setHold(2, held, Hold.NONE)).hasCauseInstanceOf(CorruptFileException.class);
+
+        assertThat(removePage(DeleteOptions.defaults().withHoldOverridden())).isEmpty();
+
+        assertThat(versions(2)).isEqualTo(all);
+        assertThatThrownBy(() -> remove(held, DeleteOptions.defaults())).hasCauseInstanceOf(ForbiddenException.class);
+        setHold(2, held, Hold.NONE);
+        assertThat(remove(held, DeleteOptions.defaults())).isPresent();
+    }
+
+    private void setHold(int through, VersionId version, Hold hold) {
+        story.world.await(files(through).annotateAsync(KEY, Optional.of(version), notes -> notes.withHold(hold)));
+    }
+
     private void keepVersions(boolean holds) {
         story.world.await(story.node(0)
                 .cluster()
@@ -114,7 +144,11 @@ class LostPageStoriesTest {
     }
 
     private Optional<FileVersion> removePage(DeleteOptions options) {
-        return story.world.await(files(1).versions().deleteAsync(KEY, page.id(), options));
+        return remove(page.id(), options);
+    }
+
+    private Optional<FileVersion> remove(VersionId version, DeleteOptions options) {
+        return story.world.await(files(1).versions().deleteAsync(KEY, version, options));
     }
 
     private List<MissingFiles.File> missing() {

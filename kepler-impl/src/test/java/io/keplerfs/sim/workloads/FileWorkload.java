@@ -688,7 +688,7 @@ public final class FileWorkload implements Workload {
                         refused -> bucket.versions().deleteAsync(key, id, options.withHoldOverridden())));
     }
 
-    /** A lost page can hide a held version of another page, whose hold can be cleared only after the lost page is given up. */
+    /** The removal of a lost page restores it if the node has it in its cache. Its versions then come back with their holds. */
     private static CompletableFuture<FileInfo> releaseHold(Bucket bucket, FileInfo file) {
         return file.notes().hold().legal()
                 ? bucket.annotateAsync(file.key(), Optional.of(file.version()), notes -> notes.withHold(Hold.NONE))
