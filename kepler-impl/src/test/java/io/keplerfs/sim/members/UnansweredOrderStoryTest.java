@@ -65,7 +65,7 @@ class UnansweredOrderStoryTest {
     }
 
     @Test
-    void aCancelThroughAnotherNodeCallsItOffForGood() {
+    void aCancelThroughAnotherNodeCallsTheDecidedDrainOff() {
         story.world.await(story.views(0).cancelDrainAsync(drained.id()));
         story.add();
 

@@ -229,6 +229,7 @@ public final class Losses {
     /**
      * Call it before a view is forced on this node, and run the result when that has succeeded. The view leaves out the members that have
      * joined while the node was cut off. The manual says: "An acknowledged write or delete is lost if no survivor has a replica of it."
+     * Chunks are not excused, because those members bring them back when they join again.
      *
      * @param listed the members that the node has reported
      */
@@ -238,7 +239,7 @@ public final class Losses {
                         run.owners().stream().filter(other -> known.newest().has(other.id())))
                 .filter(other -> !listed.contains(other))
                 .toList();
-        return () -> leftOut.forEach(member -> excuseReplicas(leftOut, member, any -> true));
+        return () -> leftOut.forEach(member -> excuseReplicas(leftOut, member, RegisterKey.class::isInstance));
     }
 
     /** As {@link #lose}, but excuses neither these fast writes nor the chunks that only they need. */

@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
+import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.values.ChunkId;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -64,15 +67,34 @@ class LossesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2})
-    void aForcedViewExcusesOnlyWhatNoListedMemberHas(int unlisted) {
-        world.nodes(node -> node != wiped && node != harmed).forEach(node -> node.diskContent.files.remove(chunk));
-        List<WholeNode> leftOut = List.of(wiped, harmed).subList(0, unlisted);
+    @ValueSource(ints = {0, 2, 3})
+    void aForcedViewExcusesOnlyWritesThatNoListedMemberHas(int unlisted) {
+        RegisterKey file = Losses.rowsOf(wiped).stream()
+                .map(RegisterRow::key)
+                .filter(key ->
+                        key.bucket().equals(World.BUCKET) && holdersOf(key).size() == World.REPLICATION)
+                .findFirst()
+                .orElseThrow();
+        List<WholeNode> leftOut = holdersOf(file).subList(0, unlisted);
 
         Runnable isForced = run.losses.forceOn(asked, world.nodes(node -> !leftOut.contains(node)));
         assertThat(run.losses.any()).isFalse();
         isForced.run();
 
-        assertThat(run.losses.any()).isEqualTo(unlisted == 2);
+        assertThat(run.losses.isForgotten(file.key())).isEqualTo(unlisted == World.REPLICATION);
+    }
+
+    @Test
+    void aForcedViewExcusesNoChunk() {
+        world.nodes(node -> node != wiped).forEach(node -> node.diskContent.files.remove(chunk));
+
+        run.losses.forceOn(asked, world.nodes(node -> node != wiped)).run();
+
+        assertThat(run.losses.any()).isFalse();
+    }
+
+    private List<WholeNode> holdersOf(RegisterKey key) {
+        return world.nodes(
+                node -> Losses.rowsOf(node).stream().anyMatch(row -> row.key().equals(key)));
     }
 }

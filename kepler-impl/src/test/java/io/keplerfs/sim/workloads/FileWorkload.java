@@ -689,8 +689,8 @@ public final class FileWorkload implements Workload {
     }
 
     /** The removal of a lost page restores it if the node has it in its cache. Its versions then come back with their holds. */
-    private static CompletableFuture<FileInfo> releaseHold(Bucket bucket, FileInfo file) {
-        return file.notes().hold().legal()
+    private CompletableFuture<FileInfo> releaseHold(Bucket bucket, FileInfo file) {
+        return file.notes().hold().legal() && run.losses.isUnreadable(file.key())
                 ? bucket.annotateAsync(file.key(), Optional.of(file.version()), notes -> notes.withHold(Hold.NONE))
                 : completedFuture(file);
     }
