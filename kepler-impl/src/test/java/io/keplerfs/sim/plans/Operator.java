@@ -674,7 +674,7 @@ public final class Operator {
         return deleted;
     }
 
-    private static CompletableFuture<FileInfo> clearLegalHold(Bucket bucket, String key, VersionId version) {
+    public static CompletableFuture<FileInfo> clearLegalHold(Bucket bucket, String key, VersionId version) {
         return bucket.annotateAsync(
                 key, Optional.of(version), notes -> notes.withHold(notes.hold().withLegal(false)));
     }

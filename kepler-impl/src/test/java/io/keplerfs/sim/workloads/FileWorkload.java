@@ -15,7 +15,6 @@ import io.keplerfs.FileSnapshot;
 import io.keplerfs.FileVersion;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.GetOptions;
-import io.keplerfs.Hold;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.ListOptions;
@@ -29,6 +28,7 @@ import io.keplerfs.files.format.SmallFiles;
 import io.keplerfs.sim.plans.Fault;
 import io.keplerfs.sim.plans.Feature;
 import io.keplerfs.sim.plans.Losses;
+import io.keplerfs.sim.plans.Operator;
 import io.keplerfs.sim.plans.Order;
 import io.keplerfs.sim.plans.Simulation;
 import io.keplerfs.sim.whole.ContentGenerator;
@@ -691,7 +691,7 @@ public final class FileWorkload implements Workload {
     /** The removal of a lost page restores it if the node has it in its cache. Its versions then come back with their holds. */
     private CompletableFuture<FileInfo> releaseHold(Bucket bucket, FileInfo file) {
         return file.notes().hold().legal() && run.losses.isUnreadable(file.key())
-                ? bucket.annotateAsync(file.key(), Optional.of(file.version()), notes -> notes.withHold(Hold.NONE))
+                ? Operator.clearLegalHold(bucket, file.key(), file.version())
                 : completedFuture(file);
     }
 
