@@ -47,7 +47,13 @@ class DocumentedLinksTest {
 
     /** @param section null for the whole file */
     static boolean exists(Path file, String section) {
-        return Files.exists(file) && (section == null || sections(file).contains(section));
+        return Files.exists(file)
+                && (section == null || sections(file).contains(section) || hasAnchor(file, section));
+    }
+
+    /** A row of a table has no heading, so it names itself. */
+    private static boolean hasAnchor(Path document, String name) {
+        return text(document).contains("<a id=\"" + name + "\"></a>");
     }
 
     /** The names that GitHub gives to headings. */
