@@ -16,10 +16,11 @@ public final class ReleaseNames {
             "9536aa84", "0.1.0-M3",
             "c786ab62", "0.1.0-M4",
             "161394af", "0.1.0-M5",
-            "8795f032", "0.1.0-M6");
+            "8795f032", "0.1.0-M6",
+            "35c07748", "0.1.0-M7");
 
     /** The release that this code leads to. */
-    private static final String NEXT = "0.1.0-M7";
+    private static final String NEXT = "0.1.0-M8";
 
     private ReleaseNames() {}
 

@@ -245,7 +245,9 @@ class S3BackupTest {
         "161394af, true, 0",
         "161394af-encrypted, true, 0",
         "8795f032, true, 0",
-        "8795f032-encrypted, true, 0"
+        "8795f032-encrypted, true, 0",
+        "35c07748, true, 0",
+        "35c07748-encrypted, true, 0"
     })
     @Tag("promise")
     void theBackupOfEachReleaseRestores(String release, boolean hasIndex, int withoutMac) throws Exception {

@@ -124,7 +124,8 @@ class ReleasedClusterTest {
         LEVEL_5(FormatLevel.FIVE),
         COMMIT_161394AF(FormatLevel.FIVE),
         LEVEL_6(FormatLevel.SIX),
-        COMMIT_8795F032(FormatLevel.SIX);
+        COMMIT_8795F032(FormatLevel.SIX),
+        COMMIT_35C07748(FormatLevel.SIX);
 
         final FormatLevel level;
 
