@@ -12,6 +12,9 @@ import java.util.stream.LongStream;
  * and {@code -Dseed} replays one. A planted bug always runs with its recorded seed.
  */
 public final class Seeds {
+    /** The property with which {@link #expectReached} fails instead of warning. {@code .ci/run all} sets it. */
+    public static final String REQUIRED = "seeds.required";
+
     private Seeds() {}
 
     /**
@@ -56,6 +59,29 @@ public final class Seeds {
     /** Whether the fixed seeds run. Only they are known to reach a rare case, so a test demands that only of them. */
     public static boolean areFixed() {
         return !isReplay() && Long.getLong("seeds.from") == null;
+    }
+
+    /**
+     * Checks that fixed seeds have reached a rare case, or have found a planted bug. Any change of the protocol gives a seed another
+     * run, so a miss only prints a warning, unless {@code -Dseeds.required=true} is set.
+     *
+     * @param assertion asserts on the result of a finished run. It must not run the simulation, whose violations would become warnings
+     */
+    public static void expectReached(Runnable assertion) {
+        try {
+            assertion.run();
+        } catch (AssertionError miss) {
+            if (Boolean.getBoolean(REQUIRED)) {
+                throw miss;
+            }
+            String where = StackWalker.getInstance()
+                    .walk(frames -> frames.filter(frame -> frame.getClassName().endsWith("Test"))
+                            .map(frame -> frame.getFileName() + ":" + frame.getLineNumber())
+                            .findFirst())
+                    .orElse("a test");
+            System.err.println("WARNING: shifted seed in " + where + ": "
+                    + String.valueOf(miss.getMessage()).strip().replaceAll("\\s+", " "));
+        }
     }
 
     /** Returns the first seed that finds a planted bug, or -1 if none below {@code most} does. It is meant for measurements. */

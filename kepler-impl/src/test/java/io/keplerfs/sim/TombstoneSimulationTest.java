@@ -37,8 +37,7 @@ class TombstoneSimulationTest {
         });
         // The processes that record seeds share the runs, so none of them has the whole count.
         if (Seeds.areFixed() && !RecordedSeeds.areBeingRecorded()) {
-
-            assertThat(removedTombstones).hasValueGreaterThan((int) SEEDS / 12);
+            Seeds.expectReached(() -> assertThat(removedTombstones).hasValueGreaterThan((int) SEEDS / 12));
         }
     }
 

@@ -7,7 +7,6 @@ import com.google.common.collect.Sets;
 import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.recorded.RecordedSeeds;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.stream.Collectors;
@@ -119,21 +118,18 @@ class WorldTest {
 
     @Test
     @Tag("seeds")
+    @Tag("recorded")
     void lateTasksAndLateDuplicatesLoseNothingAndRepeatNothing() {
-        Set<String> events = new HashSet<>();
-        Seeds.each(Seeds.count(3), seed -> {
+        Set<String> events =
+                Set.of("late tasks", "duplicate after more than 64 writes", "retry after more than 64 writes");
+        RecordedSeeds.of(getClass(), "late-tasks").each(Seeds.count(3), events, MOST_SEEDS, seed -> {
             Plan plan = Plan.quiet(seed)
                     .seconds(1)
                     .with(Feature.FAST_WRITES, Feature.APPENDS, Feature.CONDITIONS, Feature.COPIES);
             plan.taskDelay = Duration.ofMillis(seed % 2 == 0 ? 300 : 3_000);
             plan.repeatsOldWrites = true;
-            events.addAll(Simulation.check(plan).world.counts.keySet());
+            return Sets.intersection(events, Simulation.check(plan).world.counts.keySet());
         });
-
-        if (Seeds.areFixed()) {
-            assertThat(events)
-                    .contains("late tasks", "duplicate after more than 64 writes", "retry after more than 64 writes");
-        }
     }
 
     @Test

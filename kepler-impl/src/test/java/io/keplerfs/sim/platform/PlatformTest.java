@@ -35,7 +35,9 @@ class PlatformTest {
 
     @Test
     void healthAndLogReportTheFilesOfThreeInstancesThatWereKilledInTheirDrains() {
-        assertThat(PlatformRun.check(PlatformPlan.draw(7300119)).world.counts).containsKey("beyond the limit");
+        PlatformRun run = PlatformRun.check(PlatformPlan.draw(7300119));
+
+        Seeds.expectReached(() -> assertThat(run.world.counts).containsKey("beyond the limit"));
     }
 
     @Test
@@ -52,9 +54,8 @@ class PlatformTest {
         PlatformRun run = PlatformRun.check(new PlatformPlan(
                 1, Step.of(Scene.CRASH_LOOP, 1), Step.of(Scene.BLUE_GREEN, 3).with(Database.CLOSED_TO_OLD)));
 
-        assertThat(run.world.counts)
-                .containsKey("fast put before the join")
-                .doesNotContainKeys("excused call", "beyond the limit");
+        assertThat(run.world.counts).doesNotContainKeys("excused call", "beyond the limit");
+        Seeds.expectReached(() -> assertThat(run.world.counts).containsKey("fast put before the join"));
     }
 
     @Test

@@ -20,7 +20,8 @@ import java.util.stream.Stream;
 
 /**
  * The seeds with which a test finds a planted bug, or reaches rare cases. They are a line of a file in {@code src/test/resources/seeds}.
- * A change of the protocol gives each seed another run. The test then fails, and {@code .ci/record-seeds} searches for other seeds.
+ * A change of the protocol gives each seed another run. The test then {@linkplain Seeds#expectReached warns}, and
+ * {@code .ci/record-seeds} searches for other seeds. A failure of a run itself always fails the test.
  *
  * <p>The test method needs the tag {@code recorded}. It calls {@link #of} before any costly work, and then one of the other methods once.
  * A story of a patch may capture the result.
@@ -90,7 +91,7 @@ public final class RecordedSeeds implements Serializable {
     }
 
     /**
-     * Fails unless the recorded seed finds the planted bug.
+     * Expects that the recorded seed finds the planted bug.
      *
      * @param most how many seeds a search may run
      * @param violations runs one seed with the bug
@@ -111,7 +112,7 @@ public final class RecordedSeeds implements Serializable {
     }
 
     /**
-     * Runs the seeds of {@link Seeds#each}. If those are the fixed ones, it also runs the recorded ones, and fails unless all of them
+     * Runs the seeds of {@link Seeds#each}. If those are the fixed ones, it also runs the recorded ones, and expects that all of them
      * together reach every case.
      *
      * @param run checks one seed, and returns the cases that it has reached
@@ -132,7 +133,7 @@ public final class RecordedSeeds implements Serializable {
     }
 
     /**
-     * Fails unless the recorded seeds together reach every case.
+     * Expects that the recorded seeds together reach every case.
      *
      * @param run checks one seed, and returns the cases that it has reached
      * @return the cases of each recorded seed
@@ -156,11 +157,11 @@ public final class RecordedSeeds implements Serializable {
                 .forEach(seed -> reached.computeIfAbsent(seed, run::apply));
         Set<String> missing = new TreeSet<>(goal.cases());
         reached.values().forEach(missing::removeAll);
-        assertThat(missing)
+        Seeds.expectReached(() -> assertThat(missing)
                 .withFailMessage(
                         "the recorded seeds %s of %s in %s miss %s. Record others with: .ci/record-seeds %s",
                         recorded, name, test, missing, name)
-                .isEmpty();
+                .isEmpty());
         return reached;
     }
 

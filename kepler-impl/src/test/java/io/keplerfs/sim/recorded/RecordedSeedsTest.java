@@ -1,11 +1,15 @@
 package io.keplerfs.sim.recorded;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.recorded.RecordedSeeds.Search;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,11 +19,13 @@ import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.opentest4j.TestAbortedException;
 
 /** Checks the recording of seeds with runs that cost nothing, and that no recorded seed escapes it. */
+@Isolated
 class RecordedSeedsTest {
     private static final String NAME = "BUG";
     private static final Set<String> FOUND = Set.of("found");
@@ -125,10 +131,47 @@ class RecordedSeedsTest {
     }
 
     @Test
-    void aTestWhoseSeedsMissNamesTheCommand() {
-        assertThatThrownBy(() -> RecordedSeeds.of(getClass(), "NEW_BUG").hunt(MOST, seed -> List.of("a violation")))
+    void aTestWhoseSeedsMissFailsBeforeAReleaseAndNamesTheCommand() {
+        assertThatThrownBy(() -> warningsOf(true, this::huntWithoutASeed))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageEndingWith(".ci/record-seeds NEW_BUG");
+    }
+
+    @Test
+    void aTestWhoseSeedsMissWarnsInAnOrdinaryBuild() {
+        assertThat(warningsOf(false, this::huntWithoutASeed))
+                .contains("WARNING: shifted seed in RecordedSeedsTest.java", ".ci/record-seeds NEW_BUG");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aViolationFailsEveryBuild(boolean areRequired) {
+        RecordedSeeds seeds = RecordedSeeds.of(getClass(), "NEW_CASE");
+        LongFunction<Set<String>> losesAFile = seed -> {
+            throw new AssertionError("a file is lost");
+        };
+
+        assertThatThrownBy(() -> warningsOf(areRequired, () -> seeds.each(1, FOUND, MOST, losesAFile)))
+                .hasMessageContaining("a file is lost");
+    }
+
+    private void huntWithoutASeed() {
+        RecordedSeeds.of(getClass(), "NEW_BUG").hunt(MOST, seed -> List.of("a violation"));
+    }
+
+    private static String warningsOf(boolean areRequired, Runnable test) {
+        String before = System.getProperty(Seeds.REQUIRED, "false");
+        PrintStream err = System.err;
+        ByteArrayOutputStream warnings = new ByteArrayOutputStream();
+        System.setProperty(Seeds.REQUIRED, Boolean.toString(areRequired));
+        System.setErr(new PrintStream(warnings, true, UTF_8));
+        try {
+            test.run();
+        } finally {
+            System.setErr(err);
+            System.setProperty(Seeds.REQUIRED, before);
+        }
+        return warnings.toString(UTF_8);
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.keplerfs.sim.PatchedCode;
 import io.keplerfs.sim.plans.Feature;
 import io.keplerfs.sim.plans.Plan;
 import io.keplerfs.sim.plans.Simulation;
+import io.keplerfs.sim.recorded.RecordedSeeds;
 import io.keplerfs.sim.whole.SimLimits;
 import java.time.Duration;
 import java.util.List;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("busy")
 @Isolated
 class AppendSimulationTest {
+    private static final long MOST_SEEDS = 100;
 
     /** A full inline tail makes a short chunk. Three of those are merged, and four chunks need an index chunk. */
     private static final SimLimits LOW = new SimLimits(
@@ -56,13 +58,21 @@ class AppendSimulationTest {
             failed-append-releases-the-upload, the upload of a file is released
             append-uses-a-salt-twice,          a keystream is used twice
             """)
+    @Tag("recorded")
     void aPlantedBugIsFound(String bug, String violation) {
+        RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
         PatchedCode planted = Patch.named(bug).plant().inPlace();
 
-        assertThat(planted.call(() -> new Simulation(quiet(0).with(Feature.ENCRYPTION)).run()))
-                .singleElement()
-                .asString()
-                .startsWith(violation);
+        seeds.hunt(MOST_SEEDS, seed -> {
+            List<String> found = planted.call(() -> new Simulation(quiet(seed).with(Feature.ENCRYPTION)).run());
+            if (found.size() != 1 || !found.get(0).startsWith(violation)) {
+                return List.of();
+            }
+            if (seeds.isNew(seed)) {
+                Simulation.check(quiet(seed).with(Feature.ENCRYPTION));
+            }
+            return found;
+        });
     }
 
     @Test
