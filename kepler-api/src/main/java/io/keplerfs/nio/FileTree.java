@@ -235,13 +235,13 @@ final class FileTree {
         }
     }
 
-    /** Deletes what a path names. The writers that this file system has open for it store nothing any more. */
+    /**
+     * Deletes what a path names. The writers that this file system has open for it store nothing any more. A running copy loses only its
+     * reservation, because it must not return normally without a file.
+     */
     static void delete(BucketPath path, boolean mayBeMissing) throws IOException {
-        List<OpenFile> writers = path.getFileSystem().writersOf(path);
-        // A copy that replaces takes only the reservation from others of its kind, or they would leave no file.
-        boolean sparesCopies = !writers.isEmpty() && NewFile.isCalledByCopy();
-        List<OpenFile> ended = writers.stream()
-                .filter(writer -> !sparesCopies || writer.request().kind() != OpenRequest.Kind.REPLACING_COPY)
+        List<OpenFile> ended = path.getFileSystem().writersOf(path).stream()
+                .filter(writer -> !writer.request().isCopy())
                 .toList();
         OpenFile.whilePaused(
                 ended,

@@ -35,6 +35,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
@@ -92,10 +93,14 @@ public final class KeplerFileSystemProvider extends FileSystemProvider {
 
     @Override
     public OutputStream newOutputStream(Path path, OpenOption... options) throws IOException {
-        boolean isCopy = NewFile.isReplacedByCopy(path);
-        OpenRequest.Kind kind = isCopy ? OpenRequest.Kind.REPLACING_COPY : OpenRequest.Kind.OUTPUT_STREAM;
+        Optional<OutputStream> ofTrial = StreamCopy.trialTarget();
+        if (ofTrial.isPresent()) {
+            return ofTrial.get();
+        }
+        OpenRequest.Kind kind = NewFile.kindOfStream(path, List.of(options));
+        boolean replaces = kind == OpenRequest.Kind.REPLACING_COPY;
         Set<OpenOption> all =
-                new HashSet<>(isCopy || options.length == 0 ? List.of(CREATE, TRUNCATE_EXISTING) : List.of(options));
+                new HashSet<>(replaces || options.length == 0 ? List.of(CREATE, TRUNCATE_EXISTING) : List.of(options));
         if (all.contains(READ)) {
             throw new IllegalArgumentException("an output stream cannot be opened with READ");
         }

@@ -8,6 +8,7 @@ import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.nio.content.Draft;
 import io.keplerfs.nio.content.OverwriteRule;
+import io.keplerfs.nio.content.VersionReader;
 import io.keplerfs.nio.protocol.Environment;
 import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.nio.protocol.Reservations.Reservation;
@@ -16,7 +17,9 @@ import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.OpenOption;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -40,8 +43,18 @@ final class NewFile {
         callingCopy(path).ifPresent(REPLACED::set);
     }
 
+    /** Tells the output stream of a copy from others. */
+    static OpenRequest.Kind kindOfStream(Path path, List<OpenOption> options) {
+        if (isReplacedByCopy(path)) {
+            return OpenRequest.Kind.REPLACING_COPY;
+        }
+        return options.contains(CREATE_NEW) && callingCopy(path).isPresent()
+                ? OpenRequest.Kind.COPY
+                : OpenRequest.Kind.OUTPUT_STREAM;
+    }
+
     /** Whether this open belongs to a copy that replaces. It must take the name from others, or one of two such copies would fail. */
-    static boolean isReplacedByCopy(Path path) {
+    private static boolean isReplacedByCopy(Path path) {
         String deleted = REPLACED.get();
         REPLACED.remove();
         return deleted != null && callingCopy(path).equals(Optional.of(deleted));
@@ -208,26 +221,49 @@ final class NewFile {
     }
 
     /**
-     * Runs the first store of a copy that replaces. The JDK also closes a copy whose source has failed, so the draft may be a fragment,
-     * and the file may be its complete retry.
+     * Runs the first store of a copy that replaces.
      *
-     * @return empty if the copy has lost its name, as one on a disk does whose file was deleted
+     * <pre>
+     * the name has       a complete copy                      a fragment
+     * no file            stores                               stores if it has its reservation
+     * a fragment         stores                               gives way
+     * any other file     stores if it has its reservation     gives way
+     * </pre>
+     *
+     * @param isFragment whether the source has failed
+     * @param hasName tells whether nobody has deleted the name or begun another copy
+     * @return empty if the copy has given way
      */
-    static Optional<FileInfo> storeCopy(NextVersion next, Reservation reservation, Draft draft) throws IOException {
+    static Optional<FileInfo> storeCopy(NextVersion next, Draft draft, boolean isFragment, Retry.Call<Boolean> hasName)
+            throws IOException {
         BucketPath path = next.path();
-        BucketFileSystem files = path.getFileSystem();
+        // A source can also end early without a failure.
         OverwriteRule asStalled = new OverwriteRule(OverwriteRule.Row.REPLACE, true, false);
         AtomicInteger lostRaces = new AtomicInteger();
-        return files.repeats().untilWon(path, () -> {
+        return path.getFileSystem().repeats().untilWon(path, () -> {
             // The lookup comes first. If the reservation outlasts it, the file is not that of a later copy.
             Optional<FileInfo> current = FileTree.findFileToChange(path);
-            // The caller of an earlier copy expects a file, so that copy fills the name until the later one ends.
-            boolean hasName = reservation.isStillHeld()
-                    || (current.isEmpty() && files.reservations().isHeldByCopy(path.key()));
-            Optional<FileInfo> stored =
-                    hasName ? next.tryStore(draft, asStalled, current, lostRaces.getAndIncrement()) : Optional.empty();
-            boolean isOvertaken = hasName && stored.isEmpty();
-            return isOvertaken ? Optional.empty() : Optional.of(stored);
+            boolean stores = isFragment
+                    ? current.isEmpty() && hasName.run()
+                    : current.isEmpty() || hasName.run() || mayBeFragment(current.get(), draft);
+            if (!stores) {
+                return Optional.of(Optional.empty());
+            }
+            return next.tryStore(draft, asStalled, current, lostRaces.getAndIncrement())
+                    .map(Optional::of);
         });
+    }
+
+    /** A stream and a copy of an earlier release do not mark their fragments. */
+    private static boolean mayBeFragment(FileInfo file, Draft draft) throws IOException {
+        try {
+            return FileNotes.isFragment(file) || draft.mayBeginWith(file);
+        } catch (IOException failure) {
+            if (VersionReader.isGone(failure)) {
+                // The condition of the store fails, and the next attempt judges the next version.
+                return true;
+            }
+            throw failure;
+        }
     }
 }

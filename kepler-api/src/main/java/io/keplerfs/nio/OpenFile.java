@@ -407,7 +407,7 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
 
     final synchronized void store() throws IOException {
         if (state.hasChanges()) {
-            Optional<FileInfo> stored = storeChanges(state);
+            Optional<FileInfo> stored = storeChanges(state, false);
             if (stored.isPresent()) {
                 goOnFrom(stored.get());
             } else {
@@ -417,15 +417,20 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
     }
 
     /** Empty if the channel belongs to a copy that has given way to a later writer. */
-    private Optional<FileInfo> storeChanges(OpenFileState changes) throws IOException {
-        if (reservation == null) {
-            return Optional.of(storeDraft(changes));
-        } else if (request.kind() == OpenRequest.Kind.REPLACING_COPY) {
-            Optional<FileInfo> copy = NewFile.storeCopy(nextVersion(changes), reservation, draft);
+    private Optional<FileInfo> storeChanges(OpenFileState changes, boolean isFragment) throws IOException {
+        Reservation held = reservation;
+        if (isFragment) {
+            newAttributes.put(FileNotes.FRAGMENT, Long.toString(draft.sizeBytes()));
+        }
+        if (request.kind() == OpenRequest.Kind.REPLACING_COPY && (held != null || (isFragment && seen.isEmpty()))) {
+            Optional<FileInfo> copy = NewFile.storeCopy(
+                    nextVersion(changes), draft, isFragment, () -> held == null || held.isStillHeld());
             endReservation();
             return copy;
+        } else if (held == null) {
+            return Optional.of(storeDraft(changes));
         }
-        FileInfo stored = NewFile.storeReserved(path, reservation, () -> storeDraft(changes));
+        FileInfo stored = NewFile.storeReserved(path, held, () -> storeDraft(changes));
         reservation = null;
         return Optional.of(stored);
     }
@@ -604,7 +609,8 @@ abstract sealed class OpenFile implements Channel permits AppendingFile, Seekabl
         } else if (last.isOpen()) {
             try {
                 if (last.hasChanges() && !request.deletesOnClose()) {
-                    translated(last, () -> storeChanges(last));
+                    boolean isFragment = request.isCopy() && StreamCopy.hasFailed(path);
+                    translated(last, () -> storeChanges(last, isFragment));
                 }
             } finally {
                 end(last);

@@ -47,6 +47,8 @@ record OpenRequest(BucketPath path, Set<? extends OpenOption> options, Kind kind
     /** What the caller gets. */
     enum Kind {
         OUTPUT_STREAM,
+        /** The output stream of a copy that does not replace. */
+        COPY,
         /** The output stream of a copy with {@code REPLACE_EXISTING}. */
         REPLACING_COPY,
         BYTE_CHANNEL,
@@ -92,6 +94,11 @@ record OpenRequest(BucketPath path, Set<? extends OpenOption> options, Kind kind
         return appends() && kind != Kind.OUTPUT_STREAM;
     }
 
+    /** Whether the JDK copies a stream or a file of another provider. Its caller never sees the channel. */
+    boolean isCopy() {
+        return kind == Kind.COPY || kind == Kind.REPLACING_COPY;
+    }
+
     boolean creates() {
         return options.contains(CREATE) || options.contains(CREATE_NEW);
     }
@@ -120,7 +127,7 @@ record OpenRequest(BucketPath path, Set<? extends OpenOption> options, Kind kind
                 || (!truncates()
                         && found.filter(file -> FileNotes.isOfS3(file.notes())).isPresent())) {
             return Draft.Parts.HELD;
-        } else if ((kind == Kind.OUTPUT_STREAM || kind == Kind.REPLACING_COPY) && isPlain(found)) {
+        } else if ((kind == Kind.OUTPUT_STREAM || isCopy()) && isPlain(found)) {
             return Draft.Parts.DIRECT_IN_TURN;
         }
         return isPlain(found) && !hasContent(found) ? Draft.Parts.DIRECT : Draft.Parts.HIDDEN;

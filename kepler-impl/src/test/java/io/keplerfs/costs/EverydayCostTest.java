@@ -66,7 +66,7 @@ class EverydayCostTest {
             Files.exists of a missing file         |  2  3  0 |  2  3  0
             Files.list                             |  2  3  0 |  2  3  0
             Files.copy, replacing, to a new name   |  5  9  4 |  5  9  4
-            the same from a stream                 | 13 24 15 | 11 21 15
+            the same from a stream                 | 12 23 15 | 10 20 15
             Files.move                             |  1 11 11 |  2 11 11
             Files.delete                           |  1  6  4 |  2  6  4
             Files.deleteIfExists                   |  1  6  4 |  2  7  4

@@ -6,23 +6,29 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.SequenceInputStream;
 import java.net.SocketTimeoutException;
+import java.nio.file.CopyOption;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Others write the target of {@code Files.copy(in, path, REPLACE_EXISTING)} while its source stalls. */
@@ -40,6 +46,10 @@ class ReplacingCopyTest {
     }
 
     private static void copy(String content, Path target, TestFiles.Action atEnd) throws IOException {
+        Files.copy(source(content, atEnd), target, REPLACE_EXISTING);
+    }
+
+    private static InputStream source(String content, TestFiles.Action atEnd) {
         InputStream end = new InputStream() {
             @Override
             public int read() throws IOException {
@@ -52,10 +62,7 @@ class ReplacingCopyTest {
                 return read();
             }
         };
-        Files.copy(
-                new SequenceInputStream(new ByteArrayInputStream(content.getBytes(UTF_8)), end),
-                target,
-                REPLACE_EXISTING);
+        return new SequenceInputStream(new ByteArrayInputStream(content.getBytes(UTF_8)), end);
     }
 
     private void timeOut(String fragment, TestFiles.Action meanwhile) {
@@ -147,6 +154,142 @@ class ReplacingCopyTest {
         later.get();
 
         assertThat(mine).hasContent("later");
+    }
+
+    private static void breakOff(String fragment, Path target, CopyOption... options) {
+        assertThatThrownBy(() -> Files.copy(
+                        source(fragment, () -> {
+                            throw new SocketTimeoutException();
+                        }),
+                        target,
+                        options))
+                .isInstanceOf(SocketTimeoutException.class);
+    }
+
+    /** What others do to the name without a complete write. */
+    enum Disturbance {
+        DELETE,
+        FAILED_COPY,
+        FAILED_COPY_OF_OTHER_BYTES,
+        LONGER_FAILED_COPY,
+        FAILED_COPY_AND_DELETE,
+        TWO_FAILED_COPIES,
+        DELETE_AND_FAILED_NEW_COPY,
+        DELETE_AND_FAILED_STREAM;
+
+        void run(Path name, String content) throws IOException {
+            if (name().startsWith("DELETE")) {
+                Files.deleteIfExists(name);
+            }
+            switch (this) {
+                case DELETE -> {}
+                case FAILED_COPY -> breakOff(content.substring(0, 2), name, REPLACE_EXISTING);
+                case FAILED_COPY_OF_OTHER_BYTES -> breakOff("other", name, REPLACE_EXISTING);
+                case LONGER_FAILED_COPY -> breakOff(content + "more", name, REPLACE_EXISTING);
+                case FAILED_COPY_AND_DELETE -> {
+                    breakOff("other", name, REPLACE_EXISTING);
+                    Files.delete(name);
+                }
+                case TWO_FAILED_COPIES -> {
+                    breakOff("other", name, REPLACE_EXISTING);
+                    breakOff("third", name, REPLACE_EXISTING);
+                }
+                case DELETE_AND_FAILED_NEW_COPY -> breakOff("other", name);
+                case DELETE_AND_FAILED_STREAM -> {
+                    try (OutputStream out = Files.newOutputStream(name)) {
+                        out.write(content.substring(0, 2).getBytes(UTF_8));
+                    }
+                }
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aCompleteCopyOutlastsFailuresAndCleanups(Disturbance disturbance) throws IOException {
+        for (Instances.Setup setup : List.of(Instances.Setup.VERSIONED, Instances.Setup.REMOTE)) {
+            Path name = INSTANCES.begin(setup).resolve("f");
+            for (Path other : List.of(name, INSTANCES.next().resolve("f"))) {
+                copy("whole", name, () -> disturbance.run(other, "whole"));
+
+                assertThat(other).hasContent("whole");
+                assertThat(INSTANCES.bucket.find("f").orElseThrow().notes().pairs())
+                        .isEmpty();
+            }
+        }
+    }
+
+    @Test
+    void aCopyThatHasSentPartsReplacesAFragment() throws IOException {
+        String content = "x".repeat(9 << 20);
+        copy(content, mine, () -> Disturbance.DELETE_AND_FAILED_STREAM.run(theirs, content));
+
+        assertThat(theirs).hasSize(content.length());
+    }
+
+    @Test
+    void aMoveFromADiskOutlastsAFailedCopy(@TempDir Path disk) throws IOException {
+        AtomicBoolean isReserved = new AtomicBoolean();
+        Path target = INSTANCES
+                .next((name, arguments, call) -> {
+                    Object result = call.run();
+                    if (name.equals("put") && !isReserved.getAndSet(true)) {
+                        breakOff("other", theirs, REPLACE_EXISTING);
+                    }
+                    return result;
+                })
+                .resolve("f");
+
+        Files.move(Files.writeString(disk.resolve("f"), "whole"), target, REPLACE_EXISTING);
+
+        assertThat(isReserved).isTrue();
+        assertThat(theirs).hasContent("whole");
+    }
+
+    @Test
+    void aCompleteCopyGivesWayToALaterOne() throws IOException {
+        copy("earlier", mine, () -> copy("later", theirs, () -> {}));
+
+        assertThat(mine).hasContent("later");
+    }
+
+    @Test
+    void aFragmentSparesAnEarlierCopyThatEndsMeanwhile() throws Exception {
+        CompletableFuture<Boolean> began = new CompletableFuture<>();
+        CompletableFuture<Boolean> mayEnd = new CompletableFuture<>();
+        FutureTask<Boolean> earlier = new FutureTask<>(() -> {
+            copy("whole", theirs, () -> {
+                began.complete(true);
+                mayEnd.join();
+            });
+            return true;
+        });
+        Thread thread = new Thread(earlier);
+        thread.start();
+        began.join();
+
+        timeOut("other", () -> {
+            mayEnd.complete(true);
+            Uninterruptibles.joinUninterruptibly(thread);
+        });
+
+        earlier.get();
+        assertThat(mine).hasContent("whole");
+    }
+
+    @Test
+    void aFailedCopyAloneLeavesItsFragment() {
+        timeOut("who", () -> {});
+
+        assertThat(theirs).hasContent("who");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aCopyThatDoesNotReplaceFailsIfItsNameIsDeleted(boolean isSameInstance) {
+        assertThatThrownBy(() -> Files.copy(source("whole", () -> Files.delete(isSameInstance ? mine : theirs)), mine))
+                .isExactlyInstanceOf(FileSystemException.class)
+                .hasMessageContaining("Nothing was stored");
     }
 
     @Test

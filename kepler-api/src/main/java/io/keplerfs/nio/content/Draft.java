@@ -187,12 +187,14 @@ public final class Draft implements Closeable {
 
     /** Whether a version is longer, and begins with this content. */
     public boolean isBeginningOf(FileInfo version) throws IOException {
-        if (version.sizeBytes() <= sizeBytes) {
-            return false;
-        }
+        return version.sizeBytes() > sizeBytes && equalsUpTo(sizeBytes, version);
+    }
+
+    /** @param end not before the end of the bytes that were sent */
+    private boolean equalsUpTo(long end, FileInfo version) throws IOException {
         try (Draft other = of(bucket, repeats, version)) {
-            for (long at = sentBytes; at < sizeBytes; at += BLOCK_BYTES) {
-                if (!blockAt(at, sizeBytes).equals(other.blockAt(at, sizeBytes))) {
+            for (long at = sentBytes; at < end; at += BLOCK_BYTES) {
+                if (!blockAt(at, end).equals(other.blockAt(at, end))) {
                     return false;
                 }
             }
@@ -203,6 +205,12 @@ public final class Draft implements Closeable {
             // A file that this caller may not read is not its retry.
             return false;
         }
+    }
+
+    /** Whether a version is shorter, and this content may begin with it. Bytes that were sent can be compared only all together. */
+    public boolean mayBeginWith(FileInfo version) throws IOException {
+        long end = version.sizeBytes();
+        return end < sizeBytes && (end < sentBytes || equalsUpTo(end, version));
     }
 
     /** Writes this content, which must be {@linkplain #isSmall small}, over the start of another draft. */

@@ -1,6 +1,7 @@
 package io.keplerfs.nio.content;
 
 import io.keplerfs.FileInfo;
+import io.keplerfs.nio.protocol.FileNotes;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -23,8 +24,8 @@ import java.util.Optional;
  *   <li>An appender truncates only the log that it has opened or begun ({@link OwnLog}).
  *   <li>A store keeps the attributes of the file that it finds, or else those that the channel knew last ({@code NextVersion}).
  *   <li>A file system stores its own appended bytes before it reads or copies their file ({@code BucketFileSystem.storeAppendsTo}).
- *   <li>Its move takes its writers along, and its delete discards their drafts. A name is missing unless it has a file, or a draft that
- *       would create one ({@code OpenFile.wouldCreate}).
+ *   <li>Its move takes its writers along, and its delete discards their drafts, except those of copies. A name is missing unless it has
+ *       a file, or a draft that would create one ({@code OpenFile.wouldCreate}).
  * </ol>
  *
  * @param isStalled whether the writer may have given up halfway, and its retry may have overtaken it
@@ -77,7 +78,7 @@ public record OverwriteRule(Row row, boolean isStalled, boolean hasCut) {
     }
 
     private Verdict replace(Draft draft, FileInfo other) throws IOException {
-        if (!isStalled || !draft.isBeginningOf(other)) {
+        if (!isStalled || FileNotes.isFragment(other) || !draft.isBeginningOf(other)) {
             return Verdict.STORE;
         }
         // The file may be the old one with an append. Its writer must then not take the old bytes for removed.

@@ -34,6 +34,9 @@ public final class FileNotes {
     public static final String ACCESSED_AT = "nio-accessed-at";
     public static final String CREATED_AT = "nio-created-at";
 
+    /** The size of a file that a copy has left whose source had failed. The note means nothing once the file has another size. */
+    public static final String FRAGMENT = "nio-fragment";
+
     private static final Set<String> OF_FILE = Set.of(PERMISSIONS, OWNER, GROUP, CREATED_AT, ACCESSED_AT);
 
     private static final int NANOS_PER_MILLI = 1_000_000;
@@ -47,6 +50,11 @@ public final class FileNotes {
         } catch (DateTimeException foreignNote) {
             return Optional.empty();
         }
+    }
+
+    /** Whether a failed copy has left this file. */
+    public static boolean isFragment(FileInfo file) {
+        return Long.toString(file.sizeBytes()).equals(file.notes().pairs().get(FRAGMENT));
     }
 
     /** The time that was set, or else that of the write. */

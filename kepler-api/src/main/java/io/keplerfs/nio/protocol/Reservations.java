@@ -101,15 +101,6 @@ public final class Reservations {
         return taken;
     }
 
-    /** Whether a copy that replaces has reserved the name. */
-    public boolean isHeldByCopy(String key) throws IOException {
-        return fileOf(key)
-                .find()
-                .flatMap(this::otherHolderIn)
-                .filter(held -> held.holderName().equals(COPY))
-                .isPresent();
-    }
-
     /** Waits for the rest of the caller's patience, with one read for each look. */
     private boolean endsSoon(LockFile file, LeaseRecord held, long beganNanos) throws IOException {
         Environment environment = repeats.environment();
