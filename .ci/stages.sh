@@ -2,7 +2,7 @@
 # Runs the stages of .ci/run and of its scripts, which source this file. A stage is a command with a name, a log and its times.
 
 logs=target/ci
-declare -A running
+declare -A running=()
 failed=()
 
 # In this subshell a stage may end with exit, and the report of its time stays out of its log.
@@ -23,8 +23,12 @@ start() {
   ) < /dev/null &
   running[$name]=$!
   set +m
-  trap 'kill -- "${running[@]/#/-}" 2> /dev/null; exit 130' INT TERM
 }
+
+stop_stages() {
+  [ ${#running[@]} = 0 ] || kill -- "${running[@]/#/-}" 2> /dev/null || true
+}
+trap 'stop_stages; exit 130' INT TERM
 
 # Waits for stages, and prints their logs and times.
 finish() {
