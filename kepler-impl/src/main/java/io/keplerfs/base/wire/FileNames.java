@@ -5,8 +5,9 @@ import java.util.regex.Pattern;
 
 /** Makes a file name that a user has chosen safe for keys and headers. */
 public final class FileNames {
-    /** What could name another directory, end a header or hide the real ending of the name, and what has no UTF-8 form. */
-    private static final Pattern MISLEADING = Pattern.compile("[/\\\\\\p{Cc}\\p{Cs}\\u202A-\\u202E\\u2066-\\u2069]");
+    /** What could name another directory, end a header or hide the real ending of the name, and what has no form in UTF-8 or XML. */
+    private static final Pattern MISLEADING =
+            Pattern.compile("[/\\\\\\p{Cc}\\p{Cs}\\u202A-\\u202E\\u2066-\\u2069\\uFFFE\\uFFFF]");
 
     private static final Pattern NOT_PLAIN = Pattern.compile("[^A-Za-z0-9 ._()+-]");
 
