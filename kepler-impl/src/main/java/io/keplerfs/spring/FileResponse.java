@@ -7,6 +7,8 @@ import io.keplerfs.HttpAnswer;
 import java.io.InputStream;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.AbstractResource;
 import org.springframework.core.io.InputStreamResource;
@@ -27,6 +29,8 @@ import org.springframework.http.ResponseEntity;
  * the whole file with a 416. So it gets a resource that it can cut only if the ranges apply.
  */
 final class FileResponse {
+    private static final Pattern PARAMETER = Pattern.compile("; *([^;= ]+) *= *(\"[^\"]*\"|[^;]*)");
+
     private final FileSnapshot snapshot;
     private final FileInfo file;
     private final HttpHeaders request;
@@ -77,12 +81,42 @@ final class FileResponse {
         if (unmodifiedSince >= 0 && headers.getLastModified() > unmodifiedSince) {
             return headersOf(without(HttpHeaders.LAST_MODIFIED, values));
         }
-        try {
-            headers.getContentType();
-        } catch (InvalidMediaTypeException unknownCharset) {
-            headers.setContentType(MediaType.APPLICATION_OCTET_STREAM);
+        String type = headers.getFirst(HttpHeaders.CONTENT_TYPE);
+        if (type != null && !isParseable(type)) {
+            headers.set(HttpHeaders.CONTENT_TYPE, repair(type));
         }
         return headers;
+    }
+
+    /**
+     * Spring fails on a type that it cannot parse. So a value such as that of {@code codecs=vp8,opus} gets quotes, and a parameter that
+     * Spring still refuses, such as {@code charset=binary}, is left out.
+     */
+    private static String repair(String type) {
+        String repaired = type.split(";", 2)[0].strip();
+        if (!isParseable(repaired)) {
+            return MediaType.APPLICATION_OCTET_STREAM_VALUE;
+        }
+        Matcher parameter = PARAMETER.matcher(type);
+        while (parameter.find()) {
+            String start = repaired + ";" + parameter.group(1) + "=";
+            String value = parameter.group(2).strip();
+            if (isParseable(start + value)) {
+                repaired = start + value;
+            } else if (value.matches("[^\"\\\\]+") && isParseable(start + '"' + value + '"')) {
+                repaired = start + '"' + value + '"';
+            }
+        }
+        return repaired;
+    }
+
+    private static boolean isParseable(String type) {
+        try {
+            MediaType.parseMediaType(type);
+            return true;
+        } catch (InvalidMediaTypeException refused) {
+            return false;
+        }
     }
 
     /** Spring merges no ranges. It refuses those of which some are outside the file, or which are together as long as the file. */
