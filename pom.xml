@@ -62,6 +62,7 @@
     <!-- The oldest versions that the optional parts work with. -->
     <spring-boot.version>3.5.16</spring-boot.version>
     <spring.version>6.2.19</spring.version>
+    <spring-data.version>3.5.0</spring-data.version>
     <servlet.version>6.0.0</servlet.version>
     <jackson.annotations.version>2.21</jackson.annotations.version>
     <micrometer.version>1.15.12</micrometer.version>

@@ -88,8 +88,8 @@ public class KeplerTemplate {
      * have committed.
      *
      * @param prefix the start of the key, such as {@code "invoices/"}, or empty. A random UUID follows it
-     * @param name any text, which ends the key after a hyphen unless it is null or blank. Slashes, backslashes and control characters become
-     *     underscores, and a name of more than 150 bytes loses its middle
+     * @param name any text, which ends the key after a hyphen unless it is null or blank. Slashes, backslashes, control characters and
+     *     what XML cannot carry become underscores, and a name of more than 150 bytes loses its middle
      * @param contentType if it is null, malformed or {@code application/octet-stream}, the ending of the name decides
      * @param content is read to its end and not closed
      * @return the new file. Write its {@linkplain FileInfo#key() key} into your row
@@ -131,16 +131,24 @@ public class KeplerTemplate {
      * commit the delete alone.
      *
      * <p>In a transaction, this call looks up the present version, which needs the right to read. If the file is written again before
-     * the commit, it stays. If the delete fails after the commit, the log names the file, and nothing is thrown.
+     * the commit, it stays. If the delete fails after the commit, the log names the file, and nothing is thrown. The file also
+     * stays, and the log names it, if the commit is uncertain, as after a caught deadlock or while a second database has not committed.
      *
+     * <p><b>Give a JPA entity that holds a key a {@code @Version} attribute.</b> Hibernate writes every column of an entity. Without a
+     * version, a concurrent transaction that changes another column writes the old key back (a lost update), and that file is gone.
+     *
+     * @param key if it is null, as for a row without a file, the call does nothing
      * @throws UncheckedIOException around a {@link KeplerException}, if the lookup or the immediate delete fails
      * @throws IllegalStateException in a read-only transaction
      */
-    public void deleteAfterCommit(Bucket bucket, String key) {
+    public void deleteAfterCommit(Bucket bucket, @Nullable String key) {
+        if (key == null) {
+            return;
+        }
         try {
             if (isInTransaction()) {
                 TransactionFiles.deleteAfterCommit(bucket, key);
-            } else {
+            } else if (!HAS_TRANSACTIONS || !TransactionFiles.keepIfUnreported(bucket, key)) {
                 bucket.delete(key);
             }
         } catch (KeplerException failure) {

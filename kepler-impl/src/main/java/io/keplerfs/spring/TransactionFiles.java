@@ -52,6 +52,8 @@ final class TransactionFiles implements TransactionSynchronization {
     /** A savepoint that is missing here is older than all files. */
     private final IdentityHashMap<Object, Integer> filesBeforeSavepoint = new IdentityHashMap<>();
 
+    private final TransactionChecks checks = new TransactionChecks();
+
     private TransactionFiles() {}
 
     /** False also where Spring only calls back and each statement commits by itself, as under {@code NOT_SUPPORTED}. */
@@ -60,8 +62,22 @@ final class TransactionFiles implements TransactionSynchronization {
                 && TransactionSynchronizationManager.isActualTransactionActive();
     }
 
+    /**
+     * Keeps a file if a transaction is open whose end Spring will not report, as with {@code SYNCHRONIZATION_NEVER}.
+     *
+     * @return false if there is no such transaction. That includes {@code afterCompletion}, where the transaction has ended
+     */
+    static boolean keepIfUnreported(Bucket bucket, String key) {
+        boolean isUnreported = !TransactionSynchronizationManager.isActualTransactionActive()
+                && BoundResources.all().stream().anyMatch(BoundResources::mayChangeRows);
+        if (isUnreported) {
+            warn(bucket, Deletion.of(key), "Spring will not report the end of its transaction");
+        }
+        return isUnreported;
+    }
+
     static void removeAfterRollback(Bucket bucket, String key, VersionId version) {
-        current().files.add(new Pending(bucket, Deletion.ofVersion(key, version), Outcome.ROLLED_BACK));
+        current().add(new Pending(bucket, Deletion.ofVersion(key, version), Outcome.ROLLED_BACK));
     }
 
     /** Deletes only the present version, because a later one may belong to another row. */
@@ -73,8 +89,16 @@ final class TransactionFiles implements TransactionSynchronization {
         }
         bucket.find(key).ifPresent(file -> {
             Deletion deletion = Deletion.of(key).withOptions(DeleteOptions.ifMatch(file.etag()));
-            current().files.add(new Pending(bucket, deletion, Outcome.COMMITTED));
+            current().add(new Pending(bucket, deletion, Outcome.COMMITTED));
         });
+    }
+
+    private void add(Pending file) {
+        files.add(file);
+        checks.fileAdded();
+        if (file.deleteIf == Outcome.COMMITTED) {
+            checks.deleteAdded();
+        }
     }
 
     /** Spring suspends the synchronizations along with their transaction, so {@code REQUIRES_NEW} gets an instance of its own. */
@@ -86,6 +110,7 @@ final class TransactionFiles implements TransactionSynchronization {
         }
         TransactionFiles created = new TransactionFiles();
         TransactionSynchronizationManager.registerSynchronization(created);
+        TransactionSynchronizationManager.registerSynchronization(created.checks);
         return created;
     }
 
@@ -102,14 +127,15 @@ final class TransactionFiles implements TransactionSynchronization {
             files.subList(filesBeforeSavepoint.getOrDefault(savepoint, 0), files.size())
                     .forEach(file -> file.atCommit = Outcome.ROLLED_BACK);
         }
+        if (files.stream()
+                .noneMatch(file -> file.deleteIf == Outcome.COMMITTED && file.atCommit == Outcome.COMMITTED)) {
+            checks.deletesUndone();
+        }
     }
 
-    /** Unlike {@code beforeCommit}, this also runs if another {@code beforeCommit} callback has added the first file. */
     @Override
     public void beforeCompletion() {
-        if (files.stream().anyMatch(file -> file.deleteIf == Outcome.COMMITTED) && TransactionChecks.mayBeAborted()) {
-            doubtAll();
-        }
+        checks.setLastMarks();
     }
 
     private void doubtAll() {
@@ -119,9 +145,13 @@ final class TransactionFiles implements TransactionSynchronization {
     /** Unlike {@code afterCommit}, this also runs if an earlier callback has thrown. */
     @Override
     public void afterCompletion(int status) {
-        Outcome withoutCommit = status == STATUS_ROLLED_BACK && TransactionChecks.isRollbackCertain()
-                ? Outcome.ROLLED_BACK
-                : Outcome.UNKNOWN;
+        if (status == STATUS_COMMITTED
+                && files.stream().anyMatch(file -> file.atCommit == file.deleteIf)
+                && !checks.isCommitCertain()) {
+            doubtAll();
+        }
+        Outcome withoutCommit =
+                status == STATUS_ROLLED_BACK && checks.isRollbackCertain() ? Outcome.ROLLED_BACK : Outcome.UNKNOWN;
         Map<Bucket, List<Deletion>> due = new LinkedHashMap<>();
         for (Pending file : files) {
             Outcome outcome = status == STATUS_COMMITTED ? file.atCommit : withoutCommit;

@@ -9,7 +9,7 @@
  *       PropertyNames} finds misspelt ones. {@code SetupException} says what to correct.
  *   <li>Web: {@code FileResponse} answers a request for a file, and {@code KeplerExceptionHandler} one that has failed.
  *   <li>Transactions: {@code TransactionFiles} deletes files when a transaction ends, and {@code TransactionChecks} tells it when
- *       Spring's report of that end cannot be trusted.
+ *       Spring's report of that end cannot be trusted. It asks {@code BoundResources} and {@code TransactionMark}.
  *   <li>Health: {@code HealthReport} is the same for both versions of Spring Boot, and {@code ProbeGroups} adds it to the probes.
  * </ul>
  *
@@ -21,8 +21,9 @@
  * The price is that {@code /actuator/configprops} lists nothing.
  *
  * <p><b>Transactions.</b> {@code KeplerTemplate} sees the transaction that a {@code PlatformTransactionManager} has bound to the calling
- * thread. Its calls act at once in a reactive transaction, with {@code SYNCHRONIZATION_NEVER}, and in an {@code afterCompletion}
- * callback, where a {@code @TransactionalEventListener} runs by default. If an application server rolls back a JTA transaction that Spring has
+ * thread. Its calls act at once in a reactive transaction, and in an {@code afterCompletion}
+ * callback, where a {@code @TransactionalEventListener} runs by default. In a transaction of JDBC or JPA with
+ * {@code SYNCHRONIZATION_NEVER}, all files stay. If an application server rolls back a JTA transaction that Spring has
  * only joined, the files stay. Spring announces a rollback to a savepoint before it tries it, so do not commit after that rollback has failed.
  *
  * <p><b>Names in paths.</b> Spring cuts a path variable off at a semicolon, unless the caller sends {@code %3B}.

@@ -11,7 +11,7 @@ public record DatabaseServer(Process script, String url, String pid) {
         return start("../.ci/with-postgres", "echo \"$POSTGRES_URL\"; echo \"$POSTGRES_PID\"");
     }
 
-    static DatabaseServer mariaDb() throws Exception {
+    public static DatabaseServer mariaDb() throws Exception {
         return start("../.ci/with-mariadb", "echo \"$MARIADB_URL\"; echo");
     }
 

@@ -85,7 +85,6 @@ class MissingModulesTest {
             new TransactionTemplate(new EmptyTransactions()).executeWithoutResult(status -> {
                 kepler.deleteAfterCommit(files, key);
                 assertThat(files.list("")).hasSize(1);
-                assertThat(TransactionChecks.mayBeAborted()).isFalse();
             });
         }
     }

@@ -75,6 +75,7 @@ class StoredUploadsTest {
                 arguments("Übersicht 報告 😀.pdf", "Übersicht 報告 😀.pdf"),
                 arguments("../../other/a.txt", ".._.._other_a.txt"),
                 arguments("..", ".."),
+                arguments("a" + (char) 0xFFFE + (char) 0xFFFF + (char) 0xFFFD, "a__" + (char) 0xFFFD),
                 arguments("C:\\photos\\a.png", "C:_photos_a.png"),
                 arguments("a\r\nSet-Cookie: b\0", "a__Set-Cookie: b_"),
                 arguments("a\"; filename=\"b.exe", "a\"; filename=\"b.exe"),
@@ -145,6 +146,31 @@ class StoredUploadsTest {
                         kepler.storeStream(bucket, "", name, type, InputStream.nullInputStream())))
                 .extracting(FileInfo::contentType)
                 .containsOnly(stored);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "video/webm;codecs=vp8,opus | video/webm;codecs=\"vp8,opus\"",
+                "video/mp4; codecs=avc1.42E01E, mp4a.40.2; a=b | video/mp4;codecs=\"avc1.42E01E, mp4a.40.2\";a=b",
+                "image/png; charset=binary | image/png",
+                "text/plain; a=\"b;c\"; charset=unknown-8bit; q=7; d= | text/plain;a=\"b;c\"",
+                "text/csv; charset=utf-8 | text/csv; charset=utf-8"
+            })
+    void aParameterThatSpringRefusesDoesNotCostTheType(String uploaded, String sent) throws IOException {
+        String key = kepler.storeStream(files, "", "a", uploaded, InputStream.nullInputStream())
+                .key();
+        assertThat(kepler.respond(files, key, GET).getHeaders().getFirst("Content-Type"))
+                .isEqualTo(sent);
+    }
+
+    @Test
+    void aNullKeyDeletesNothing() {
+        String key = kepler.store(files, "", PHOTO).key();
+        kepler.deleteAfterCommit(files, null);
+        transaction.executeWithoutResult(status -> kepler.deleteAfterCommit(files, null));
+        assertThat(files.list(key)).hasSize(1);
     }
 
     /** Only a put without a condition commits in one round trip. */
