@@ -30,12 +30,6 @@ public record RepairSummary(
     /** More cannot be told apart in a picture. */
     private static final int MOST_FLOWS = 14;
 
-    /** A summary without missing data. The tests of the HTTP gateway in c786ab62 link to it, and .ci/released-tests runs them. */
-    public RepairSummary(
-            long settledEpoch, Map<NodeId, NodeReport.Copies> answers, List<NodeId> silent, Optional<NodeId> cause) {
-        this(settledEpoch, answers, silent, cause, 0, List.of());
-    }
-
     /**
      * Copies that run between two nodes.
      *

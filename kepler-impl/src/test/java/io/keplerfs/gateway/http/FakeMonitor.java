@@ -30,7 +30,7 @@ public final class FakeMonitor implements ClusterMonitor {
             Map.of(),
             Map.of(),
             Optional.empty(),
-            new RepairSummary(1, Map.of(), List.of(), Optional.empty()),
+            new RepairSummary(1, Map.of(), List.of(), Optional.empty(), 0, List.of()),
             FakeUpgrade.MIXED);
 
     public final AtomicInteger snapshots = new AtomicInteger();

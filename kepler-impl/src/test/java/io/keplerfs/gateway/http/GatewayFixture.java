@@ -119,7 +119,7 @@ public final class GatewayFixture implements AutoCloseable {
 
     private HttpGateway newGateway(WebServer server, HealthCheck check) {
         GatewayOptions options = new GatewayOptions(
-                "1.2.3", () -> clusterMillis.getAsLong(), () -> true, Optional.of(keys), backups, access());
+                "1.2.3", () -> clusterMillis.getAsLong(), () -> true, () -> true, Optional.of(keys), backups, access());
         return new HttpGateway(server, options, served, check, monitor, () -> measures);
     }
 

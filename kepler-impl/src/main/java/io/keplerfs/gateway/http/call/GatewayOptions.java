@@ -27,26 +27,4 @@ public record GatewayOptions(
         BooleanSupplier allNodesChangePaths,
         Optional<ClusterKeys> keys,
         Function<Path, CompletableFuture<MetadataBackup>> backups,
-        GatewayAccess access) {
-
-    /** For a gateway without older nodes beside it. The fixture of the tests of 8795f032 calls this constructor. */
-    public GatewayOptions(
-            String version,
-            LongSupplier clusterMillis,
-            BooleanSupplier allNodesAppend,
-            Optional<ClusterKeys> keys,
-            Function<Path, CompletableFuture<MetadataBackup>> backups,
-            GatewayAccess access) {
-        this(version, clusterMillis, allNodesAppend, () -> true, keys, backups, access);
-    }
-
-    /** For a gateway that does not know the format level. The fixture of the tests of 161394af calls this constructor. */
-    public GatewayOptions(
-            String version,
-            LongSupplier clusterMillis,
-            Optional<ClusterKeys> keys,
-            Function<Path, CompletableFuture<MetadataBackup>> backups,
-            GatewayAccess access) {
-        this(version, clusterMillis, () -> false, keys, backups, access);
-    }
-}
+        GatewayAccess access) {}
