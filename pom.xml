@@ -9,7 +9,7 @@
   <packaging>pom</packaging>
   <name>KeplerFS</name>
   <description>A leaderless, replicated, content-addressed file store that lives inside a JVM application</description>
-  <!-- A release is refused unless this is the address of the repository. See "Releases" in CONTRIBUTING.md. -->
+  <!-- A release is refused unless this is the address of the repository. See docs/internals/releasing.md. -->
   <url>https://github.com/keplerfs/keplerfs</url>
   <licenses>
     <license>
@@ -369,7 +369,7 @@
       </dependencies>
     </profile>
     <profile>
-      <!-- What Maven Central asks for. Only the phase "deploy" uploads. See "Releases" in CONTRIBUTING.md. -->
+      <!-- What Maven Central asks for. Only the phase "deploy" uploads. See docs/internals/releasing.md. -->
       <id>release</id>
       <build>
         <plugins>

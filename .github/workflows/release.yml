@@ -1,5 +1,5 @@
 # Drafts a release for a tag: kepler.jar, its archives and SBOM, their checksums, and a signed statement of how they were built.
-# Also uploads the libraries to Maven Central. Both stay private until a maintainer publishes them. See "Releases" in CONTRIBUTING.md.
+# Also uploads the libraries to Maven Central. Both stay private until a maintainer publishes them. See docs/internals/releasing.md.
 # It then pushes the container image and the Helm chart to a registry, where they are visible at once.
 name: Release
 on:
@@ -96,7 +96,7 @@ jobs:
         run: |
           version=${GITHUB_REF_NAME#v}
           mvn -B -q -DskipTests package
-          .ci/package-server "$version" release "${REGISTRY:?is not set, see CONTRIBUTING.md}/kepler"
+          .ci/package-server "$version" release "${REGISTRY:?is not set, see docs/internals/releasing.md}/kepler"
           docker run --rm "$REGISTRY/kepler:$version" --version | grep -F "$version"
       - name: Publish both
         run: |
