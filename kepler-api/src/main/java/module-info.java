@@ -27,6 +27,7 @@
  *   <li>{@link io.keplerfs.folder.Folder} uploads, downloads and syncs many files.
  *   <li>{@link io.keplerfs.nio.KeplerFileSystems} makes a bucket a file system.
  *   <li>{@link io.keplerfs.lock.Lease} lets one process at a time do a job.
+ *   <li>{@link io.keplerfs.jdbc.UploadSweeper} lets the rows of a database decide which files stay.
  *   <li>{@link io.keplerfs.jdbc.KeplerOutbox} writes a file with a database transaction.
  *   <li>{@link io.keplerfs.jdbc.JdbcSeeds} lets nodes find each other through a database.
  *   <li>{@link io.keplerfs.junit.KeplerTest} gives a test a cluster in memory.

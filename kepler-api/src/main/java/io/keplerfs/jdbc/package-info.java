@@ -1,11 +1,17 @@
 /**
  * Uses the application's own database.
  *
- * <p>You need this package when a row and a file must appear together. Start with {@link io.keplerfs.jdbc.KeplerOutbox}.
+ * <p>You need this package when rows and files must agree. An {@link io.keplerfs.jdbc.UploadSweeper} removes the files that no row names,
+ * and a {@link io.keplerfs.jdbc.KeplerOutbox} writes a file with a commit.
  * With {@link io.keplerfs.jdbc.JdbcSeeds}, the nodes find each other through the database.
  *
  * <p>{@code JdbcSeeds} creates its table only on request, because Flyway refuses a schema that has a table before its
  * first migration. Each recently listed address that does not respond occupies a thread.
+ *
+ * <p>{@code UploadSweeper} asks the database, because no callback of a transaction can know which keys the rows have: a lost update, a
+ * cascade or a restore changes them unseen. The price is that an unused file stays for days. {@code SweepSchedule} decides when an instance
+ * sweeps, {@code SweepTurns} keeps the others out, {@code Sweep} compares, and {@code UploadTrash} moves files. The trash is a bucket of its
+ * own, because policies, links and access keys end at a bucket, and because versioning cannot be turned off again.
  *
  * <p>{@code KeplerOutbox} takes no lock, because databases differ in how they lock, and a lock row for each key would
  * deadlock in MySQL. So of two open transactions with the same key, either may win.

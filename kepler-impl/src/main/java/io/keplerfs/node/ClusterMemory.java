@@ -7,6 +7,7 @@ import io.keplerfs.base.net.SeedHistory;
 import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.cluster.view.ClusterFounding;
 import io.keplerfs.cluster.view.Views;
+import io.keplerfs.inner.UploadPath;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
@@ -96,11 +97,15 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry 
             cursor = page.size() < PAGE
                     ? BEFORE_FILES
                     : page.get(page.size() - 1).key();
-            if (page.stream().anyMatch(row -> row.live() && !row.key().bucket().equals(ReservedNotes.SYSTEM_BUCKET))) {
+            if (page.stream().anyMatch(row -> row.live() && isFileOfApplication(row.key()))) {
                 hasFiles = true;
             }
             return hasFiles;
         });
+    }
+
+    private static boolean isFileOfApplication(RegisterKey file) {
+        return !file.bucket().equals(ReservedNotes.SYSTEM_BUCKET) && !file.key().startsWith(UploadPath.STATES);
     }
 
     private Optional<UUID> cluster() {

@@ -1,0 +1,125 @@
+package io.keplerfs.jdbc;
+
+import io.keplerfs.text.Excerpt;
+import java.sql.Array;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.ResultSetMetaData;
+import java.sql.SQLException;
+import java.sql.SQLWarning;
+import java.sql.Statement;
+import java.sql.Types;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the keys of a sweep with the application's query. Call it only on a thread that has no transaction of the application.
+ * Thread-safe.
+ */
+final class KeyQuery implements KeysInUse.Source {
+    /** Comments and brackets may come first. Anything else might change rows, and MySQL cannot roll everything back. */
+    private static final Pattern QUERY =
+            Pattern.compile("(?is)(?:[\\s(]++|--[^\\n]*+\\n|/\\*.*?\\*/)*+(?:SELECT|WITH|VALUES|TABLE)\\b.*");
+
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
+
+    /** The start of an application waits for the check. */
+    private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(3);
+
+    private static final int ROWS_PER_FETCH = 1000;
+
+    /** With this warning MariaDB ends a query at its {@code LIMIT ROWS EXAMINED}, and returns what it has. */
+    private static final int INCOMPLETE_RESULT = 1931;
+
+    private interface Reader {
+        void read(ResultSet rows) throws SQLException;
+    }
+
+    private final DataSource database;
+    private final String sql;
+
+    /** Where the first connection looked for tables. An application with a schema for each tenant leaves others in the pool. */
+    private volatile @Nullable String schema;
+
+    KeyQuery(DataSource database, String sql) {
+        this.database = Objects.requireNonNull(database, "database");
+        this.sql = sql.strip().replaceFirst(";$", "");
+        if (!QUERY.matcher(this.sql).matches()) {
+            throw new IllegalArgumentException("'" + Excerpt.of(sql)
+                    + "' is no query. Write one that returns every key in use, such as SELECT file_key FROM document");
+        }
+    }
+
+    /** Runs the query without reading its rows. */
+    void check() throws SQLException {
+        run(CHECK_TIMEOUT, rows -> {});
+    }
+
+    /** Every column counts, because a query of two would otherwise give the files of the second away. */
+    @Override
+    public void forEach(Consumer<@Nullable String> keys) throws SQLException {
+        run(TIMEOUT, rows -> {
+            ResultSetMetaData columns = rows.getMetaData();
+            boolean[] isArray = new boolean[columns.getColumnCount()];
+            for (int column = 0; column < isArray.length; column++) {
+                isArray[column] = columns.getColumnType(column + 1) == Types.ARRAY;
+            }
+            while (rows.next()) {
+                for (int column = 0; column < isArray.length; column++) {
+                    if (isArray[column]) {
+                        elements(rows.getArray(column + 1), keys);
+                    } else {
+                        keys.accept(rows.getString(column + 1));
+                    }
+                }
+            }
+            requireComplete(rows.getWarnings());
+        });
+    }
+
+    private static void elements(@Nullable Array array, Consumer<@Nullable String> keys) throws SQLException {
+        if (array != null) {
+            for (Object element : (Object[]) array.getArray()) {
+                keys.accept(Objects.toString(element, null));
+            }
+        }
+    }
+
+    private static void requireComplete(@Nullable SQLWarning warnings) throws SQLException {
+        for (SQLWarning warning = warnings; warning != null; warning = warning.getNextWarning()) {
+            if (warning.getErrorCode() == INCOMPLETE_RESULT) {
+                throw new SQLException("its result is cut off: " + warning.getMessage(), warning);
+            }
+        }
+    }
+
+    private void run(Duration timeout, Reader reader) throws SQLException {
+        try (Connection connection = database.getConnection();
+                QuerySession session = new QuerySession(connection)) {
+            session.begin(timeout);
+            String fixed = schema;
+            if (fixed == null) {
+                schema = session.schema();
+            } else {
+                session.useSchema(fixed);
+            }
+            session.requirePrimary();
+            try (Statement statement = connection.createStatement()) {
+                if (statement.getMaxRows() != 0) {
+                    statement.setMaxRows(0);
+                }
+                // The driver of MySQL reads all rows at once with any other number.
+                boolean isMySqlDriver = connection.getMetaData().getDriverName().startsWith("MySQL Connector");
+                statement.setFetchSize(isMySqlDriver ? Integer.MIN_VALUE : ROWS_PER_FETCH);
+                session.limitTime(statement, timeout);
+                try (ResultSet rows = statement.executeQuery(sql)) {
+                    reader.read(rows);
+                }
+            }
+        }
+    }
+}

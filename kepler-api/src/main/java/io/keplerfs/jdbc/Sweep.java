@@ -1,0 +1,280 @@
+package io.keplerfs.jdbc;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.FileInfo;
+import io.keplerfs.Hold;
+import io.keplerfs.KeplerException;
+import io.keplerfs.ListOptions;
+import io.keplerfs.ListPage;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.inner.UploadPath;
+import io.keplerfs.jdbc.SweepReport.Count;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * Compares the keys of the rows with the files of a path and with its trash, once. {@link #run} lists the stages. It holds only the hashes
+ * of the keys and one page of files, and it rests after each request for as long as that took. Confined to one thread.
+ */
+final class Sweep {
+    /** A sweep that finds most of so many files unused suspects the query. Fewer files prove nothing. */
+    private static final int FEWEST_TO_JUDGE = 20;
+
+    /** A page keeps the loop of each owner from other calls, so it is smaller than the usual one. */
+    private static final int FILES_PER_PAGE = 250;
+
+    /** Enough to share the syncs of the commit log, and few enough to leave room for the writes of clients. */
+    private static final int FILES_PER_BATCH = 16;
+
+    /** The longest rest. A request that has waited for a failed node has cost the others nothing. */
+    private static final Duration LONGEST_REST = Duration.ofSeconds(1);
+
+    enum Kind {
+        ORDINARY,
+        /** Somebody has vouched for keys that look wrong. */
+        CONFIRMED,
+        DRY_RUN,
+        RESTORE_PASS
+    }
+
+    /** Keeps other instances from sweeping too. */
+    interface Claim {
+        Claim NONE = isMoving -> {};
+
+        /** Throws if another instance has taken over. */
+        void keep(boolean isMoving) throws KeplerException;
+    }
+
+    private interface Batch {
+        void run(List<FileInfo> files) throws KeplerException;
+    }
+
+    /** The keys could not be read to their end. */
+    private static final class UnreadableKeysException extends Exception {
+        UnreadableKeysException(Throwable cause) {
+            super(Objects.toString(cause.getMessage(), cause.toString()), cause);
+        }
+    }
+
+    private final SweepSettings settings;
+    private final UploadPath path;
+    private final SweepClock clock;
+    private final Kind kind;
+    private final Claim claim;
+    private final SweepTally tally = new SweepTally();
+    private final UploadTrash places;
+    private final Instant unusedBefore;
+    private final Instant expiredBefore;
+    private final Instant began;
+    private long filesInUse;
+    private long expired;
+
+    /** @param now judges the ages of files, and must not be later than the reading of the keys */
+    Sweep(SweepSettings settings, SweepClock clock, Kind kind, Claim claim, Instant now) {
+        this.settings = settings;
+        this.path = settings.path();
+        this.clock = clock;
+        this.kind = kind;
+        this.claim = claim;
+        this.places = new UploadTrash(settings.cluster(), path, tally::fail);
+        this.unusedBefore = now.minus(settings.after());
+        this.expiredBefore = now.minus(settings.keep());
+        this.began = clock.now();
+    }
+
+    /** A failure of the database or the cluster ends the sweep, and becomes the problem of its report. */
+    SweepReport run() throws InterruptedException {
+        try {
+            KeysInUse keys = readKeys(key -> true);
+            restore(keys);
+            if (kind != Kind.RESTORE_PASS) {
+                countFiles(keys);
+                Optional<String> doubt = kind == Kind.CONFIRMED ? Optional.empty() : doubtAbout(keys);
+                doubt.ifPresent(tally::stopBecause);
+                if (doubt.isEmpty()) {
+                    trashUnused(keys);
+                    emptyTrash(keys);
+                }
+                findMissing(keys);
+            }
+        } catch (UnreadableKeysException failure) {
+            tally.stopBecause("the keys in use could not be read: " + failure.getMessage());
+        } catch (KeplerException failure) {
+            tally.stopBecause("the sweep has stopped early: " + failure.getMessage());
+        }
+        return tally.report(began, clock.now());
+    }
+
+    private KeysInUse readKeys(Predicate<String> wanted)
+            throws UnreadableKeysException, KeplerException, InterruptedException {
+        claim.keep(false);
+        try {
+            return KeysInUse.read(settings.keys(), key -> path.covers(key) && wanted.test(key));
+        } catch (InterruptedException stopped) {
+            throw stopped;
+        } catch (Exception | LinkageError | AssertionError failure) {
+            throw new UnreadableKeysException(failure);
+        }
+    }
+
+    /** It comes first and needs no trust in the keys, because a file that returns needlessly does no harm. */
+    private void restore(KeysInUse keys) throws KeplerException, InterruptedException {
+        Predicate<FileInfo> isNamed = entry -> {
+            tally.addToTrash(1, entry.sizeBytes());
+            expired += isExpired(entry) ? 1 : 0;
+            var unused = keys.mark(entry.key());
+            return keys.contains(entry.key());
+        };
+        walkTrash(isNamed, named -> {
+            List<FileInfo> needed = places.withoutFile(named);
+            for (FileInfo entry : kind == Kind.DRY_RUN ? needed : places.restore(needed)) {
+                tally.add(Count.RESTORED, entry.key());
+                tally.addToTrash(-1, entry.sizeBytes());
+                if (kind == Kind.DRY_RUN) { // A real sweep finds these files in its listing.
+                    tally.add(Count.FILES, 1);
+                    filesInUse++;
+                }
+                expired -= isExpired(entry) ? 1 : 0;
+            }
+        });
+    }
+
+    private void countFiles(KeysInUse keys) throws KeplerException, InterruptedException {
+        Predicate<FileInfo> count = file -> {
+            tally.add(Count.FILES, 1);
+            if (keys.mark(file.key()) || keys.contains(file.key())) {
+                filesInUse++;
+            } else if (mayGo(file)) {
+                tally.add(Count.UNUSED, file.key());
+            }
+            return false;
+        };
+        walk(places.files, count, none -> {});
+    }
+
+    /** Young files that no row names count for neither side, or a busy day would hide a wrong query. */
+    private Optional<String> doubtAbout(KeysInUse keys) {
+        long unused = tally.count(Count.UNUSED);
+        long files = tally.count(Count.FILES);
+        String advice =
+                ", so the sweep removes nothing. Check the query with a dry run, and confirm the sweep if it is right";
+        if (keys.isEmpty() && unused + expired > 0) {
+            return Optional.of("no key in use begins with '" + path.prefix() + "'" + advice);
+        } else if (files >= FEWEST_TO_JUDGE && unused > filesInUse) {
+            return Optional.of(unused + " of " + files + " files would be unused, and only " + filesInUse
+                    + " are in use" + advice);
+        }
+        return Optional.empty();
+    }
+
+    private void trashUnused(KeysInUse keys) throws KeplerException, InterruptedException {
+        if (tally.count(Count.UNUSED) > 0) {
+            walk(places.files, file -> mayGo(file) && !keys.contains(file.key()), unused -> {
+                claim.keep(true);
+                for (FileInfo file : kind == Kind.DRY_RUN ? unused : places.moveIn(unused)) {
+                    tally.add(Count.TRASHED, 1);
+                    tally.addToTrash(1, file.sizeBytes());
+                }
+            });
+        }
+    }
+
+    /** This step cannot be undone, and the first keys may be hours old. So a key in either reading keeps its only copy. */
+    private void emptyTrash(KeysInUse first) throws KeplerException, InterruptedException, UnreadableKeysException {
+        if (expired == 0) {
+            return;
+        }
+        KeysInUse second = readKeys(key -> true);
+        walkTrash(this::isExpired, entries -> {
+            List<FileInfo> named = entries.stream()
+                    .filter(entry -> first.contains(entry.key()) || second.contains(entry.key()))
+                    .toList();
+            List<FileInfo> needless = new ArrayList<>(entries);
+            needless.removeAll(places.withoutFile(named));
+            for (FileInfo entry : kind == Kind.DRY_RUN ? needless : places.erase(needless)) {
+                tally.add(Count.DELETED, entry.key());
+                tally.addToTrash(-1, entry.sizeBytes());
+            }
+        });
+    }
+
+    /**
+     * Hashes have no names, so this reads the keys again. That also drops the rows that were deleted meanwhile. The listed keys get a
+     * second look, because a file may have changed places between the two listings.
+     */
+    private void findMissing(KeysInUse keys) throws KeplerException, InterruptedException, UnreadableKeysException {
+        if (keys.areAllMarked()) {
+            return;
+        }
+        List<String> suspects = new ArrayList<>();
+        var unused = readKeys(key -> {
+            if (!keys.mark(key)) {
+                return false;
+            } else if (suspects.size() < SweepTally.MOST_KEYS) {
+                suspects.add(key);
+            } else {
+                tally.add(Count.MISSING, 1);
+            }
+            return false;
+        });
+        for (String key : suspects) {
+            if (!UploadPath.isPossibleKey(key) || !(places.trash.exists(key) || places.files.exists(key))) {
+                tally.add(Count.MISSING, key);
+            }
+        }
+    }
+
+    /** A key that ends with a slash marks a directory, which no row names. */
+    private boolean mayGo(FileInfo file) {
+        Hold hold = file.notes().hold();
+        boolean isHeld = hold.legal() || hold.until().isAfter(unusedBefore.plus(settings.after()));
+        return file.modifiedAt().isBefore(unusedBefore)
+                && !isHeld
+                && !file.key().endsWith("/");
+    }
+
+    private boolean isExpired(FileInfo entry) {
+        return entry.modifiedAt().isBefore(expiredBefore);
+    }
+
+    private void walkTrash(Predicate<FileInfo> chosen, Batch action) throws KeplerException, InterruptedException {
+        try {
+            walk(places.trash, chosen, action);
+        } catch (NotFoundException noTrash) {
+            if (kind != Kind.DRY_RUN) {
+                throw noTrash;
+            }
+        }
+    }
+
+    /** Shows each file below the path to the predicate, and hands the chosen ones to the action. */
+    private void walk(Bucket bucket, Predicate<FileInfo> chosen, Batch action)
+            throws KeplerException, InterruptedException {
+        ListOptions first = ListOptions.prefix(path.prefix()).withPageSize(FILES_PER_PAGE);
+        for (Optional<ListOptions> next = Optional.of(first); next.isPresent(); ) {
+            Instant asked = clock.now();
+            ListPage page = bucket.listPage(next.get());
+            List<FileInfo> files = page.files().stream()
+                    .filter(file -> path.covers(file.key()) && chosen.test(file))
+                    .toList();
+            rest(asked);
+            for (int from = 0; from < files.size(); from += FILES_PER_BATCH) {
+                Instant sent = clock.now();
+                action.run(files.subList(from, Math.min(files.size(), from + FILES_PER_BATCH)));
+                rest(sent);
+            }
+            next = page.next().map(first::withAfter);
+        }
+    }
+
+    private void rest(Instant busySince) throws KeplerException, InterruptedException {
+        Duration busy = Duration.between(busySince, clock.now()).abs();
+        clock.pause(busy.compareTo(LONGEST_REST) < 0 ? busy : LONGEST_REST);
+        claim.keep(false);
+    }
+}

@@ -1,0 +1,146 @@
+package io.keplerfs.jdbc;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Says what one sweep of an {@link UploadSweeper} has found and done, or what a dry run would do. Immutable.
+ *
+ * <p>Each list has the first 1,000 keys of its count. The lists of {@link UploadSweeper#lastSweep} are empty.
+ */
+public final class SweepReport {
+    /** What a sweep counts. The names are stored in the notes of its state. */
+    enum Count {
+        FILES,
+        UNUSED,
+        TRASHED,
+        RESTORED,
+        DELETED,
+        MISSING,
+        TRASH_FILES,
+        TRASH_BYTES;
+
+        String word() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    private final Instant time;
+    private final Duration duration;
+    private final Map<Count, Long> counts;
+    private final Map<Count, List<String>> keys;
+    private final String problem;
+
+    SweepReport(
+            Instant time, Duration duration, Map<Count, Long> counts, Map<Count, List<String>> keys, String problem) {
+        this.time = time;
+        this.duration = duration;
+        this.counts = Map.copyOf(counts);
+        this.keys = Map.copyOf(keys);
+        this.problem = problem;
+    }
+
+    /** Describes a sweep that has not begun. */
+    static SweepReport failed(Instant now, String problem) {
+        SweepTally nothing = new SweepTally();
+        nothing.stopBecause(problem);
+        return nothing.report(now, now);
+    }
+
+    /** When the sweep began. */
+    public Instant time() {
+        return time;
+    }
+
+    /** How long it took, with the pauses that it leaves to other calls. */
+    public Duration duration() {
+        return duration;
+    }
+
+    /** Why the sweep has left work undone, and what to do about that. Empty if it was sound and complete. */
+    public Optional<String> problem() {
+        return Optional.of(problem).filter(text -> !text.isEmpty());
+    }
+
+    /** How many files it has found below the path. */
+    public long files() {
+        return count(Count.FILES);
+    }
+
+    /** How many of these no row names, although they are old enough. */
+    public long unused() {
+        return count(Count.UNUSED);
+    }
+
+    /** The keys of {@link #unused()}. */
+    public List<String> unusedKeys() {
+        return keysOf(Count.UNUSED);
+    }
+
+    /** How many unused files it has moved to the trash. It is 0 if the keys looked wrong. */
+    public long trashed() {
+        return count(Count.TRASHED);
+    }
+
+    /** How many files it has brought back from the trash, because a row names them again. */
+    public long restored() {
+        return count(Count.RESTORED);
+    }
+
+    /** The keys of {@link #restored()}. */
+    public List<String> restoredKeys() {
+        return keysOf(Count.RESTORED);
+    }
+
+    /** How many files it has deleted from the trash for good. */
+    public long deleted() {
+        return count(Count.DELETED);
+    }
+
+    /** The keys of {@link #deleted()}. */
+    public List<String> deletedKeys() {
+        return keysOf(Count.DELETED);
+    }
+
+    /** How many keys the rows name whose file is neither below the path nor in the trash. */
+    public long missing() {
+        return count(Count.MISSING);
+    }
+
+    /** The keys of {@link #missing()}. */
+    public List<String> missingKeys() {
+        return keysOf(Count.MISSING);
+    }
+
+    /** How many files of this path the trash holds after the sweep. */
+    public long trashFiles() {
+        return count(Count.TRASH_FILES);
+    }
+
+    /** The size of {@link #trashFiles()}, without their replicas. */
+    public long trashBytes() {
+        return count(Count.TRASH_BYTES);
+    }
+
+    long count(Count what) {
+        return counts.getOrDefault(what, 0L);
+    }
+
+    private List<String> keysOf(Count what) {
+        return List.copyOf(keys.getOrDefault(what, List.of()));
+    }
+
+    @Override
+    public String toString() {
+        return "SweepReport[" + summary() + (problem.isEmpty() ? "" : ", problem=" + problem) + "]";
+    }
+
+    String summary() {
+        return "files=" + files() + ", unused=" + unused() + ", trashed=" + trashed() + ", restored=" + restored()
+                + ", deleted=" + deleted() + ", missing=" + missing();
+    }
+}

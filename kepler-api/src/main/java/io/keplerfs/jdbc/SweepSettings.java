@@ -1,0 +1,34 @@
+package io.keplerfs.jdbc;
+
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.inner.UploadPath;
+import java.time.Duration;
+import java.util.Objects;
+
+/**
+ * Says what an {@link UploadSweeper} sweeps.
+ *
+ * @param after the age at which a file can count as unused, and the time between two sweeps
+ * @param keep how long a file stays in the trash
+ */
+record SweepSettings(KeplerCluster cluster, UploadPath path, KeysInUse.Source keys, Duration after, Duration keep) {
+    private static final Duration SHORTEST = Duration.ofSeconds(1);
+    private static final Duration LONGEST = Duration.ofDays(36_500);
+
+    SweepSettings {
+        Objects.requireNonNull(cluster, "cluster");
+        requireInRange("after", after, "A file needs that time to get its row");
+        requireInRange("keep", keep, "A row needs that time to get its file back");
+    }
+
+    SweepSettings(KeplerCluster cluster, String path, KeysInUse.Source keys) {
+        this(cluster, UploadPath.parse(path), keys, Duration.ofDays(1), Duration.ofDays(30));
+    }
+
+    private static void requireInRange(String name, Duration time, String purpose) {
+        if (time.compareTo(SHORTEST) < 0 || time.compareTo(LONGEST) > 0) {
+            throw new IllegalArgumentException(
+                    name + " is " + time.toSeconds() + " s, allowed are 1 s to 100 years. " + purpose);
+        }
+    }
+}

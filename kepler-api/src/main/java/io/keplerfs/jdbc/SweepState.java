@@ -1,0 +1,150 @@
+package io.keplerfs.jdbc;
+
+import io.keplerfs.Hold;
+import io.keplerfs.Notes;
+import io.keplerfs.jdbc.SweepReport.Count;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * What the instances know together about the sweeps of one path, and which work is due because of that. It is stored in the notes of an
+ * empty file. Times are milliseconds since 1970 by the writer's clock, 0 stands for never, and unknown notes are ignored.
+ *
+ * <p>A <i>restore pass</i> reads the keys and brings files back from the trash. It does nothing else, so it is cheap and harmless.
+ *
+ * @param claimedAt when the instance that is at work last said so
+ * @param movedAt when files last went to the trash, until a later restore pass has checked them
+ * @param restoredAt when the last restore pass began
+ * @param failures how many sweeps in a row had a problem
+ */
+record SweepState(Instant claimedAt, Instant movedAt, Instant restoredAt, int failures, Optional<SweepReport> last) {
+    static final Instant NEVER = Instant.EPOCH;
+    static final SweepState FIRST = new SweepState(NEVER, NEVER, NEVER, 0, Optional.empty());
+
+    /** The life of a claim, the delay of the second look at the keys, and the least time between two restore passes. */
+    static final Duration MINUTE = Duration.ofMinutes(1);
+
+    /** Instances that keep starting spend at most this fraction of the time on sweeps. */
+    private static final int REST_PER_SWEEP = 10;
+
+    private static final int MOST_DOUBLINGS = 20;
+
+    boolean isClaimed(Instant now) {
+        return isRecent(claimedAt, MINUTE, now);
+    }
+
+    /** After a problem the pause begins with a minute, and doubles up to the usual one. */
+    boolean isSweepDue(Duration after, Instant now) {
+        Duration retry = MINUTE.multipliedBy(1L << Math.min(MOST_DOUBLINGS, Math.max(0, failures - 1)));
+        return hasRested(failures > 0 && retry.compareTo(after) < 0 ? retry : after, now);
+    }
+
+    /** Whether an instance that has started may sweep before that is due. */
+    boolean allowsEarlySweep(Instant now) {
+        Duration rest = last.map(SweepReport::duration).orElse(Duration.ZERO).multipliedBy(REST_PER_SWEEP);
+        return hasRested(rest.compareTo(MINUTE) > 0 ? rest : MINUTE, now);
+    }
+
+    private boolean hasRested(Duration pause, Instant now) {
+        return last.filter(sweep -> isRecent(sweep.time().plus(sweep.duration()), pause, now))
+                .isEmpty();
+    }
+
+    /** A transaction that was open during a sweep may have committed a key that the sweep did not see. */
+    boolean isSecondLookDue(Instant now) {
+        return !movedAt.equals(NEVER) && !isRecent(movedAt, MINUTE, now);
+    }
+
+    boolean allowsRestorePass(Instant now) {
+        return !isRecent(restoredAt, MINUTE, now);
+    }
+
+    /** A time far in the future is not recent either, so that one wrong clock does not stop all sweeps. */
+    static boolean isRecent(Instant time, Duration limit, Instant now) {
+        return Duration.between(time, now).abs().compareTo(limit) < 0;
+    }
+
+    SweepState claimed(Instant now) {
+        return new SweepState(now, movedAt, restoredAt, failures, last);
+    }
+
+    SweepState moving(Instant now) {
+        return new SweepState(claimedAt, now, restoredAt, failures, last);
+    }
+
+    SweepState afterSweep(SweepReport report) {
+        int inARow = report.problem().isPresent() ? failures + 1 : 0;
+        return new SweepState(NEVER, movedAfter(report), restoredAt, inARow, Optional.of(report));
+    }
+
+    /** A pass with a problem is repeated a minute later. The restored files count for the last sweep, so that health shows them. */
+    SweepState afterRestorePass(SweepReport pass) {
+        Instant moved = pass.problem().isPresent() ? pass.time() : movedAfter(pass);
+        return new SweepState(NEVER, moved, pass.time(), failures, last.map(sweep -> including(pass, sweep)));
+    }
+
+    private Instant movedAfter(SweepReport run) {
+        return run.problem().isEmpty() && run.time().isAfter(movedAt) && isSecondLookDue(run.time()) ? NEVER : movedAt;
+    }
+
+    private static SweepReport including(SweepReport pass, SweepReport sweep) {
+        Map<Count, Long> counts = new EnumMap<>(Count.class);
+        for (Count what : Count.values()) {
+            boolean isNewer = pass.problem().isEmpty() && (what == Count.TRASH_FILES || what == Count.TRASH_BYTES);
+            counts.put(what, isNewer ? pass.count(what) : sweep.count(what));
+        }
+        counts.put(Count.RESTORED, sweep.restored() + pass.restored());
+        return new SweepReport(
+                sweep.time(),
+                sweep.duration(),
+                counts,
+                Map.of(),
+                sweep.problem().or(pass::problem).orElse(""));
+    }
+
+    Notes toNotes() {
+        Map<String, String> pairs = new HashMap<>();
+        pairs.put("claimed", Long.toString(claimedAt.toEpochMilli()));
+        pairs.put("moved", Long.toString(movedAt.toEpochMilli()));
+        pairs.put("restore_pass", Long.toString(restoredAt.toEpochMilli()));
+        pairs.put("failures", Integer.toString(failures));
+        last.ifPresent(sweep -> {
+            pairs.put("began", Long.toString(sweep.time().toEpochMilli()));
+            pairs.put("millis", Long.toString(sweep.duration().toMillis()));
+            sweep.problem().ifPresent(text -> pairs.put("problem", text));
+            for (Count what : Count.values()) {
+                pairs.put(what.word(), Long.toString(sweep.count(what)));
+            }
+        });
+        return new Notes("", pairs, Hold.NONE);
+    }
+
+    static SweepState of(Notes notes) {
+        Map<Count, Long> counts = new EnumMap<>(Count.class);
+        for (Count what : Count.values()) {
+            counts.put(what, number(notes, what.word()));
+        }
+        SweepReport last = new SweepReport(
+                Instant.ofEpochMilli(number(notes, "began")),
+                Duration.ofMillis(number(notes, "millis")),
+                counts,
+                Map.of(),
+                notes.pairs().getOrDefault("problem", ""));
+        return new SweepState(
+                Instant.ofEpochMilli(number(notes, "claimed")),
+                Instant.ofEpochMilli(number(notes, "moved")),
+                Instant.ofEpochMilli(number(notes, "restore_pass")),
+                (int) number(notes, "failures"),
+                Optional.of(last).filter(sweep -> !sweep.time().equals(NEVER)));
+    }
+
+    /** Returns 0 for a note that is missing or malformed. The state only schedules work, so a fresh start does no harm. */
+    static long number(Notes notes, String name) {
+        String text = notes.pairs().getOrDefault(name, "");
+        return text.matches("\\d{1,18}") ? Long.parseLong(text) : 0;
+    }
+}

@@ -1,0 +1,178 @@
+package io.keplerfs.jdbc;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.FileInfo;
+import io.keplerfs.KeplerException;
+import io.keplerfs.ListOptions;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.inner.UploadPath;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * Lets one instance at a time sweep a path, by conditional writes of its {@link SweepState}. A claim rests on wall clocks, which suffices
+ * because two sweeps at once do no harm. Thread-safe.
+ */
+final class SweepTurns {
+    private static final Duration RENEW_EVERY = SweepState.MINUTE.dividedBy(4);
+
+    /** The state as it was read or written, with the condition for the next write. */
+    record Seen(SweepState state, PutOptions condition) {}
+
+    private final SweepSettings settings;
+    private final UploadPath path;
+    private final SweepClock clock;
+    private final Bucket trash;
+
+    SweepTurns(SweepSettings settings, SweepClock clock) {
+        this.settings = settings;
+        this.path = settings.path();
+        this.clock = clock;
+        this.trash = settings.cluster().bucket(path.trash());
+    }
+
+    Seen read() throws KeplerException {
+        return trash.find(path.stateKey())
+                .map(file -> new Seen(SweepState.of(file.notes()), PutOptions.ifMatch(file.etag())))
+                .orElse(new Seen(SweepState.FIRST, PutOptions.ifAbsent()));
+    }
+
+    /** Claims the path, runs the work, and stores its outcome. Empty if another instance was faster. */
+    Optional<SweepReport> run(Seen seen, Sweep.Kind kind) throws KeplerException, InterruptedException {
+        UploadTrash.prepare(settings.cluster(), path);
+        Turn turn = new Turn(seen);
+        Instant byCluster;
+        try {
+            byCluster = turn.write(seen.state().claimed(clock.now())).modifiedAt();
+        } catch (PreconditionFailedException taken) {
+            return Optional.empty();
+        }
+        // Neither clock can make a file look old by itself.
+        Instant now = byCluster.isBefore(clock.now()) ? byCluster : clock.now();
+        SweepReport report;
+        try {
+            report = sweepUnlessOverlapping(kind, turn, now);
+        } catch (KeplerException | InterruptedException | RuntimeException stopped) {
+            turn.end(turn.moved().claimed(SweepState.NEVER));
+            throw stopped;
+        }
+        boolean wasInterrupted = Thread.currentThread().isInterrupted();
+        if (wasInterrupted) {
+            turn.end(turn.moved().claimed(SweepState.NEVER));
+            throw new InterruptedException();
+        }
+        SweepState state = turn.moved();
+        turn.end(kind == Sweep.Kind.RESTORE_PASS ? state.afterRestorePass(report) : state.afterSweep(report));
+        return Optional.of(report);
+    }
+
+    /** Changes nothing, and so needs no claim. */
+    SweepReport dryRun() throws KeplerException, InterruptedException {
+        return sweepUnlessOverlapping(Sweep.Kind.DRY_RUN, Sweep.Claim.NONE, clock.now());
+    }
+
+    private SweepReport sweepUnlessOverlapping(Sweep.Kind kind, Sweep.Claim claim, Instant now)
+            throws KeplerException, InterruptedException {
+        Optional<UploadPath> other = kind == Sweep.Kind.RESTORE_PASS ? Optional.empty() : overlappingPath(now);
+        if (other.isEmpty()) {
+            return new Sweep(settings, clock, kind, claim, now).run();
+        }
+        return SweepReport.failed(
+                clock.now(),
+                path.describeOverlap(other.get()) + ". If no instance has the setting " + other.get()
+                        + " any more, delete the file " + path.trash() + "/"
+                        + other.get().stateKey() + ", or wait for twice its time between sweeps");
+    }
+
+    /** Another application may sweep this bucket too. Its state stays fresh for as long as it runs. */
+    private Optional<UploadPath> overlappingPath(Instant now) throws KeplerException {
+        if (!hasTrash()) {
+            return Optional.empty();
+        }
+        ListOptions states = ListOptions.prefix(UploadPath.STATES);
+        for (Optional<ListOptions> next = Optional.of(states); next.isPresent(); ) {
+            var page = trash.listPage(next.get());
+            for (FileInfo file : page.files()) {
+                UploadPath other =
+                        new UploadPath(path.bucket(), file.notes().pairs().getOrDefault("prefix", ""));
+                Duration after = Duration.ofMillis(SweepState.number(file.notes(), "after"));
+                if (!other.equals(path)
+                        && other.overlaps(path)
+                        && SweepState.isRecent(
+                                file.modifiedAt(), after.multipliedBy(2).plus(SweepState.MINUTE), now)) {
+                    return Optional.of(other);
+                }
+            }
+            next = page.next().map(states::withAfter);
+        }
+        return Optional.empty();
+    }
+
+    private boolean hasTrash() throws KeplerException {
+        try {
+            var unused = settings.cluster().bucketInfo(path.trash());
+            return true;
+        } catch (NotFoundException none) {
+            return false;
+        }
+    }
+
+    /** One claim of this instance. Confined to the thread of its sweep. */
+    private final class Turn implements Sweep.Claim {
+        private Seen seen;
+        private Instant movedAt = SweepState.NEVER;
+
+        Turn(Seen seen) {
+            this.seen = seen;
+        }
+
+        /** The state says that files move before the first one does. So they get their second look after a crash too. */
+        @Override
+        public void keep(boolean isMoving) throws KeplerException {
+            Instant now = clock.now();
+            boolean isFirstMove = isMoving && movedAt.equals(SweepState.NEVER);
+            movedAt = isMoving ? now : movedAt;
+            if (isFirstMove || !SweepState.isRecent(seen.state().claimedAt(), RENEW_EVERY, now)) {
+                try {
+                    var unused = write(moved().claimed(now));
+                } catch (PreconditionFailedException lost) {
+                    throw new PreconditionFailedException("another instance has taken the sweep over", lost);
+                }
+            }
+        }
+
+        SweepState moved() {
+            return movedAt.equals(SweepState.NEVER)
+                    ? seen.state()
+                    : seen.state().moving(clock.now());
+        }
+
+        FileInfo write(SweepState next) throws KeplerException {
+            Notes notes = next.toNotes()
+                    .with("prefix", path.prefix())
+                    .with("after", Long.toString(settings.after().toMillis()));
+            FileInfo file =
+                    trash.put(path.stateKey(), new byte[0], seen.condition().withNotes(notes));
+            seen = new Seen(next, PutOptions.ifMatch(file.etag()));
+            return file;
+        }
+
+        /** Works on an interrupted thread too, so that a deploy does not keep the other instances waiting. */
+        void end(SweepState last) {
+            boolean isInterrupted = Thread.interrupted();
+            try {
+                var unused = write(last);
+            } catch (KeplerException endsByItself) {
+                // The claim expires, and the work is still due then.
+            } finally {
+                if (isInterrupted) {
+                    Thread.currentThread().interrupt();
+                }
+            }
+        }
+    }
+}

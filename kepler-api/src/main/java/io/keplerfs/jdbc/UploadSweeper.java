@@ -1,0 +1,274 @@
+package io.keplerfs.jdbc;
+
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerException;
+import io.keplerfs.inner.SweptPath;
+import io.keplerfs.work.IsolatedThreads;
+import java.lang.System.Logger.Level;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets the rows of a database decide which uploads stay. The application stores files, and writes and deletes rows. It deletes no file.
+ * Thread-safe.
+ *
+ * <pre>{@code
+ * UploadSweeper sweeper = UploadSweeper.of(cluster, "files/documents/", database, "SELECT file_key FROM document")
+ *         .start(); // in each instance. Close it before the cluster
+ * }</pre>
+ *
+ * <p>One instance at a time <i>sweeps</i>, which means that it compares the keys with the files below the path:
+ *
+ * <ul>
+ *   <li>A file that no row names moves to the trash, once it is older than {@link #withAfter after}.
+ *   <li>A file in the trash that a row names comes back, with its type and metadata.
+ *   <li>A file that has been in the trash for {@link #withKeep keep} is deleted for good.
+ *   <li>A key whose file is nowhere is {@linkplain SweepReport#missing() reported}.
+ * </ul>
+ *
+ * <p><b>The keys must include every file below the path that you want to keep.</b> A sweep removes nothing if they cannot be read, if none
+ * is below the path, or if they leave more than half of at least 20 files unused. It cannot notice that a smaller part is lacking.
+ *
+ * <p>The trash of the bucket {@code files} is the bucket {@code kepler-trash.files}, which the first sweep creates. The access key of a
+ * remote client needs {@code read}, {@code write} and {@code buckets} for it. See docs/java/uploads.md.
+ */
+public final class UploadSweeper implements AutoCloseable {
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
+
+    /** Downloads of missing files wake the thread at most this often. */
+    private static final Duration SHORTEST_PAUSE = Duration.ofMillis(200);
+
+    private static final System.Logger log = System.getLogger(UploadSweeper.class.getName());
+
+    private final SweepSettings settings;
+    private final SweepSchedule schedule;
+    private final IsolatedThreads threads = new IsolatedThreads();
+    private final Semaphore wakeUps = new Semaphore(0);
+    private final Set<Thread> running = ConcurrentHashMap.newKeySet();
+
+    // Written while this object is locked.
+    private @Nullable SweptPath registration;
+    private volatile boolean isClosed;
+
+    private UploadSweeper(SweepSettings settings) {
+        this.settings = settings;
+        this.schedule = new SweepSchedule(settings, SweepClock.PROCESS);
+    }
+
+    /**
+     * Makes a sweeper that takes the keys from a query. Does no I/O.
+     *
+     * @param path a bucket and a folder, such as {@code files/documents/}, or only a bucket
+     * @param database leads to the primary database. A sweep borrows one connection while it reads the keys, for at most ten minutes, and
+     *     always uses the schema of the first one
+     * @param query returns each key in use as {@code FileInfo.key()} has it, so with the folder and without the bucket. Every column
+     *     counts. Nulls, duplicates and keys of other folders are ignored
+     * @throws IllegalArgumentException if the path or the query is malformed
+     */
+    public static UploadSweeper of(KeplerCluster cluster, String path, DataSource database, String query) {
+        return new UploadSweeper(new SweepSettings(cluster, path, new KeyQuery(database, query)));
+    }
+
+    /**
+     * Makes a sweeper that takes the keys from a function of the application. Does no I/O.
+     *
+     * @param keys returns every key in use, as a query does. It runs up to three times for each sweep, on a thread of the sweeper, which
+     *     closes the stream. It must throw rather than return a part of the keys
+     * @throws IllegalArgumentException if the path is malformed
+     */
+    public static UploadSweeper of(KeplerCluster cluster, String path, Callable<Stream<String>> keys) {
+        Objects.requireNonNull(keys, "keys");
+        return new UploadSweeper(new SweepSettings(cluster, path, each -> {
+            try (Stream<String> all = keys.call()) {
+                all.sequential().forEach(each);
+            }
+        }));
+    }
+
+    /**
+     * Returns a new sweeper with another age at which a file can count as unused. That is also the time between two sweeps. It must be
+     * longer than any wait between storing a file and committing its row.
+     *
+     * @param age at least a second. The default is a day
+     */
+    public UploadSweeper withAfter(Duration age) {
+        requireUnstarted();
+        return new UploadSweeper(
+                new SweepSettings(settings.cluster(), settings.path(), settings.keys(), age, settings.keep()));
+    }
+
+    /**
+     * Returns a new sweeper with another time for which an unused file can come back. Choose at least the age of the oldest backup of the
+     * database that you might restore.
+     *
+     * @param time at least a second. The default is 30 days
+     */
+    public UploadSweeper withKeep(Duration time) {
+        requireUnstarted();
+        return new UploadSweeper(
+                new SweepSettings(settings.cluster(), settings.path(), settings.keys(), settings.after(), time));
+    }
+
+    /**
+     * Tries the query, and starts a thread that sweeps soon and then regularly. It does not wait for the cluster. From now on, a {@code
+     * KeplerTemplate} of this process leaves the files below the path to the sweep.
+     *
+     * @return this sweeper
+     * @throws IllegalArgumentException if the database rejects the query, or if a running sweeper of this cluster has an overlapping path.
+     *     A missing table and a database that is down are only logged, because they may be there for the first sweep
+     * @throws IllegalStateException if this sweeper was started or closed before
+     */
+    public synchronized UploadSweeper start() {
+        requireUnstarted();
+        if (settings.keys() instanceof KeyQuery query) {
+            check(query);
+        }
+        registration = SweptPath.sweep(settings.cluster(), settings.path(), key -> {
+            if (schedule.miss(key)) {
+                wakeUps.release();
+            }
+        });
+        var unused = begin(this::sweepRegularly);
+        return this;
+    }
+
+    private synchronized void requireUnstarted() {
+        if (registration != null || isClosed) {
+            throw new IllegalStateException(
+                    "the sweeper of " + path() + " is " + (isClosed ? "closed" : "started") + " already");
+        }
+    }
+
+    private void check(KeyQuery query) {
+        try {
+            var unused = Transactions.outside("kepler-sweep", () -> {
+                query.check();
+                return true;
+            });
+        } catch (SQLException failure) {
+            if (SqlErrors.isBadStatement(failure) && !SqlErrors.isMissingTable(failure)) {
+                throw new IllegalArgumentException(
+                        "the database rejects the query of " + path() + ": " + failure.getMessage(), failure);
+            }
+            log.log(
+                    Level.WARNING,
+                    "the query of " + path() + " has failed at the start. No file is removed unless it succeeds later: "
+                            + failure.getMessage());
+        }
+    }
+
+    private void sweepRegularly() {
+        try {
+            while (!isClosed) {
+                Duration pause = schedule.step();
+                TimeUnit.MILLISECONDS.sleep(SHORTEST_PAUSE.toMillis());
+                var unused = wakeUps.tryAcquire(pause.minus(SHORTEST_PAUSE).toMillis(), TimeUnit.MILLISECONDS);
+                wakeUps.drainPermits();
+            }
+        } catch (InterruptedException closing) {
+            log.log(Level.DEBUG, "the sweeper of " + path() + " has stopped");
+        }
+    }
+
+    /**
+     * Sweeps now, after any sweep that is running, and waits for the end. It also works without {@link #start}.
+     *
+     * @return what has happened. <b>Look at its {@linkplain SweepReport#problem() problem}</b>, which a failed or doubted query causes
+     * @throws KeplerException if the cluster does not let the sweep begin
+     */
+    public SweepReport sweep() throws KeplerException, InterruptedException {
+        return await(Sweep.Kind.ORDINARY);
+    }
+
+    /** As {@link #sweep}, but changes nothing. The report says what a sweep would do now. */
+    public SweepReport dryRun() throws KeplerException, InterruptedException {
+        return await(Sweep.Kind.DRY_RUN);
+    }
+
+    /**
+     * As {@link #sweep}, but also if there is no key, or if most files are unused. Call it after a {@link #dryRun} has shown that this is
+     * right. It counts for this one sweep, which reads the keys anew.
+     */
+    public SweepReport confirm() throws KeplerException, InterruptedException {
+        return await(Sweep.Kind.CONFIRMED);
+    }
+
+    /** Uses a new thread, because a data source may give the caller the connection of its open transaction. */
+    private SweepReport await(Sweep.Kind kind) throws KeplerException, InterruptedException {
+        FutureTask<SweepReport> sweep = new FutureTask<>(() -> schedule.sweepNow(kind));
+        Thread thread = begin(sweep);
+        try {
+            return sweep.get();
+        } catch (InterruptedException interrupted) {
+            thread.interrupt();
+            throw interrupted;
+        } catch (ExecutionException failed) {
+            if (failed.getCause() instanceof KeplerException outcome) {
+                throw outcome;
+            }
+            throw new IllegalStateException(
+                    "the sweep of " + path() + (isClosed ? " was closed" : " has failed: " + failed.getCause()),
+                    failed.getCause());
+        }
+    }
+
+    private synchronized Thread begin(Runnable work) {
+        if (isClosed) {
+            throw new IllegalStateException("the sweeper of " + path() + " is closed");
+        }
+        running.removeIf(ended -> !ended.isAlive());
+        Thread thread = threads.newThread("kepler-sweep", work);
+        running.add(thread);
+        thread.start();
+        return thread;
+    }
+
+    /**
+     * Returns the last sweep of any instance, as this one has read it within the last 15 s. Does no I/O. Empty before the first sweep. If
+     * the cluster keeps this instance from sweeping, the report has only that problem.
+     */
+    public Optional<SweepReport> lastSweep() {
+        return schedule.last();
+    }
+
+    /** The bucket and the folder, such as {@code files/documents/}. */
+    public String path() {
+        return settings.path().toString();
+    }
+
+    /** Interrupts a running sweep, and waits up to 5 s for it. Another instance, or the next start, does the rest. */
+    @Override
+    public void close() {
+        synchronized (this) {
+            isClosed = true;
+            if (registration != null) {
+                registration.close();
+            }
+        }
+        running.forEach(Thread::interrupt);
+        try {
+            for (Thread thread : running) {
+                thread.join(STOP_TIMEOUT.toMillis());
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    @Override
+    public String toString() {
+        return "UploadSweeper[" + path() + "]";
+    }
+}

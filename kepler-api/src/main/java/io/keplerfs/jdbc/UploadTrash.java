@@ -1,0 +1,194 @@
+package io.keplerfs.jdbc;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.Copy;
+import io.keplerfs.CopyAccess;
+import io.keplerfs.CopyResult;
+import io.keplerfs.DeleteOptions;
+import io.keplerfs.DeleteResult;
+import io.keplerfs.Deletion;
+import io.keplerfs.FileInfo;
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerException;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.Piece;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.PutOptions;
+import io.keplerfs.Waiting;
+import io.keplerfs.inner.UploadPath;
+import io.keplerfs.text.Escapes;
+import io.keplerfs.text.S3Notes;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+
+/**
+ * Moves batches of files between a bucket and its trash, which is a bucket of its own with the same keys. Each method returns the files
+ * for which it has succeeded, and silently skips those that somebody else has changed.
+ *
+ * <p>Any number of sweeps may do this at once, and stop after any step, because three rules keep a version in one of the two places:
+ *
+ * <ol>
+ *   <li>A sweep deletes a version only after it has itself copied that version to the trash.
+ *   <li>A copy replaces only the entry of the trash that the sweep has read before it found the version current. So an older version never
+ *       replaces a newer one there.
+ *   <li>An entry leaves the trash early only after the same sweep has made a new version of the file from it. Any delete that relies on
+ *       the entry names an older version, and fails. All other entries stay until they expire, also beside their file.
+ * </ol>
+ */
+final class UploadTrash {
+    /** Has the name of the bucket whose trash this is. A bucket without it may belong to anybody. */
+    private static final String MARK = "kepler.trash";
+
+    /** A copy keeps its S3 grants for its return. This ownership takes their effect away meanwhile. */
+    private static final String IGNORES_GRANTS =
+            "<OwnershipControls><Rule><ObjectOwnership>BucketOwnerEnforced</ObjectOwnership></Rule></OwnershipControls>";
+
+    final Bucket files;
+    final Bucket trash;
+    private final BiConsumer<String, Exception> failures;
+
+    /** @param failures gets what could not be done to a file, and why */
+    UploadTrash(KeplerCluster cluster, UploadPath path, BiConsumer<String, Exception> failures) {
+        this.files = cluster.bucket(path.bucket());
+        this.trash = cluster.bucket(path.trash());
+        this.failures = failures;
+    }
+
+    /** Creates the trash unless it exists, and gives it the encryption that its bucket has now. */
+    static void prepare(KeplerCluster cluster, UploadPath path) throws KeplerException {
+        String encryption = cluster.bucketInfo(path.bucket()).settings().notes().getOrDefault(S3Notes.ENCRYPTION, "");
+        try {
+            BucketSettings present = settingsOfTrash(cluster, path, encryption);
+            if (!path.bucket().equals(present.notes().get(MARK))) {
+                throw new PreconditionFailedException("the bucket " + path.trash()
+                        + " was not made by a sweep, so others may read it. Move its files elsewhere, and delete it");
+            } else if (!present.equals(withGuards(present, encryption))) {
+                cluster.changeBucket(path.trash(), settings -> withGuards(settings, encryption));
+            }
+        } catch (ForbiddenException refused) {
+            throw new ForbiddenException(
+                    "the sweep cannot set up its trash. An access key needs read, write and buckets for " + path.trash()
+                            + ": " + refused.getMessage(),
+                    refused);
+        }
+    }
+
+    private static BucketSettings settingsOfTrash(KeplerCluster cluster, UploadPath path, String encryption)
+            throws KeplerException {
+        try {
+            return cluster.bucketInfo(path.trash()).settings();
+        } catch (NotFoundException first) {
+            BucketSettings marked = BucketSettings.DEFAULTS.withNote(MARK, path.bucket());
+            return cluster.createBucket(path.trash(), withGuards(marked, encryption))
+                    .settings();
+        }
+    }
+
+    /** A trash stays encrypted, also if its bucket does not. */
+    private static BucketSettings withGuards(BucketSettings settings, String encryption) {
+        BucketSettings closed = settings.withNote(S3Notes.OWNERSHIP, IGNORES_GRANTS);
+        return encryption.isEmpty() ? closed : closed.withNote(S3Notes.ENCRYPTION, encryption);
+    }
+
+    /** Moves listed files to the trash, unless their content or their notes have changed since. */
+    List<FileInfo> moveIn(List<FileInfo> listed) throws KeplerException {
+        List<Optional<FileInfo>> entries = find(trash, listed);
+        List<Optional<FileInfo>> current = find(files, listed);
+        List<FileInfo> unchanged = new ArrayList<>();
+        List<Copy> copies = new ArrayList<>();
+        for (int i = 0; i < listed.size(); i++) {
+            FileInfo file = listed.get(i);
+            if (current.get(i).filter(now -> isSame(now, file)).isPresent()) {
+                PutOptions condition = entries.get(i)
+                        .map(entry -> PutOptions.ifMatch(entry.etag()))
+                        .orElse(PutOptions.ifAbsent());
+                unchanged.add(file);
+                copies.add(new Copy(Piece.of(file), file.key(), condition));
+            }
+        }
+        return delete(files, copy(trash, unchanged, copies, "moved to the trash"), "moved to the trash");
+    }
+
+    private static boolean isSame(FileInfo now, FileInfo listed) {
+        return now.etag().equals(listed.etag()) && now.notes().equals(listed.notes());
+    }
+
+    /** Returns the entries of the trash whose key has no file. */
+    List<FileInfo> withoutFile(List<FileInfo> entries) throws KeplerException {
+        List<Optional<FileInfo>> current = find(files, entries);
+        List<FileInfo> alone = new ArrayList<>();
+        for (int i = 0; i < entries.size(); i++) {
+            if (current.get(i).isEmpty()) {
+                alone.add(entries.get(i));
+            }
+        }
+        return alone;
+    }
+
+    /** Brings entries back under their keys, and replaces no file. */
+    List<FileInfo> restore(List<FileInfo> entries) throws KeplerException {
+        List<Copy> copies = entries.stream()
+                .map(entry -> new Copy(Piece.of(entry), entry.key(), optionsOfReturn(entry)))
+                .toList();
+        List<FileInfo> restored = copy(files, entries, copies, "brought back");
+        var unused = erase(restored);
+        return restored;
+    }
+
+    /** A plain copy inherits everything, except grants that have no effect in the trash. */
+    private static PutOptions optionsOfReturn(FileInfo entry) {
+        return CopyAccess.hasGrants(entry.notes())
+                ? PutOptions.ifAbsent()
+                        .withContentType(entry.contentType())
+                        .withMetadata(entry.metadata())
+                        .withNotes(entry.notes())
+                : PutOptions.ifAbsent();
+    }
+
+    /** Deletes entries of the trash for good. */
+    List<FileInfo> erase(List<FileInfo> entries) throws KeplerException {
+        return delete(trash, entries, "deleted from the trash");
+    }
+
+    private static List<Optional<FileInfo>> find(Bucket bucket, List<FileInfo> files) throws KeplerException {
+        List<CompletableFuture<Optional<FileInfo>>> lookups =
+                files.stream().map(file -> bucket.findAsync(file.key())).toList();
+        List<Optional<FileInfo>> found = new ArrayList<>();
+        for (CompletableFuture<Optional<FileInfo>> lookup : lookups) {
+            found.add(Waiting.forResult(lookup));
+        }
+        return found;
+    }
+
+    private List<FileInfo> copy(Bucket target, List<FileInfo> sources, List<Copy> copies, String action)
+            throws KeplerException {
+        List<CopyResult> results = copies.isEmpty() ? List.of() : target.copyBatch(copies);
+        return succeeded(sources, results.stream().map(CopyResult::failure).toList(), action);
+    }
+
+    private List<FileInfo> delete(Bucket bucket, List<FileInfo> versions, String action) throws KeplerException {
+        List<Deletion> deletions = versions.stream()
+                .map(file -> Deletion.of(file.key()).withOptions(DeleteOptions.ifMatch(file.etag())))
+                .toList();
+        List<DeleteResult> results = deletions.isEmpty() ? List.of() : bucket.deleteBatch(deletions);
+        return succeeded(versions, results.stream().map(DeleteResult::failure).toList(), action);
+    }
+
+    private List<FileInfo> succeeded(List<FileInfo> batch, List<Optional<KeplerException>> outcomes, String action) {
+        List<FileInfo> done = new ArrayList<>();
+        for (int i = 0; i < batch.size(); i++) {
+            KeplerException failure = outcomes.get(i).orElse(null);
+            if (failure == null) {
+                done.add(batch.get(i));
+            } else if (!(failure instanceof PreconditionFailedException || failure instanceof NotFoundException)) {
+                failures.accept(action + " (" + Escapes.visible(batch.get(i).key()) + ")", failure);
+            }
+        }
+        return done;
+    }
+}
