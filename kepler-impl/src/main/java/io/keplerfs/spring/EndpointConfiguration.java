@@ -20,8 +20,8 @@ final class EndpointConfiguration {
     @Bean
     @ConditionalOnSingleCandidate(KeplerCluster.class)
     @Conditional(IdIsFree.class)
-    KeplerEndpoint keplerActuatorEndpoint(KeplerCluster cluster) {
-        return new KeplerEndpoint(cluster);
+    KeplerEndpoint keplerActuatorEndpoint(KeplerCluster cluster, UploadSweeps sweeps) {
+        return new KeplerEndpoint(cluster, sweeps::byName);
     }
 
     /** Gives way to an endpoint of the application, because two with one id stop its start. */

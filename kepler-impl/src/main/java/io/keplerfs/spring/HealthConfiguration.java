@@ -3,6 +3,7 @@ package io.keplerfs.spring;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.node.Provisioning;
+import io.keplerfs.spring.sweeps.SweepAnswers;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -27,9 +28,10 @@ final class HealthConfiguration {
     }
 
     private static Supplier<HealthReport> readiness(
-            ObjectProvider<KeplerNode> nodes, KeplerCluster cluster, Provisioning buckets) {
+            ObjectProvider<KeplerNode> nodes, KeplerCluster cluster, Provisioning buckets, UploadSweeps sweeps) {
         KeplerNode node = nodes.getIfUnique();
-        return () -> node == null ? HealthReport.remote(cluster, buckets) : HealthReport.readiness(node, buckets);
+        return () -> (node == null ? HealthReport.remote(cluster, buckets) : HealthReport.readiness(node, buckets))
+                .with("uploads", new SweepAnswers(sweeps.byName()).lastSweeps());
     }
 
     @Configuration(proxyBeanMethods = false)
@@ -38,8 +40,8 @@ final class HealthConfiguration {
         @Bean
         @ConditionalOnMissingBean(name = "keplerHealthIndicator")
         org.springframework.boot.actuate.health.HealthIndicator keplerHealthIndicator(
-                ObjectProvider<KeplerNode> nodes, KeplerCluster cluster, Provisioning buckets) {
-            return indicator(readiness(nodes, cluster, buckets));
+                ObjectProvider<KeplerNode> nodes, KeplerCluster cluster, Provisioning buckets, UploadSweeps sweeps) {
+            return indicator(readiness(nodes, cluster, buckets, sweeps));
         }
 
         @Bean
@@ -66,8 +68,8 @@ final class HealthConfiguration {
         @Bean
         @ConditionalOnMissingBean(name = "keplerHealthIndicator")
         org.springframework.boot.health.contributor.HealthIndicator keplerHealthIndicator(
-                ObjectProvider<KeplerNode> nodes, KeplerCluster cluster, Provisioning buckets) {
-            return indicator(readiness(nodes, cluster, buckets));
+                ObjectProvider<KeplerNode> nodes, KeplerCluster cluster, Provisioning buckets, UploadSweeps sweeps) {
+            return indicator(readiness(nodes, cluster, buckets, sweeps));
         }
 
         @Bean

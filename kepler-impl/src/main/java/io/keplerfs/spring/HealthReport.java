@@ -71,6 +71,13 @@ record HealthReport(String status, Map<String, Object> details) {
         return within(CLIENT_TIMEOUT, report, of(DOWN, "no gateway answers", Map.of()));
     }
 
+    /** Adds details under one name, if there are any. They never change the status. */
+    HealthReport with(String name, Map<String, Object> more) {
+        Map<String, Object> all = new TreeMap<>(details);
+        all.put(name, more);
+        return more.isEmpty() ? this : new HealthReport(status, all);
+    }
+
     /** The timeouts of a future start a thread of the JDK, which keeps the class loader of its first caller for ever. */
     private static <T> T within(Duration timeout, CompletableFuture<T> answer, T otherwise) {
         try {

@@ -32,6 +32,7 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
     NodeConfiguration.class,
     JdbcDiscovery.Initialization.class,
     ClientConfiguration.class,
+    UploadsConfiguration.class,
     WebConfiguration.class,
     HealthConfiguration.class,
     EndpointConfiguration.class,

@@ -1,5 +1,6 @@
 package io.keplerfs.spring;
 
+import com.google.gson.Gson;
 import com.google.gson.JsonObject;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
@@ -12,12 +13,16 @@ import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.RepairReport;
 import io.keplerfs.admin.UpgradeStatus;
 import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.jdbc.UploadSweeper;
 import io.keplerfs.json.ClusterJson;
+import io.keplerfs.spring.sweeps.SweepAnswers;
 import io.keplerfs.text.Excerpt;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.RepairJob;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.actuate.endpoint.Access;
@@ -40,9 +45,11 @@ final class KeplerEndpoint {
     private static final Logger log = LoggerFactory.getLogger(KeplerEndpoint.class);
 
     private final KeplerCluster cluster;
+    private final Supplier<Map<String, UploadSweeper>> sweepers;
 
-    KeplerEndpoint(KeplerCluster cluster) {
+    KeplerEndpoint(KeplerCluster cluster, Supplier<Map<String, UploadSweeper>> sweepers) {
         this.cluster = cluster;
+        this.sweepers = sweepers;
     }
 
     @ReadOperation
@@ -57,6 +64,7 @@ final class KeplerEndpoint {
             case "repair" -> ClusterJson.REPAIR.tree(cluster.admin().repair().status());
             case "upgrade" -> ClusterJson.UPGRADE.tree(cluster.admin().upgrade().status());
 
+            case "uploads" -> json(sweeps().lastSweeps());
             default -> throw unknownTopic(topic);
         });
     }
@@ -84,11 +92,33 @@ final class KeplerEndpoint {
                             : ClusterJson.REPAIR.tree(
                                     changeRepair(action, nodes.toArray(NodeId[]::new), job, bytesPerSecond));
                 case "upgrade" -> ClusterJson.UPGRADE.tree(changeUpgrade(action));
+                case "uploads" -> json(sweeps().run(action));
                 default -> throw unknownTopic(topic);
             };
             log.info("the actuator has run '{} {}' for {}", topic, action, nodes.isEmpty() ? "the cluster" : nodes);
             return after;
         });
+    }
+
+    /** As {@link #change} with the topic {@code uploads}, for one entry of {@code kepler.uploads}. */
+    @WriteOperation
+    public WebEndpointResponse<Object> sweep(@Selector String topic, @Selector String name, String action) {
+        return EndpointAnswer.of(() -> {
+            if (!topic.equals("uploads")) {
+                throw new NotFoundException("only the topic uploads has entries");
+            }
+            JsonObject report = json(sweeps().only(name).run(action));
+            log.info("the actuator has run 'uploads {}' for {}", action, name);
+            return report;
+        });
+    }
+
+    private SweepAnswers sweeps() {
+        return new SweepAnswers(sweepers.get());
+    }
+
+    private static JsonObject json(Map<String, Object> answer) {
+        return new Gson().toJsonTree(answer).getAsJsonObject();
     }
 
     private ViewStatus changeView(String action, List<NodeId> nodes, boolean acceptsDataLoss) throws KeplerException {
@@ -171,7 +201,8 @@ final class KeplerEndpoint {
     }
 
     private static NotFoundException unknownTopic(String topic) {
-        return new NotFoundException("there is no topic '" + Excerpt.of(topic) + "'. Choose view, repair or upgrade");
+        return new NotFoundException(
+                "there is no topic '" + Excerpt.of(topic) + "'. Choose uploads, view, repair or upgrade");
     }
 
     private static InvalidRequestException unknownAction(String action, String known) {

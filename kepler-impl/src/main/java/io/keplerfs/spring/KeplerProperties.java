@@ -101,6 +101,11 @@ final class KeplerProperties {
                 .toList();
     }
 
+    /** Returns the values below a property, by the rest of their names. */
+    Map<String, String> map(String name) {
+        return bind(name, Bindable.mapOf(String.class, String.class)).orElse(Map.of());
+    }
+
     List<String> buckets() {
         try {
             return Settings.BUCKETS.kind().check().apply("buckets", list(Settings.BUCKETS.name()));
@@ -140,19 +145,14 @@ final class KeplerProperties {
     /** Reads {@code kepler.targets.NAME.FIELD}, with the fields of the file of targets. */
     List<Target> targets() {
         Map<String, Map<String, String>> fields = new TreeMap<>();
-        new TreeMap<>(bind("targets", Bindable.mapOf(String.class, String.class))
-                        .orElse(Map.of()))
-                .forEach((path, value) -> {
-                    String[] parts = path.split("\\.", 2);
-                    // The variable KEPLER_TARGETS_FILE has no field. A list has a number for each element.
-                    if (parts.length == 2) {
-                        fields.computeIfAbsent(parts[0], name -> new HashMap<>())
-                                .merge(
-                                        parts[1].replaceAll("[.\\[]\\d+]?$|\\.", ""),
-                                        value,
-                                        (one, next) -> one + "," + next);
-                    }
-                });
+        new TreeMap<>(map("targets")).forEach((path, value) -> {
+            String[] parts = path.split("\\.", 2);
+            // The variable KEPLER_TARGETS_FILE has no field. A list has a number for each element.
+            if (parts.length == 2) {
+                fields.computeIfAbsent(parts[0], name -> new HashMap<>())
+                        .merge(parts[1].replaceAll("[.\\[]\\d+]?$|\\.", ""), value, (one, next) -> one + "," + next);
+            }
+        });
         try {
             return fields.entrySet().stream()
                     .map(target -> Target.of(target.getKey(), target.getValue()))

@@ -2,6 +2,7 @@ package io.keplerfs.spring;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
+import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.KeplerCluster;
@@ -11,6 +12,7 @@ import io.keplerfs.PutOptions;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.base.wire.FileNames;
+import io.keplerfs.inner.SweptPath;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,8 +32,9 @@ import org.springframework.web.multipart.MultipartFile;
 /**
  * Stores uploads, deletes them and serves them. Thread-safe.
  *
- * <p>Call {@link #store} and {@link #deleteAfterCommit} in the transaction that writes the row with the file's key. Then a committed row
- * never points to a missing file, and a crash leaves at most an unused file. See docs/java/spring.md#files-and-transactions.
+ * <p>Call {@link #store} in the transaction that writes the row with the file's key, and set {@code kepler.uploads}. Then the rows decide
+ * which files stay, and the application deletes none. Without that setting, call {@link #deleteAfterCommit}. See
+ * docs/java/spring.md#files-and-transactions.
  *
  * <p>It is a bean if the application has spring-web. Without that module, Spring cannot inspect this class, so call the constructor and
  * keep the object in a field.
@@ -119,9 +122,9 @@ public class KeplerTemplate {
         return USABLE_TYPE.matcher(contentType).matches() && !contentType.equals(FileInfo.DEFAULT_CONTENT_TYPE);
     }
 
-    private static void removeAfterRollback(Bucket bucket, String key, VersionId version) {
+    private void removeAfterRollback(Bucket bucket, String key, VersionId version) {
         if (isInTransaction()) {
-            TransactionFiles.removeAfterRollback(bucket, key, version);
+            TransactionFiles.removeAfterRollback(bucket, key, version, isSwept(bucket, key));
         }
     }
 
@@ -134,7 +137,10 @@ public class KeplerTemplate {
      * the commit, it stays. If the delete fails after the commit, the log names the file, and nothing is thrown. The file also
      * stays, and the log names it, if the commit is uncertain, as after a caught deadlock or while a second database has not committed.
      *
-     * <p><b>Give a JPA entity that holds a key a {@code @Version} attribute.</b> Hibernate writes every column of an entity. Without a
+     * <p>Below a path of {@code kepler.uploads}, or of a running {@link io.keplerfs.jdbc.UploadSweeper}, this call does nothing. The sweep
+     * removes the file once no row names it.
+     *
+     * <p><b>Elsewhere, give a JPA entity that holds a key a {@code @Version} attribute.</b> Hibernate writes every column of an entity. Without a
      * version, a concurrent transaction that changes another column writes the old key back (a lost update), and that file is gone.
      *
      * @param key if it is null, as for a row without a file, the call does nothing
@@ -142,7 +148,7 @@ public class KeplerTemplate {
      * @throws IllegalStateException in a read-only transaction
      */
     public void deleteAfterCommit(Bucket bucket, @Nullable String key) {
-        if (key == null) {
+        if (key == null || isSwept(bucket, key)) {
             return;
         }
         try {
@@ -154,6 +160,10 @@ public class KeplerTemplate {
         } catch (KeplerException failure) {
             throw new UncheckedIOException(failure);
         }
+    }
+
+    private boolean isSwept(Bucket bucket, String key) {
+        return SweptPath.covers(cluster, bucket, key);
     }
 
     private static boolean isInTransaction() {
@@ -180,7 +190,7 @@ public class KeplerTemplate {
      */
     public ResponseEntity<Resource> respond(Bucket bucket, String key, RequestEntity<?> request)
             throws KeplerException {
-        return new FileResponse(bucket.snapshot(key, GetOptions.defaults()), request, null).build();
+        return new FileResponse(snapshot(bucket, key), request, null).build();
     }
 
     /**
@@ -194,7 +204,16 @@ public class KeplerTemplate {
         String name =
                 downloadName == null || downloadName.isBlank() ? key.substring(key.lastIndexOf('/') + 1) : downloadName;
         String disposition = FileNames.attachment(name, MAX_DOWNLOAD_NAME_BYTES);
-        return new FileResponse(bucket.snapshot(key, GetOptions.defaults()), request, disposition).build();
+        return new FileResponse(snapshot(bucket, key), request, disposition).build();
+    }
+
+    private static FileSnapshot snapshot(Bucket bucket, String key) throws KeplerException {
+        try {
+            return bucket.snapshot(key, GetOptions.defaults());
+        } catch (NotFoundException missing) {
+            SweptPath.reportMiss(bucket, key);
+            throw missing;
+        }
     }
 
     @Override

@@ -68,6 +68,11 @@ final class PropertyNames {
                     Map.class,
                     "",
                     "Targets of a node, as `kepler.targets.NAME.FIELD` with the fields of the file"),
+            new Own(
+                    UploadSettings.ROOT,
+                    Map.class,
+                    "",
+                    "Folders whose files stay while a row names them, as `kepler.uploads.NAME.FIELD` with `path`, `keys`, `after` and `keep`"),
             new Own("expiry.files", List.class, "", "Expiry rules to set at the start, such as `exports/tmp/=2h`"),
             new Own("expiry.old-versions", List.class, "", "Expiry rules for old versions, to set at the start"),
             new Own("expiry.uploads", List.class, "", "Expiry rules for unfinished uploads, to set at the start"),
@@ -95,6 +100,7 @@ final class PropertyNames {
     private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("kepler");
 
     private static final ConfigurationPropertyName TARGETS = ROOT.append("targets");
+    private static final ConfigurationPropertyName UPLOADS = ROOT.append(UploadSettings.ROOT);
 
     private PropertyNames() {}
 
@@ -162,6 +168,8 @@ final class PropertyNames {
     private static boolean isKnown(ConfigurationPropertyName name) {
         if (TARGETS.isAncestorOf(name)) {
             return !TARGETS.isParentOf(name);
+        } else if (UPLOADS.isAncestorOf(name)) {
+            return true; // UploadSettings checks these.
         }
         boolean isElement = name.isNumericIndex(name.getNumberOfElements() - 1);
         return (isElement ? LISTS : ALL)

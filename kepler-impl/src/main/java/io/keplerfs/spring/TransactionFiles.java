@@ -37,13 +37,20 @@ final class TransactionFiles implements TransactionSynchronization {
         final Deletion deletion;
         final Outcome deleteIf;
 
+        /** Whether a sweep removes the file if it stays needlessly. */
+        final boolean isSwept;
+
+        /** Whether another transaction of this thread may have committed the key. It is noted only for a swept file. */
+        boolean mayHaveOtherRow;
+
         /** The outcome for this file if the transaction commits. A rollback to a savepoint changes it. */
         Outcome atCommit = Outcome.COMMITTED;
 
-        Pending(Bucket bucket, Deletion deletion, Outcome deleteIf) {
+        Pending(Bucket bucket, Deletion deletion, Outcome deleteIf, boolean isSwept) {
             this.bucket = bucket;
             this.deletion = deletion;
             this.deleteIf = deleteIf;
+            this.isSwept = isSwept;
         }
     }
 
@@ -76,8 +83,8 @@ final class TransactionFiles implements TransactionSynchronization {
         return isUnreported;
     }
 
-    static void removeAfterRollback(Bucket bucket, String key, VersionId version) {
-        current().add(new Pending(bucket, Deletion.ofVersion(key, version), Outcome.ROLLED_BACK));
+    static void removeAfterRollback(Bucket bucket, String key, VersionId version, boolean isSwept) {
+        current().add(new Pending(bucket, Deletion.ofVersion(key, version), Outcome.ROLLED_BACK, isSwept));
     }
 
     /** Deletes only the present version, because a later one may belong to another row. */
@@ -89,7 +96,7 @@ final class TransactionFiles implements TransactionSynchronization {
         }
         bucket.find(key).ifPresent(file -> {
             Deletion deletion = Deletion.of(key).withOptions(DeleteOptions.ifMatch(file.etag()));
-            current().add(new Pending(bucket, deletion, Outcome.COMMITTED));
+            current().add(new Pending(bucket, deletion, Outcome.COMMITTED, /* isSwept= */ false));
         });
     }
 
@@ -112,6 +119,11 @@ final class TransactionFiles implements TransactionSynchronization {
         TransactionSynchronizationManager.registerSynchronization(created);
         TransactionSynchronizationManager.registerSynchronization(created.checks);
         return created;
+    }
+
+    @Override
+    public void suspend() {
+        files.forEach(file -> file.mayHaveOtherRow = file.isSwept);
     }
 
     @Override
@@ -155,9 +167,9 @@ final class TransactionFiles implements TransactionSynchronization {
         Map<Bucket, List<Deletion>> due = new LinkedHashMap<>();
         for (Pending file : files) {
             Outcome outcome = status == STATUS_COMMITTED ? file.atCommit : withoutCommit;
-            if (outcome == file.deleteIf) {
+            if (outcome == file.deleteIf && !file.mayHaveOtherRow) {
                 due.computeIfAbsent(file.bucket, bucket -> new ArrayList<>()).add(file.deletion);
-            } else if (outcome == Outcome.UNKNOWN) {
+            } else if (outcome == Outcome.UNKNOWN && !file.isSwept) {
                 warn(file.bucket, file.deletion, "the outcome of its transaction is unknown");
             }
         }

@@ -9,14 +9,17 @@ import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.DependsOn;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /** Makes the beans that need spring-web. */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass(name = "org.springframework.http.ResponseEntity")
 final class WebConfiguration {
+    /** The paths of {@code kepler.uploads} are protected before any bean has the template. */
     @Bean
     @ConditionalOnMissingBean
+    @DependsOn(UploadsConfiguration.SWEEPS)
     KeplerTemplate keplerTemplate(KeplerCluster cluster) {
         return new KeplerTemplate(cluster);
     }

@@ -10,6 +10,8 @@
  *   <li>Web: {@code FileResponse} answers a request for a file, and {@code KeplerExceptionHandler} one that has failed.
  *   <li>Transactions: {@code TransactionFiles} deletes files when a transaction ends, and {@code TransactionChecks} tells it when
  *       Spring's report of that end cannot be trusted. It asks {@code BoundResources} and {@code TransactionMark}.
+ *   <li>Uploads: {@code UploadSettings} reads {@code kepler.uploads}, and {@code UploadSweeps} starts its sweepers. {@code SweepAnswers} and
+ *       {@code SweepMeters} show them.
  *   <li>Health: {@code HealthReport} is the same for both versions of Spring Boot, and {@code ProbeGroups} adds it to the probes.
  * </ul>
  *

@@ -8,6 +8,7 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.junit.KeplerTestCluster;
 import io.keplerfs.text.ReleaseName;
 import java.time.Duration;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -69,7 +70,7 @@ class KeplerEndpointTest {
             KeplerNode last = nodes.node(3);
 
             assertAnswer(
-                    new KeplerEndpoint(cluster).change("view", "drain", last.label(), null, null, null),
+                    new KeplerEndpoint(cluster, Map::of).change("view", "drain", last.label(), null, null, null),
                     200,
                     last.id().toString());
 
@@ -77,7 +78,7 @@ class KeplerEndpointTest {
                     .until(() -> cluster.admin().views().status().departed().contains(last.id()));
 
             assertAnswer(
-                    new KeplerEndpoint(cluster)
+                    new KeplerEndpoint(cluster, Map::of)
                             .change("view", "shrink-to", nodes.node(0).label(), null, null, null),
                     200,
                     "epoch=");

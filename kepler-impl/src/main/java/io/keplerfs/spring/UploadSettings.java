@@ -1,0 +1,99 @@
+package io.keplerfs.spring;
+
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.inner.UploadPath;
+import io.keplerfs.jdbc.UploadSweeper;
+import io.keplerfs.text.TimeText;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
+import javax.sql.DataSource;
+
+/**
+ * Reads one entry of {@code kepler.uploads}.
+ *
+ * @param property the name of the entry below {@code kepler}, such as {@code uploads.documents}
+ */
+record UploadSettings(
+        String property, UploadPath path, String keys, Optional<Duration> after, Optional<Duration> keep) {
+    static final String ROOT = "uploads";
+
+    private static final List<String> FIELDS = List.of("path", "keys", "after", "keep");
+
+    /** Returns the entries by name. It refuses all that it can without a database. */
+    static Map<String, UploadSettings> all(KeplerProperties properties) {
+        Map<String, UploadSettings> entries = new TreeMap<>();
+        for (String key : new TreeMap<>(properties.map(ROOT)).keySet()) {
+            String[] parts = key.split("\\.", 2);
+            if (parts.length < 2 || !FIELDS.contains(parts[1].toLowerCase(Locale.ROOT))) {
+                throw new SetupException(
+                        KeplerProperties.PREFIX + ROOT + "." + key + " is no property of KeplerFS",
+                        "Write kepler.uploads.NAME.FIELD, where FIELD is path, keys, after or keep, and has one value."
+                                + " Join several queries with UNION ALL");
+            } else if (!parts[0].matches("[A-Za-z0-9][\\w-]*")) {
+                throw new SetupException(
+                        "'" + parts[0] + "' is no name for an entry of kepler.uploads",
+                        "Use only letters, digits and hyphens");
+            } else if (!entries.containsKey(parts[0]) && !isTurnedOff(properties, parts[0])) {
+                UploadSettings entry = read(properties, parts[0]);
+                entries.values().forEach(other -> entry.requireApartFrom(other, properties));
+                entries.put(parts[0], entry);
+            }
+        }
+        return entries;
+    }
+
+    /** A profile cannot remove a property, so a test without a database empties both. */
+    private static boolean isTurnedOff(KeplerProperties properties, String name) {
+        Map<String, String> fields = properties.map(propertyOf(name));
+        return "".equals(fields.get("path")) && "".equals(fields.get("keys"));
+    }
+
+    private static String propertyOf(String name) {
+        return ROOT + "." + name.toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    private static UploadSettings read(KeplerProperties properties, String name) {
+        String property = propertyOf(name);
+        return new UploadSettings(
+                property,
+                properties
+                        .get(property + ".path", UploadPath::parse)
+                        .orElseThrow(
+                                () -> missing(property + ".path", "a bucket and a folder, such as files/documents/")),
+                properties
+                        .get(property + ".keys", Function.identity())
+                        .orElseThrow(() -> missing(
+                                property + ".keys",
+                                "a query for every key in use, such as SELECT file_key FROM document")),
+                properties.get(property + ".after", TimeText::age),
+                properties.get(property + ".keep", TimeText::age));
+    }
+
+    private static SetupException missing(String property, String value) {
+        return new SetupException(KeplerProperties.PREFIX + property + " is not set", "Set it to " + value);
+    }
+
+    private void requireApartFrom(UploadSettings other, KeplerProperties properties) {
+        if (path.overlaps(other.path)) {
+            throw properties.invalid(property + ".path", path.describeOverlap(other.path));
+        }
+    }
+
+    UploadSweeper newSweeper(KeplerCluster cluster, DataSource database, KeplerProperties properties) {
+        String field = "keys";
+        try {
+            UploadSweeper sweeper = UploadSweeper.of(cluster, path.toString(), database, keys);
+            field = "after";
+            sweeper = after.map(sweeper::withAfter).orElse(sweeper);
+            field = "keep";
+            return keep.map(sweeper::withKeep).orElse(sweeper);
+        } catch (IllegalArgumentException refused) {
+            throw properties.invalid(property + "." + field, refused.getMessage());
+        }
+    }
+}

@@ -1,0 +1,119 @@
+package io.keplerfs.spring;
+
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.inner.SweptPath;
+import io.keplerfs.jdbc.UploadSweeper;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import javax.sql.DataSource;
+import org.springframework.beans.factory.NoSuchBeanDefinitionException;
+import org.springframework.beans.factory.NoUniqueBeanDefinitionException;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.config.NamedBeanHolder;
+import org.springframework.context.SmartLifecycle;
+
+/**
+ * Starts the sweepers of {@code kepler.uploads} when all beans exist, so after the migrations of the database. Their paths are protected
+ * for the whole life of this bean, which outlasts the template. Thread-safe.
+ */
+final class UploadSweeps implements SmartLifecycle, AutoCloseable {
+    static final String BEAN_SUFFIX = "UploadSweeper";
+
+    private final KeplerProperties properties;
+    private final ObjectProvider<KeplerCluster> clusters;
+    private final ConfigurableListableBeanFactory beans;
+    private final Map<String, UploadSettings> entries;
+    private final List<SweptPath> reservations = new ArrayList<>();
+    private volatile Map<String, UploadSweeper> sweepers = Map.of();
+    private volatile boolean isRunning;
+
+    /** @param ownName lets Spring close the sweepers before their cluster */
+    UploadSweeps(
+            KeplerProperties properties,
+            ObjectProvider<KeplerCluster> clusters,
+            ConfigurableListableBeanFactory beans,
+            String ownName) {
+        this.properties = properties;
+        this.clusters = clusters;
+        this.beans = beans;
+        this.entries = UploadSettings.all(properties);
+        for (UploadSettings entry : entries.values()) {
+            reservations.add(SweptPath.reserve(clusters.getObject(), entry.path()));
+            beans.registerDependentBean(
+                    beans.resolveNamedBean(KeplerCluster.class).getBeanName(), ownName);
+        }
+    }
+
+    /** Spring calls it for the bean of each entry. */
+    UploadSweeper newSweeper(String name) {
+        UploadSettings entry = Objects.requireNonNull(entries.get(name));
+        String problem = KeplerProperties.PREFIX + entry.property() + " is set, but ";
+        try {
+            NamedBeanHolder<DataSource> database = beans.resolveNamedBean(DataSource.class);
+            beans.registerDependentBean(database.getBeanName(), name + BEAN_SUFFIX);
+            return entry.newSweeper(clusters.getObject(), database.getBeanInstance(), properties);
+        } catch (NoUniqueBeanDefinitionException several) {
+            throw new SetupException(
+                    problem + "the sweep cannot choose among the data sources " + several.getBeanNamesFound(),
+                    "Mark the one that has the rows as @Primary, or replace the setting with a bean of the type UploadSweeper");
+        } catch (NoSuchBeanDefinitionException none) {
+            throw new SetupException(
+                    problem + "the application has no DataSource",
+                    "Add spring-boot-starter-jdbc and a driver, or replace the setting with a bean of the type UploadSweeper"
+                            + " that takes its keys from a function");
+        }
+    }
+
+    /** The sweepers of the settings and the application's own beans, by name. Empty until the application has started. */
+    Map<String, UploadSweeper> byName() {
+        return sweepers;
+    }
+
+    /** Spring may stop a context and start it again. The sweepers run on meanwhile, as the node does. */
+    @Override
+    public synchronized void start() {
+        isRunning = true;
+        if (!sweepers.isEmpty()) {
+            return;
+        }
+        Map<String, UploadSweeper> found = new TreeMap<>();
+        for (String bean : beans.getBeanNamesForType(UploadSweeper.class, false, false)) {
+            found.put(bean.replaceFirst("(?<=.)" + BEAN_SUFFIX + "$", ""), beans.getBean(bean, UploadSweeper.class));
+        }
+        entries.forEach((name, entry) -> {
+            try {
+                var unused =
+                        beans.getBean(name + BEAN_SUFFIX, UploadSweeper.class).start();
+            } catch (IllegalArgumentException refused) {
+                throw properties.invalid(entry.property(), refused.getMessage());
+            }
+        });
+        sweepers = Collections.unmodifiableMap(found);
+    }
+
+    @Override
+    public void stop() {
+        isRunning = false;
+    }
+
+    @Override
+    public boolean isRunning() {
+        return isRunning;
+    }
+
+    /** A wrong query must end the start before the web server takes requests. */
+    @Override
+    public int getPhase() {
+        return 0;
+    }
+
+    @Override
+    public void close() {
+        reservations.forEach(SweptPath::close);
+    }
+}

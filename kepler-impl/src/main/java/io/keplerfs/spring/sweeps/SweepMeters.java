@@ -1,0 +1,50 @@
+package io.keplerfs.spring.sweeps;
+
+import io.keplerfs.jdbc.SweepReport;
+import io.keplerfs.jdbc.UploadSweeper;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import java.util.List;
+import java.util.function.ToDoubleFunction;
+import org.springframework.beans.factory.ObjectProvider;
+
+/** Shows the last sweep of each path as gauges, which are NaN before the first one. */
+public record SweepMeters(ObjectProvider<UploadSweeper> sweepers) implements MeterBinder {
+    private record Figure(String name, String meaning, ToDoubleFunction<SweepReport> value) {}
+
+    private static final List<Figure> FIGURES = List.of(
+            new Figure(
+                    "time.seconds",
+                    "When the last sweep began, since 1970",
+                    last -> last.time().toEpochMilli() / 1e3),
+            new Figure(
+                    "duration.seconds",
+                    "How long the last sweep took",
+                    last -> last.duration().toMillis() / 1e3),
+            new Figure(
+                    "problem",
+                    "1 if the last sweep has left work undone",
+                    last -> last.problem().isPresent() ? 1 : 0),
+            new Figure("files", "Files below the path", SweepReport::files),
+            new Figure("unused", "Old files that no row names", SweepReport::unused),
+            new Figure("trashed", "Files that the last sweep has moved to the trash", SweepReport::trashed),
+            new Figure("restored", "Files that have come back since the last sweep began", SweepReport::restored),
+            new Figure("deleted", "Files that the last sweep has deleted for good", SweepReport::deleted),
+            new Figure("missing", "Keys of rows without a file", SweepReport::missing),
+            new Figure("trash.files", "Files in the trash", SweepReport::trashFiles),
+            new Figure("trash.bytes", "Size of the files in the trash", SweepReport::trashBytes));
+
+    @Override
+    public void bindTo(MeterRegistry registry) {
+        sweepers.forEach(sweeper -> FIGURES.forEach(figure -> Gauge.builder(
+                        "kepler.sweep." + figure.name(),
+                        sweeper,
+                        one -> one.lastSweep()
+                                .map(figure.value()::applyAsDouble)
+                                .orElse(Double.NaN))
+                .description(figure.meaning())
+                .tag("path", sweeper.path())
+                .register(registry)));
+    }
+}

@@ -1,0 +1,294 @@
+package io.keplerfs.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.InMemoryNetwork;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.NotFoundException;
+import io.keplerfs.Released;
+import io.keplerfs.jdbc.SweepReport;
+import io.keplerfs.jdbc.UploadSweeper;
+import io.keplerfs.spring.sweeps.SweepMeters;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.ByteArrayInputStream;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.actuate.health.Health;
+import org.springframework.boot.actuate.health.HealthIndicator;
+import org.springframework.boot.actuate.health.Status;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationContext;
+import org.springframework.http.RequestEntity;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** Starts applications with {@code kepler.uploads} on H2. The rules of the sweep itself are tested in virtual time. */
+class UploadsPropertyTest {
+    private static final String DOCUMENTS = "kepler.uploads.documents.";
+
+    private final DataSource database =
+            new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
+    private final JdbcTemplate sql = new JdbcTemplate(database);
+    private final TransactionTemplate transaction = new TransactionTemplate(new DataSourceTransactionManager(database));
+
+    @BeforeEach
+    void createTable() {
+        sql.execute("CREATE TABLE document (file_key VARCHAR(255))");
+    }
+
+    private ApplicationContextRunner application() {
+        return Applications.inMemory()
+                .withBean(DataSource.class, () -> database)
+                .withPropertyValues(
+                        "kepler.buckets=files",
+                        DOCUMENTS + "path=files/documents/",
+                        DOCUMENTS + "keys=SELECT file_key FROM document");
+    }
+
+    private static String store(KeplerTemplate kepler, String folder) {
+        return kepler.storeStream(kepler.bucket("files"), folder, "a.txt", null, new ByteArrayInputStream(new byte[3]))
+                .key();
+    }
+
+    private static Health health(ApplicationContext context) {
+        return context.getBean("keplerHealthIndicator", HealthIndicator.class).health();
+    }
+
+    @Test
+    void noCommitErasesAFileBelowThePath() {
+        application().run(context -> {
+            Bucket files = context.getBean(KeplerTemplate.class).bucket("files");
+            for (KeplerTemplate kepler : List.of(
+                    context.getBean(KeplerTemplate.class),
+                    new KeplerTemplate(context.getBean(KeplerNode.class).cluster()))) {
+                String swept = store(kepler, "documents/");
+                String other = store(kepler, "other/");
+
+                transaction.executeWithoutResult(status -> {
+                    kepler.deleteAfterCommit(files, swept);
+                    kepler.deleteAfterCommit(files, other);
+                });
+                kepler.deleteAfterCommit(files, swept);
+
+                assertThat(files.exists(swept)).isTrue();
+                assertThat(files.exists(other)).isFalse();
+                assertThat(files.delete(swept)).isTrue();
+            }
+        });
+    }
+
+    @Test
+    @Tag("long")
+    void aRollbackErasesItsFileUnlessAnInnerTransactionMayHaveCommittedTheKey() {
+        TransactionTemplate inner = new TransactionTemplate(transaction.getTransactionManager());
+        inner.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+        application().run(context -> {
+            KeplerTemplate kepler = context.getBean(KeplerTemplate.class);
+            List<String> committed = new ArrayList<>();
+
+            transaction.executeWithoutResult(status -> {
+                committed.add(store(kepler, "documents/"));
+                inner.executeWithoutResult(own -> sql.update("INSERT INTO document VALUES (?)", committed.get(0)));
+                store(kepler, "documents/");
+                status.setRollbackOnly();
+            });
+
+            assertThat(kepler.bucket("files").stream("").map(file -> file.key()))
+                    .isEqualTo(committed);
+        });
+    }
+
+    @Test
+    @Tag("long")
+    void aDownloadBringsTheFileOfAReturnedRowBack() {
+        // A sweeper with a short age moves the file, so that no regular sweep of the application can bring it back.
+        application().run(context -> {
+            KeplerTemplate kepler = context.getBean(KeplerTemplate.class);
+            Bucket files = kepler.bucket("files");
+            await().until(() -> context.getBean(UploadSweeper.class)
+                    .lastSweep()
+                    .filter(first -> first.problem().isEmpty())
+                    .isPresent());
+            String key = store(kepler, "documents/");
+            try (UploadSweeper eager = UploadSweeper.of(
+                            context.getBean(KeplerCluster.class), "files/documents/", Stream::empty)
+                    .withAfter(Duration.ofSeconds(1))) {
+                await().until(() -> eager.confirm().trashed() == 1);
+            }
+            sql.update("INSERT INTO document VALUES (?)", key);
+            RequestEntity<Void> request = RequestEntity.get(URI.create("/")).build();
+
+            assertThatThrownBy(() -> kepler.respond(files, key, request)).isInstanceOf(NotFoundException.class);
+
+            await().until(() -> files.exists(key));
+            assertThat(kepler.respond(files, key, request).getHeaders().getContentType())
+                    .hasToString("text/plain");
+        });
+    }
+
+    @Test
+    @Tag("long")
+    void healthMetricsAndTheActuatorShowADoubtedSweepAndOneCallConfirmsIt() {
+        application().withPropertyValues(DOCUMENTS + "after=1s").run(context -> {
+            KeplerEndpoint endpoint = context.getBean(KeplerEndpoint.class);
+            SimpleMeterRegistry meters = new SimpleMeterRegistry();
+            context.getBean(SweepMeters.class).bindTo(meters);
+            Released.check(
+                    "sweep-meters",
+                    meters.getMeters().stream()
+                            .map(meter -> meter.getId().getName())
+                            .toList());
+            String key = store(context.getBean(KeplerTemplate.class), "documents/");
+
+            await().untilAsserted(() -> assertThat(health(context).getDetails().get("uploads"))
+                    .asString()
+                    .contains("no key in use"));
+            assertThat(health(context).getStatus()).isEqualTo(Status.UP);
+            assertThat(meters.get("kepler.sweep.problem")
+                            .tag("path", "files/documents/")
+                            .gauge()
+                            .value())
+                    .isEqualTo(1);
+            assertThat(endpoint.show("uploads").getBody())
+                    .asString()
+                    .contains("unused=1")
+                    .doesNotContain(key);
+            assertThat(endpoint.change("uploads", "dry-run", null, null, null, null)
+                            .getBody())
+                    .asString()
+                    .contains("unusedKeys=[" + key);
+            assertThat(endpoint.sweep("uploads", "photos", "confirm").getStatus())
+                    .isEqualTo(404);
+            assertThat(endpoint.sweep("uploads", "documents", "erase").getStatus())
+                    .isEqualTo(400);
+
+            assertThat(endpoint.sweep("uploads", "documents", "confirm").getBody())
+                    .asString()
+                    .contains("trashed=1", "trashBytes=3");
+            sql.update("INSERT INTO document VALUES ('documents/lost')");
+            await().until(() -> meters.get("kepler.sweep.missing").gauge().value() == 1);
+        });
+    }
+
+    @ParameterizedTest
+    @Tag("long")
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "documents.path=|documents.path is not set",
+                "documents.keys=|documents.keys is not set",
+                "documents.path=files/documents|End it with a slash",
+                "documents.path=files/documents/*|takes no wildcard",
+                "documents.path=/files/documents/|names no bucket",
+                "documents.path=kepler-trash.files/|keeps its own files",
+                "documents.keys=DELETE FROM document|is no query",
+                "documents.keys=SELECT file_kye FROM document|FILE_KYE",
+                "documents.keys=SELECT file_key FORM document|rejects the query",
+                "documents.keys[0]=SELECT 1|UNION ALL",
+                "documents.after=0s|documents.after is invalid",
+                "documents.keep=1M|documents.keep is invalid",
+                "documents.keep=30|documents.keep is invalid",
+                "documents.kept=30d|documents.kept is no property",
+                "path=files/|kepler.uploads.NAME.FIELD",
+                "more.path=files/documents/2026/|overlap"
+            })
+    void aWrongSettingEndsTheStartAndSaysWhy(String setting, String message) {
+        application()
+                .withPropertyValues("kepler.uploads." + setting)
+                .withPropertyValues(
+                        setting.startsWith("more") ? new String[] {"kepler.uploads.more.keys=SELECT 1"} : new String[0])
+                .run(context -> assertThat(Applications.analysis(context.getStartupFailure()))
+                        .contains(message));
+    }
+
+    @Test
+    @Tag("long")
+    void theSettingNeedsADataSource() {
+        Applications.inMemory()
+                .withPropertyValues(DOCUMENTS + "path=files", DOCUMENTS + "keys=SELECT 1")
+                .run(context -> assertThat(Applications.analysis(context.getStartupFailure()))
+                        .contains("has no DataSource"));
+    }
+
+    @Test
+    @Tag("long")
+    void aTestSliceCanTurnAnEntryOff() {
+        Applications.inMemory()
+                .withPropertyValues(DOCUMENTS + "path=", DOCUMENTS + "keys=", DOCUMENTS + "keep=7d")
+                .run(context -> assertThat(context).doesNotHaveBean(UploadSweeper.class));
+    }
+
+    @Test
+    @Tag("long")
+    void aTableMayBeCreatedAfterTheStart() {
+        sql.execute("DROP TABLE document");
+        application().run(context -> {
+            UploadSweeper sweeper = context.getBean("documentsUploadSweeper", UploadSweeper.class);
+            await().until(() ->
+                    sweeper.lastSweep().flatMap(SweepReport::problem).orElse("").contains("DOCUMENT"));
+
+            createTable();
+            assertThat(sweeper.sweep().problem()).isEmpty();
+        });
+    }
+
+    @Test
+    @Tag("long")
+    void withoutTheSettingNothingRunsEvenBesideAnApplicationThatHasIt() {
+        application()
+                .run(swept -> Applications.inMemory()
+                        .withPropertyValues("kepler.buckets=files")
+                        .run(context -> {
+                            KeplerTemplate kepler = context.getBean(KeplerTemplate.class);
+                            String key = store(kepler, "documents/");
+
+                            kepler.deleteAfterCommit(kepler.bucket("files"), key);
+
+                            assertThat(kepler.bucket("files").exists(key)).isFalse();
+                            assertThat(context).doesNotHaveBean(UploadSweeper.class);
+                            assertThat(health(context).getDetails()).doesNotContainKey("uploads");
+                            assertThat(context.getBean(KeplerCluster.class).buckets())
+                                    .hasSize(1);
+                        }));
+        assertThat(Thread.getAllStackTraces().keySet())
+                .noneMatch(thread -> thread.getName().equals("kepler-sweep"));
+    }
+
+    @Test
+    void aSweeperOfPlainJavaProtectsItsPathUntilItIsClosed() throws Exception {
+        try (KeplerNode node = Applications.node("a", InMemoryNetwork.create())) {
+            Bucket files = node.cluster().createBucket("files");
+            KeplerTemplate kepler = new KeplerTemplate(node.cluster());
+            String key = store(kepler, "documents/");
+            UploadSweeper whole = UploadSweeper.of(node.cluster(), "files", () -> Stream.of(key));
+
+            try (UploadSweeper sweeper = UploadSweeper.of(node.cluster(), "files/documents/", () -> Stream.of(key))
+                    .start()) {
+                kepler.deleteAfterCommit(files, key);
+                assertThat(sweeper.sweep().files()).isEqualTo(1);
+                assertThatThrownBy(whole::start).hasMessageContaining("overlap");
+                assertThatThrownBy(sweeper::start).hasMessageContaining("started already");
+            }
+
+            kepler.deleteAfterCommit(files, key);
+            assertThat(files.exists(key)).isFalse();
+        }
+    }
+}
