@@ -50,6 +50,7 @@ public final class Patch {
                     "src/test/java/io/keplerfs/sim/paths",
                     "../kepler-api/src/main/java/io/keplerfs/JoinedAppend.java",
                     "../kepler-api/src/main/java/io/keplerfs/inner",
+                    "../kepler-api/src/main/java/io/keplerfs/jdbc",
                     "../kepler-api/src/main/java/io/keplerfs/lock/file",
                     "../kepler-api/src/main/java/io/keplerfs/nio",
                     "../kepler-api/src/main/java/io/keplerfs/restore",

@@ -3,6 +3,7 @@ package io.keplerfs.sim.plans;
 import io.keplerfs.sim.backups.BackupLaws;
 import io.keplerfs.sim.backups.MirrorWorkload;
 import io.keplerfs.sim.paths.PlannedPaths;
+import io.keplerfs.sim.uploads.UploadsWorkload;
 import io.keplerfs.sim.whole.Workload;
 import io.keplerfs.sim.workloads.ExpiryWorkload;
 import io.keplerfs.sim.workloads.NamesakeWorkload;
@@ -42,6 +43,8 @@ public enum Feature {
     OLD_RELEASE,
     /** Appends to the files of the pool, in half of the plans also without rest. */
     APPENDS,
+    /** An application whose rows name files, and two instances that sweep. */
+    UPLOADS(UploadsWorkload::new),
     // No plan chooses the following ones. A run reaches them if its thresholds are low.
     BACKLOG,
     MEDIUM_FILES,

@@ -21,9 +21,14 @@ public final class SeedRuns {
         Logger log = (Logger) LoggerFactory.getLogger("io.keplerfs");
         Level before = log.getLevel();
         log.setLevel(Boolean.getBoolean("sim.log") ? before : Level.OFF);
+        // kepler-api logs through the JDK.
+        java.util.logging.Logger ofApi = java.util.logging.Logger.getLogger("io.keplerfs");
+        java.util.logging.Level ofApiBefore = ofApi.getLevel();
+        ofApi.setLevel(Boolean.getBoolean("sim.log") ? ofApiBefore : java.util.logging.Level.OFF);
         try {
             work.run();
         } finally {
+            ofApi.setLevel(ofApiBefore);
             log.setLevel(before);
         }
     }

@@ -4,6 +4,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.sim.plans.Simulation;
+import io.keplerfs.sim.whole.SimThreads;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
 import java.io.IOException;
@@ -52,8 +53,13 @@ public final class BlockingClient {
 
     /** Lets time pass, and repeats the call until it succeeds. */
     public <T> T insist(Call<T> call) {
+        return insist(world, () -> call.on(connect(someNode())));
+    }
+
+    /** As {@link #insist(Call)}, in a world without a plan. */
+    public static <T> T insist(World world, SimThreads.Work<T> work) {
         for (int attempt = 1; ; attempt++) {
-            CompletableFuture<T> result = world.threads.start(world.outside(), () -> call.on(connect(someNode())));
+            CompletableFuture<T> result = world.threads.start(world.outside(), work);
             if (world.failureOf(result)
                             .filter(KeplerException.class::isInstance)
                             .isEmpty()

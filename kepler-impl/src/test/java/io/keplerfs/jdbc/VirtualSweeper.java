@@ -1,0 +1,67 @@
+package io.keplerfs.jdbc;
+
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Has the parts of an {@link UploadSweeper} without its threads and its clock, so that a test can run them in virtual time. */
+public final class VirtualSweeper {
+    /** Hands over the keys in use, or throws. */
+    public interface Keys {
+        void forEach(Consumer<String> keys) throws Exception;
+    }
+
+    private final SweepSchedule schedule;
+
+    public VirtualSweeper(
+            KeplerCluster cluster,
+            String path,
+            Keys keys,
+            Duration after,
+            Duration keep,
+            Supplier<Instant> now,
+            Consumer<Duration> pause) {
+        SweepSettings usual = new SweepSettings(cluster, path, keys::forEach);
+        schedule = new SweepSchedule(
+                new SweepSettings(cluster, usual.path(), usual.keys(), after, keep), new SweepClock() {
+                    @Override
+                    public Instant now() {
+                        return now.get();
+                    }
+
+                    @Override
+                    public void pause(Duration time) {
+                        pause.accept(time);
+                    }
+                });
+    }
+
+    /** Does the work that is due, and returns the pause before the next step. */
+    public Duration step() throws InterruptedException {
+        return schedule.step();
+    }
+
+    public void miss(String key) {
+        schedule.miss(key);
+    }
+
+    public SweepReport sweep() throws KeplerException, InterruptedException {
+        return schedule.sweepNow(Sweep.Kind.ORDINARY);
+    }
+
+    public SweepReport dryRun() throws KeplerException, InterruptedException {
+        return schedule.sweepNow(Sweep.Kind.DRY_RUN);
+    }
+
+    public SweepReport confirm() throws KeplerException, InterruptedException {
+        return schedule.sweepNow(Sweep.Kind.CONFIRMED);
+    }
+
+    public Optional<SweepReport> lastSweep() {
+        return schedule.last();
+    }
+}

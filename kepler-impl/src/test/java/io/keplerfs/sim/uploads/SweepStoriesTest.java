@@ -1,0 +1,409 @@
+package io.keplerfs.sim.uploads;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
+import io.keplerfs.FileInfo;
+import io.keplerfs.Hold;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.jdbc.SweepReport;
+import io.keplerfs.jdbc.VirtualSweeper;
+import io.keplerfs.sim.whole.SimThreads;
+import io.keplerfs.sim.whole.WholeNode;
+import io.keplerfs.sim.whole.World;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Scripts single cases of the sweep in virtual time: its table, its guards, its schedule and its races. */
+@Tag("long")
+@Tag("busy")
+class SweepStoriesTest {
+    private static final String PATH = "files/documents/";
+    private static final Duration AFTER = ofMinutes(5);
+    private static final Duration KEEP = ofMinutes(8);
+
+    private final World world = new World(1);
+    private final List<String> rows = new ArrayList<>();
+
+    /** Each runs once, before the next request with its name. */
+    private final Map<String, SimThreads.Work<?>> before = new HashMap<>();
+
+    private KeplerCluster cluster;
+    private Bucket files;
+    private Bucket trash;
+    private VirtualSweeper sweeper;
+    private Duration skew = Duration.ZERO;
+    private Runnable afterQuery = () -> {};
+    private boolean isDatabaseDown;
+    private int queries;
+
+    @BeforeEach
+    void startNode() {
+        WholeNode node = world.newNode(true);
+        node.start();
+        world.require(() -> node.ownership() != null, ofMinutes(1), "the node founds no cluster");
+        cluster = world.threads.carried(node.cluster(), (target, method, arguments) -> {
+            SimThreads.Work<?> hook = before.remove(method.getName());
+            if (hook != null) {
+                hook.run();
+            }
+            return world.threads.ended((CompletableFuture<?>) method.invoke(target, arguments));
+        });
+        files = call(() -> cluster.createBucket("files"));
+        trash = cluster.bucket("kepler-trash.files");
+        sweeper = newSweeper(PATH);
+    }
+
+    @AfterEach
+    void endThreads() {
+        world.threads.close();
+    }
+
+    private VirtualSweeper newSweeper(String path) {
+        return new VirtualSweeper(
+                cluster,
+                path,
+                keys -> {
+                    queries++;
+                    List.copyOf(rows).forEach(keys);
+                    afterQuery.run();
+                    if (isDatabaseDown) {
+                        throw new SQLException("the database is down");
+                    }
+                },
+                AFTER,
+                KEEP,
+                () -> Instant.ofEpochMilli(world.outside().wallMillis()).plus(skew),
+                world.threads::sleep);
+    }
+
+    private VirtualSweeper running(VirtualSweeper one) {
+        world.threads.start(world.outside(), () -> {
+            while (true) {
+                world.threads.sleep(one.step());
+            }
+        });
+        return one;
+    }
+
+    private <T> T call(SimThreads.Work<T> work) {
+        CompletableFuture<T> result = world.threads.start(world.outside(), work);
+        world.failureOf(result);
+        return result.join();
+    }
+
+    private void store(String... names) {
+        for (String name : names) {
+            call(() -> files.put("documents/" + name, name.getBytes(UTF_8)));
+        }
+    }
+
+    private void name(String... names) {
+        rows.clear();
+        List.of(names).forEach(name -> rows.add("documents/" + name));
+    }
+
+    private List<String> in(Bucket bucket) {
+        return call(() -> bucket.stream("documents/")
+                .map(file -> file.key().substring("documents/".length()))
+                .toList());
+    }
+
+    /** Leaves "used" with its row, and "unused" old enough to go. */
+    private void oneFileLosesItsRow() {
+        store("used", "unused");
+        name("used");
+        world.pass(AFTER.plusSeconds(1));
+    }
+
+    @Test
+    void aDryRunListsWhatTheSweepThenDoes() {
+        store("used", "expires", "returns");
+        name("used");
+        world.pass(AFTER.plusSeconds(1));
+        call(sweeper::sweep);
+        store("unused");
+        world.pass(KEEP.plusSeconds(1));
+        store("young");
+        name("used", "returns", "lost", "lost");
+
+        SweepReport dry = call(sweeper::dryRun);
+        assertThat(in(files)).containsExactly("unused", "used", "young");
+        assertThat(in(trash)).containsExactly("expires", "returns");
+        SweepReport real = call(sweeper::sweep);
+
+        assertThat(in(files)).containsExactly("returns", "used", "young");
+        assertThat(in(trash)).containsExactly("unused");
+        assertThat(List.of(dry, real)).allSatisfy(report -> {
+            assertThat(report.problem()).isEmpty();
+            assertThat(report.unusedKeys()).containsExactly("documents/unused");
+            assertThat(report.restoredKeys()).containsExactly("documents/returns");
+            assertThat(report.deletedKeys()).containsExactly("documents/expires");
+            assertThat(report.missingKeys()).containsExactly("documents/lost");
+            assertThat(List.of(report.files(), report.trashed(), report.trashFiles(), report.trashBytes()))
+                    .containsExactly(4L, 1L, 1L, 6L);
+        });
+    }
+
+    @Test
+    void aFirstDryRunCreatesNothing() {
+        oneFileLosesItsRow();
+
+        assertThat(call(sweeper::dryRun).trashed()).isEqualTo(1);
+        assertThat(call(cluster::buckets)).extracting(BucketInfo::name).containsExactly("files");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10, 10, 0, 10", "9, 11, 0, 0", "1, 18, 0, 18", "0, 1, 0, 0", "1, 9, 30, 0"})
+    void keysThatLookWrongRemoveNothingUntilTheyAreConfirmed(int used, int unused, int young, int trashed) {
+        store(IntStream.range(0, used + unused).mapToObj(n -> "old" + n).toArray(String[]::new));
+        name(IntStream.range(0, used).mapToObj(n -> "old" + n).toArray(String[]::new));
+        rows.add("other/key");
+        world.pass(AFTER.plusSeconds(1));
+        store(IntStream.range(0, young).mapToObj(n -> "young" + n).toArray(String[]::new));
+
+        SweepReport report = call(sweeper::sweep);
+
+        assertThat(in(trash)).hasSize(trashed);
+        assertThat(report.problem().orElse("").contains("confirm")).isEqualTo(trashed == 0);
+        assertThat(call(sweeper::confirm).problem()).isEmpty();
+        assertThat(in(trash)).hasSize(unused);
+    }
+
+    @Test
+    void anEmptyApplicationHasNoProblem() {
+        assertThat(call(sweeper::sweep).problem()).isEmpty();
+    }
+
+    @Test
+    void nothingExpiresWhileTheQueryFailsOrLooksWrong() {
+        oneFileLosesItsRow();
+        call(sweeper::sweep);
+        world.pass(KEEP.plusSeconds(1));
+
+        isDatabaseDown = true;
+        assertThat(call(sweeper::confirm).problem()).get().asString().contains("the database is down");
+        isDatabaseDown = false;
+        name();
+        assertThat(call(sweeper::sweep).problem()).get().asString().contains("no key in use");
+        assertThat(in(trash)).containsExactly("unused");
+    }
+
+    @Test
+    void aSweepThatDoubtsItsKeysStillBringsFilesBack() {
+        oneFileLosesItsRow();
+        call(sweeper::sweep);
+        store(IntStream.range(0, 20).mapToObj(n -> "later" + n).toArray(String[]::new));
+        world.pass(AFTER.plusSeconds(1));
+        name("unused");
+
+        assertThat(call(sweeper::sweep).problem()).isPresent();
+        assertThat(in(files)).hasSize(22).contains("unused");
+    }
+
+    /** Immich deleted originals because it acted on a report that was older than their rows (immich-app/immich#30933). */
+    @Test
+    void aRowThatReturnsDuringTheSweepKeepsItsExpiredFile() {
+        oneFileLosesItsRow();
+        call(sweeper::sweep);
+        world.pass(KEEP.plusSeconds(1));
+        assertThat(call(sweeper::dryRun).deleted()).isEqualTo(1);
+        afterQuery = () -> name("used", "unused");
+
+        assertThat(call(sweeper::sweep).deleted()).isZero();
+        assertThat(call(sweeper::sweep).restored()).isEqualTo(1);
+    }
+
+    @Test
+    void anotherInstanceReadsTheKeysAgainAMinuteAfterFilesHaveMoved() {
+        oneFileLosesItsRow();
+        call(sweeper::sweep);
+        VirtualSweeper other = running(newSweeper(PATH));
+        world.pass(ofSeconds(1));
+        store("unused-too");
+        world.pass(AFTER.plusSeconds(70));
+        world.require(() -> other.lastSweep().orElseThrow().trashed() == 1, AFTER, "no sweep moves the file");
+        name("used", "unused-too");
+
+        world.pass(ofSeconds(76));
+        assertThat(in(files)).containsExactly("unused-too", "used");
+        int afterSecondLook = queries;
+        world.pass(ofMinutes(2));
+        assertThat(queries).isEqualTo(afterSecondLook);
+    }
+
+    @Test
+    void aMissInTheTrashBringsTheFileBackAndAsksTheDatabaseOnceAMinute() {
+        oneFileLosesItsRow();
+        running(sweeper);
+        world.pass(ofMinutes(2));
+        int atRest = queries;
+        sweeper.miss("documents/never-stored");
+        world.pass(ofSeconds(20));
+        assertThat(queries).isEqualTo(atRest);
+
+        for (int second = 0; second < 55; second++) {
+            sweeper.miss("documents/unused");
+            world.pass(ofSeconds(1));
+        }
+        assertThat(queries).isEqualTo(atRest + 1);
+        name("used", "unused");
+        world.pass(ofSeconds(30));
+
+        assertThat(in(files)).containsExactly("unused", "used");
+        assertThat(sweeper.lastSweep().orElseThrow().restored()).isEqualTo(1);
+    }
+
+    @Test
+    void aStartBringsFilesBackAtOnceAndThenSweeps() {
+        oneFileLosesItsRow();
+        call(sweeper::sweep);
+        world.pass(ofSeconds(5));
+        name("used", "unused", "lost");
+
+        VirtualSweeper restarted = running(newSweeper(PATH));
+        world.pass(ofSeconds(1));
+        assertThat(in(files)).containsExactly("unused", "used");
+        world.pass(ofSeconds(75));
+        assertThat(restarted.lastSweep().orElseThrow().missing()).isEqualTo(1);
+    }
+
+    @Test
+    void threeInstancesSweepOnceInEachPeriodAndAllKnowIt() {
+        store("used");
+        name("used");
+        List<VirtualSweeper> three = List.of(running(sweeper), running(newSweeper(PATH)), running(newSweeper(PATH)));
+        world.pass(ofMinutes(2));
+        int atStart = queries;
+
+        world.pass(AFTER.multipliedBy(2).plusSeconds(30));
+
+        assertThat(queries).isEqualTo(atStart + 2);
+        assertThat(three.stream().map(one -> one.lastSweep().orElseThrow().time()))
+                .containsOnly(sweeper.lastSweep().orElseThrow().time());
+    }
+
+    @Test
+    void aFailedSweepIsRepeatedAfterAMinuteAndThenLessOften() {
+        isDatabaseDown = true;
+        running(sweeper);
+        world.pass(ofSeconds(80));
+        assertThat(queries).isEqualTo(2);
+        world.pass(ofSeconds(90));
+        assertThat(queries).isEqualTo(2);
+
+        isDatabaseDown = false;
+        world.pass(ofSeconds(45));
+        assertThat(sweeper.lastSweep().orElseThrow().problem()).isEmpty();
+    }
+
+    @Test
+    void aSweepWithOldKeysAndOneWithNewKeysLoseNothingTogether() {
+        oneFileLosesItsRow();
+        before.put("deleteBatchAsync", () -> {
+            world.threads.sleep(ofSeconds(61));
+            name("used", "unused");
+            return newSweeper(PATH).sweep();
+        });
+
+        assertThat(call(sweeper::sweep).problem()).get().asString().contains("another instance");
+        call(sweeper::sweep);
+
+        assertThat(in(files)).containsExactly("unused", "used");
+    }
+
+    @Test
+    void aFileThatGetsAHoldAfterTheListingStays() {
+        call(() -> cluster.changeBucket(
+                "files", now -> now.withVersioning(BucketSettings.Versioning.ON).withHolds()));
+        oneFileLosesItsRow();
+        before.put(
+                "findAsync",
+                () -> before.put(
+                        "findAsync",
+                        () -> files.annotate(
+                                "documents/unused",
+                                Optional.empty(),
+                                notes -> notes.withHold(Hold.NONE.withLegal(true)))));
+
+        assertThat(call(sweeper::sweep).unused()).isEqualTo(1);
+        assertThat(in(files)).containsExactly("unused", "used");
+    }
+
+    @Test
+    void aSweeperWhoseClockIsAheadRemovesNothingEarly() {
+        oneFileLosesItsRow();
+        call(sweeper::sweep);
+        store("young");
+        skew = Duration.ofDays(40);
+
+        call(sweeper::sweep);
+
+        assertThat(in(files)).containsExactly("used", "young");
+        assertThat(in(trash)).containsExactly("unused");
+        skew = Duration.ZERO;
+        running(newSweeper(PATH));
+        world.pass(AFTER.multipliedBy(3));
+        assertThat(in(files)).containsExactly("used");
+    }
+
+    @Test
+    void anotherApplicationWithAnOverlappingPathRemovesNothing() {
+        store("used");
+        name("used");
+        call(sweeper::sweep);
+        world.pass(AFTER.plusSeconds(1));
+        rows.set(0, "other/key");
+        VirtualSweeper whole = newSweeper("files");
+
+        assertThat(call(whole::confirm).problem()).get().asString().contains("files/documents/ and files/ overlap");
+        assertThat(in(files)).containsExactly("used");
+
+        world.pass(AFTER.plusMinutes(1));
+        assertThat(call(whole::sweep).trashed()).isEqualTo(1);
+    }
+
+    @Test
+    void aMissingBucketShowsAsTheProblemAndGetsNoTrash() {
+        VirtualSweeper wrong = running(newSweeper("filez/documents/"));
+        world.pass(ofSeconds(5));
+
+        assertThat(wrong.lastSweep().flatMap(SweepReport::problem))
+                .get()
+                .asString()
+                .contains("filez");
+        assertThat(call(cluster::buckets)).hasSize(1);
+    }
+
+    @Test
+    void trailingBlanksAndImpossibleKeysOfRowsDoNoHarm() {
+        store("padded", "stripped ");
+        name("padded   ", "stripped", "x".repeat(2000), "\ud800");
+        world.pass(AFTER.plusSeconds(1));
+
+        SweepReport report = call(sweeper::sweep);
+
+        assertThat(report.problem()).isEmpty();
+        assertThat(report.missing()).isEqualTo(2);
+        assertThat(call(() -> files.stream("").map(FileInfo::key).toList())).hasSize(2);
+    }
+}
