@@ -39,7 +39,7 @@ class SpringPageTest {
         assertThat(file("pom.xml")).containsIgnoringWhitespaces(blocks("xml").get(0));
         assertThat(file("src/main/resources/application.yaml"))
                 .isEqualTo(blocks("yaml").get(0))
-                .hasLineCount(4);
+                .hasLineCount(7);
         assertThat(file("src/main/resources/schema.sql"))
                 .isEqualTo(blocks("sql").get(0));
         assertThat(file("src/main/java/com/example/files/DocumentController.java"))

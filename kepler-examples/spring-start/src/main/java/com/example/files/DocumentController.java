@@ -51,11 +51,8 @@ class DocumentController {
     }
 
     @DeleteMapping("/documents/{id}")
-    @Transactional
     void delete(@PathVariable String id) {
-        String key = find(id).fileKey();
-        database.sql("DELETE FROM document WHERE id = ?").param(id).update();
-        kepler.deleteAfterCommit(files, key);
+        database.sql("DELETE FROM document WHERE id = ?").param(id).update(); // a sweep removes the file
     }
 
     private Document find(String id) {

@@ -41,6 +41,14 @@ class ActuatorTest {
     }
 
     @Test
+    void aSweepRunsForOneEntryOrForAll() throws Exception {
+        assertThat(post("uploads/documents", "{\"action\": \"dry-run\"}").body())
+                .contains("\"unusedKeys\":[]");
+        assertThat(post("uploads", "{\"action\": \"sweep\"}").body()).contains("\"missing\":0");
+        assertThat(caller.get("/actuator/kepler/uploads").body()).contains("\"path\":\"files/documents/\"");
+    }
+
+    @Test
     void theLibraryKnowsItsVersion() throws Exception {
         assertThat(caller.get("/actuator/kepler/upgrade").body()).containsPattern("\"release\":\"\\d+\\.\\d+\\.\\d+");
     }

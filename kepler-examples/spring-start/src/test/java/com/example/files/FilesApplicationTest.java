@@ -10,6 +10,7 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.NodeAdmin;
+import io.keplerfs.jdbc.UploadSweeper;
 import io.keplerfs.spring.KeplerTemplate;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -35,6 +36,7 @@ import org.springframework.web.server.ResponseStatusException;
         webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT,
         properties = {
             "kepler.cluster-secret=" + FilesApplicationTest.SECRET,
+            "kepler.uploads.documents.after=1s",
             "spring.mvc.static-path-pattern=/public/**",
             "spring.web.resources.static-locations=kepler:files/public/",
             "management.endpoints.web.exposure.include=*",
@@ -97,7 +99,7 @@ class FilesApplicationTest {
     }
 
     @Test
-    void aDocumentIsUploadedDownloadedAndDeleted(@Autowired KeplerTemplate kepler) throws Exception {
+    void aDocumentIsUploadedDownloadedAndDeleted(@Autowired UploadSweeper sweeper) throws Exception {
         String path = "/documents/" + upload("März.txt", "x".repeat(2_000_000)).body();
 
         Answer file = caller.get(path);
@@ -108,7 +110,8 @@ class FilesApplicationTest {
 
         assertThat(caller.call("DELETE", path, "").status()).isEqualTo(200);
         assertThat(caller.get(path).status()).isEqualTo(404);
-        assertThat(kepler.bucket("files").list("documents/")).isEmpty();
+        await().until(() -> sweeper.confirm().trashFiles() == 1);
+        assertThat(sweeper.sweep().files()).isZero();
     }
 
     @Test
