@@ -60,7 +60,7 @@ public interface ConfigBackup {
     void write(Path file, String passphrase) throws IOException;
 
     /**
-     * Lists what {@link #apply} would do, and changes nothing. It names each target that no node has, and makes a
+     * Lists what {@link #apply} would do, and changes nothing. It names each target that no node has, which is no failure, and makes a
      * {@linkplain MirrorCopy.RestoreOptions#withDryRun dry run} of each restore.
      */
     List<Difference> compare(KeplerCluster cluster, ApplyOptions options) throws IOException;

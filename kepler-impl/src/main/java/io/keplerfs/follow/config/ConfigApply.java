@@ -301,13 +301,12 @@ record ConfigApply(
     private boolean addFollower(String subject, String bucket, Follower wanted) throws IOException {
         if (steps.isDryRun() && !steps.isPreview() && !nodeTargets.has(wanted.target())) {
             // A spare node on which somebody only tests the file needs no targets.
-            boolean passes = steps.differences().stream().anyMatch(earlier -> earlier.action() == Action.ADD);
             steps.report(
-                    passes ? Action.ADD : Action.FAIL,
+                    Action.ADD,
                     subject,
                     describe(wanted.rule()) + ". A real run would fail here, because "
                             + SystemBucket.withoutLease(wanted.target()));
-            return passes;
+            return true;
         }
         List<FollowerStatus> added = new ArrayList<>();
         boolean isDone = steps.add(

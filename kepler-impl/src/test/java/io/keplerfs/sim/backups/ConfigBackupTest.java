@@ -208,8 +208,10 @@ class ConfigBackupTest {
                     .noneMatch(Difference::needsALook)
                     .anyMatch(one -> one.detail().contains("no node has the target 'hook'"));
             assertThat(subjects(story.apply(saved, RESTORE), Action.FAIL)).containsExactly("webhook of photos to hook");
-            assertThat(subjects(saved.compare(story.fresh, RESTORE), Action.FAIL))
-                    .containsExactly("webhook of photos to hook");
+            assertThat(saved.compare(story.fresh, RESTORE))
+                    .as("the dry run on a node that lacks only the target")
+                    .noneMatch(Difference::needsALook)
+                    .anyMatch(one -> one.detail().contains("no node has the target 'hook'"));
             Story.giveTargets(story.fresh);
             assertThat(story.apply(saved, RESTORE)).hasSize(1);
             story.assertHas(saved);
