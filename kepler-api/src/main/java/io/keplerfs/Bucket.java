@@ -1,5 +1,6 @@
 package io.keplerfs;
 
+import io.keplerfs.inner.Annotation;
 import io.keplerfs.inner.CurrentNotes;
 import io.keplerfs.inner.InnerNotes;
 import io.keplerfs.inner.OwnHandle;
@@ -614,36 +615,37 @@ public interface Bucket {
      * Changes the notes of a version, which keeps its id and its time.
      *
      * @param version empty for the current one
-     * @param change makes the new notes from the present ones. It runs again if another writer comes in between
+     * @param change makes the new notes from the present ones. It runs again if another writer comes in between. Appends make it
+     *     do so only twice in a row, and its notes then go to the longer file
      * @throws NotFoundException if there is no such version
      * @throws ForbiddenException if the new notes would shorten a retention. {@link Versions#replaceNotes} can override that
      */
     default FileInfo annotate(String key, Optional<VersionId> version, UnaryOperator<Notes> change)
             throws KeplerException {
+        Annotation ofCurrent = new Annotation(notesTarget(), change);
         return CompareAndSet.repeatBlocking(() -> {
             FileInfo seen = version.isPresent()
                     ? versions()
                             .snapshot(key, version.get(), GetOptions.defaults().withStoredBytes())
                             .info()
                     : head(key, GetOptions.defaults());
-            Notes notes = change.apply(seen.notes());
             return version.isPresent()
-                    ? versions().replaceNotes(seen, notes, false)
-                    : CurrentNotes.OF_SEEN_VERSION.replace(notesTarget(), seen, notes);
+                    ? versions().replaceNotes(seen, change.apply(seen.notes()), false)
+                    : ofCurrent.attempt(seen);
         });
     }
 
     /** Async twin of {@link #annotate}. */
     default CompletableFuture<FileInfo> annotateAsync(
             String key, Optional<VersionId> version, UnaryOperator<Notes> change) {
+        Annotation ofCurrent = new Annotation(notesTarget(), change);
         return CompareAndSet.repeat(() -> version.map(id -> versions()
                         .snapshotAsync(key, id, GetOptions.defaults().withStoredBytes())
                         .thenApply(FileSnapshot::info))
                 .orElseGet(() -> headAsync(key, GetOptions.defaults()))
                 .thenCompose(seen -> version.isPresent()
                         ? versions().replaceNotesAsync(seen, change.apply(seen.notes()), false)
-                        : CurrentNotes.OF_SEEN_VERSION.replaceAsync(
-                                notesTarget(), seen, change.apply(seen.notes()), false)));
+                        : ofCurrent.attemptAsync(seen)));
     }
 
     /** As {@code InnerBucket.notesOf}, which this interface cannot call without a cycle. */

@@ -30,6 +30,7 @@ import io.keplerfs.files.format.History;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.lookup.VersionLister;
+import io.keplerfs.inner.Annotation;
 import io.keplerfs.inner.CurrentNotes;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.text.Escapes;
@@ -138,8 +139,13 @@ record EmbeddedVersions(String bucket, FileServices services, AsyncCalls calls)
     CompletableFuture<FileInfo> replaceCurrentNotes(FileInfo seen, Notes notes, boolean overridesHold) {
         FileChange.NotesEdit edit = present -> ifUnchanged(
                 present, CurrentNotes.withKeyOf(present, seen.notes()), CurrentNotes.withKeyOf(present, notes));
-        return change(
-                seen, notes, new FileChange.NewNotes(Optional.empty(), edit, overridesHold, false), changed -> changed);
+        CompletableFuture<FileInfo> changed = change(
+                seen, notes, new FileChange.NewNotes(Optional.empty(), edit, overridesHold, false), file -> file);
+        if (Annotation.isMarked(seen.notes()) && !Annotation.isMarked(notes)) {
+            // The earlier attempts of this caller may have paused the appends.
+            services.rightOfWay.watchCurrentNotes(bucket, seen, changed);
+        }
+        return changed;
     }
 
     CompletableFuture<FileInfo> replaceNotesIfCurrent(FileInfo seen, Notes notes, boolean overridesHold) {

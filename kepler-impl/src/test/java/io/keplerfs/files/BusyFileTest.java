@@ -20,6 +20,7 @@ import io.keplerfs.admin.Quota;
 import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.inner.Annotation;
 import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.inner.PathChange;
@@ -98,6 +99,29 @@ class BusyFileTest {
         cluster.await(appender);
         cluster.await(append(KEY, "."));
         assertThat(content(KEY)).matches("\\.+");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false", "true"})
+    void anAsyncFunctionThatEachAppendOvertakesRunsThreeTimes(boolean fails) {
+        cluster.await(append(KEY, "start;"));
+        AtomicInteger runs = new AtomicInteger();
+        Annotation annotation = new Annotation(InnerBucket.notesOf(bucket(2)), notes -> {
+            if (runs.incrementAndGet() == 3 && fails) {
+                throw new IllegalStateException("broken");
+            }
+            return counted(notes);
+        });
+
+        for (int attempt = 1; attempt <= 3; attempt++) {
+            FileInfo seen = head();
+            cluster.await(append(KEY, "."));
+            CompletableFuture<FileInfo> outcome = annotation.attemptAsync(seen);
+            cluster.until(outcome::isDone);
+            assertThat(outcome.isCompletedExceptionally()).isEqualTo(attempt < 3 || fails);
+        }
+
+        assertThat(head().notes()).isEqualTo(fails ? Notes.NONE : counted(Notes.NONE));
     }
 
     @ParameterizedTest

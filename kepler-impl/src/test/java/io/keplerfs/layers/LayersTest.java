@@ -23,6 +23,7 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.Waiting;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.NodeAdmin;
+import io.keplerfs.inner.Annotation;
 import io.keplerfs.inner.CurrentNotes;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -295,7 +296,7 @@ class LayersTest {
     void waitingAndNotesStayBelowTheBucket() {
         noClasses()
                 .that()
-                .belongToAnyOf(Waiting.class, CurrentNotes.class)
+                .belongToAnyOf(Waiting.class, CurrentNotes.class, Annotation.class)
                 .should()
                 .transitivelyDependOnClassesThat()
                 .belongToAnyOf(Bucket.class)

@@ -3,16 +3,20 @@ package io.keplerfs.nio;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
 import io.keplerfs.FileInfo;
+import io.keplerfs.PutOptions;
 import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -78,6 +82,69 @@ class ChangesBesideAppendsTest {
         });
 
         assertThat(bucket.find("cv").orElseThrow().notes().pairs()).containsEntry("scan", "rejected");
+    }
+
+    private static void append() {
+        assertThatCode(() -> INSTANCES.bucket.append(
+                        "log", new byte[1], PutOptions.defaults().withTimeout(Duration.ofSeconds(2))))
+                .doesNotThrowAnyException();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aFunctionThatEachAppendOvertakesRunsThreeTimes(Instances.Setup setup) throws IOException {
+        INSTANCES.begin(setup);
+        append();
+        AtomicInteger attempts = new AtomicInteger();
+
+        INSTANCES.bucket.annotate("log", Optional.empty(), notes -> {
+            assertThat(attempts.incrementAndGet()).isLessThanOrEqualTo(3);
+            assertThat(notes.pairs()).isEmpty();
+            append();
+            return notes.with("ticket", "4711");
+        });
+
+        assertThat(INSTANCES.bucket.find("log").orElseThrow().notes().pairs()).isEqualTo(Map.of("ticket", "4711"));
+        assertThat(INSTANCES.bucket.get("log")).hasSize(4);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aReplacementOfABusyLogDoesNotGetTheVerdictOnTheOldContent(Instances.Setup setup) throws IOException {
+        INSTANCES.begin(setup);
+        append();
+        AtomicInteger attempts = new AtomicInteger();
+
+        INSTANCES.bucket.annotate("log", Optional.empty(), notes -> {
+            if (attempts.incrementAndGet() > 3) {
+                return notes.with("scan", "rejected");
+            } else if (attempts.get() == 3) {
+                assertThatCode(() -> INSTANCES.bucket.put("log", new byte[9])).doesNotThrowAnyException();
+            }
+            append();
+            return notes.with("scan", "clean");
+        });
+
+        assertThat(INSTANCES.bucket.find("log").orElseThrow().notes().pairs()).isEqualTo(Map.of("scan", "rejected"));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aFunctionThatFailsOnABusyLogLeavesNoNote(Instances.Setup setup) throws IOException {
+        INSTANCES.begin(setup);
+        append();
+        AtomicInteger attempts = new AtomicInteger();
+
+        assertThatThrownBy(() -> INSTANCES.bucket.annotate("log", Optional.empty(), notes -> {
+                    append();
+                    if (attempts.incrementAndGet() == 3) {
+                        throw new IllegalStateException("broken");
+                    }
+                    return notes.with("a", "b");
+                }))
+                .hasMessage("broken");
+
+        assertThat(INSTANCES.bucket.find("log").orElseThrow().notes().pairs()).isEmpty();
     }
 
     private static int attemptsBesideAnAppend(Bucket bucket, String key) throws IOException {

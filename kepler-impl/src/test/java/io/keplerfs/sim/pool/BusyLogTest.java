@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.FileInfo;
 import io.keplerfs.PutOptions;
 import io.keplerfs.sim.whole.ClustersApart;
 import io.keplerfs.sim.whole.SimThreads;
@@ -80,6 +81,43 @@ class BusyLogTest {
 
         isAppending = false;
         cluster.await(appender);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 3, OFF", "true, 3, ON", "false, 12, ON", "true, 12, OFF"})
+    void aSlowFunctionGetsItsTurnBesideImpatientAppends(
+            boolean isTwice, int seconds, BucketSettings.Versioning versioning) {
+        createBucket(versioning);
+        Bucket near = connect(0, 0).cluster.bucket("logs");
+        PutOptions impatient = PutOptions.defaults().withTimeout(Duration.ofSeconds(2));
+        CompletableFuture<Boolean> appender = world.threads.start(world.outside(), () -> {
+            for (; isAppending; lines++) {
+                near.append("log", new ByteArrayInputStream(new byte[1]), impatient);
+                world.threads.sleep(Duration.ofMillis(200));
+            }
+            return true;
+        });
+        assertThat(world.becomesTrue(() -> lines > 0, Duration.ofSeconds(5))).isTrue();
+        List<String> names = isTwice ? List.of("a", "b") : List.of("a");
+
+        List<CompletableFuture<FileInfo>> calls = names.stream()
+                .map(name -> world.threads.start(
+                        world.outside(),
+                        () -> connect(1, 0).cluster.bucket("logs").annotate("log", Optional.empty(), notes -> {
+                            world.threads.sleep(Duration.ofSeconds(seconds));
+                            return notes.with(name, "yes");
+                        })))
+                .toList();
+
+        assertThat(world.becomesTrue(
+                        () -> calls.stream().allMatch(CompletableFuture::isDone), Duration.ofSeconds(12L * seconds)))
+                .isTrue();
+        isAppending = false;
+        cluster.await(appender);
+        assertThat(cluster.await(world.threads.start(
+                        world.outside(),
+                        () -> near.find("log").orElseThrow().notes().pairs())))
+                .containsOnlyKeys(names);
     }
 
     private void requireEnd(String name, SimThreads.Work<Object> change) {
