@@ -50,6 +50,8 @@ public interface NodeAdmin extends NodeMaintenance {
      * and no node is being drained. A node that has restarted with its disk waits for that for 30 s at most. Until then each call
      * asks all members, which takes up to half a second.
      *
+     * <p>In Spring, a node joins only after the application has started. If the starting thread polls this method, the node joins earlier.
+     *
      * @return empty if the update may go on. It then stays empty while this node runs, whatever happens to other nodes
      */
     Optional<String> rolloutObstacle();

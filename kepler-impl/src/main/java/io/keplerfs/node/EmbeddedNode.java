@@ -48,6 +48,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
     private final int s3Port;
 
     private final NodeParts parts;
+    private final StartupPolling polling;
     private final EmbeddedCluster forApplication;
     private final ClusterKeys keys;
     private final HealthService health;
@@ -75,7 +76,8 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
         this.address = address;
         this.s3Port = s3Port;
         this.parts = parts;
-        this.forApplication = parts.openToApplication();
+        this.polling = new StartupPolling(System::nanoTime, parts.views().candidacy()::hostIsReady);
+        this.forApplication = parts.openToApplication(polling::noteLook);
         this.keys = keys;
         this.health = parts.health();
         this.handOverTimeout = handOverTimeout;
@@ -166,6 +168,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
 
     @Override
     public Optional<String> rolloutObstacle() {
+        polling.noteLook();
         return closed.get()
                 ? Optional.of("the node is closed")
                 : parts.rolloutObstacle().join();
@@ -173,7 +176,12 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
 
     @Override
     public NodeHealth health() {
-        return health(true);
+        NodeHealth now = health(true);
+        if (now.ready()) {
+            // A caller that waits only until the node is ready needs no join.
+            polling.noteLook();
+        }
+        return now;
     }
 
     private NodeHealth health(boolean withRedundant) {

@@ -678,6 +678,12 @@ public final class NodeParts {
         return cluster.with(startup);
     }
 
+    /** As {@link #openToApplication}, and tells of each call of the application for the state of the cluster. */
+    EmbeddedCluster openToApplication(Runnable onStatusCall) {
+        startup.onStatusCall(onStatusCall);
+        return openToApplication();
+    }
+
     /** The cluster as the parts of this node use it. */
     public EmbeddedCluster cluster() {
         return cluster;

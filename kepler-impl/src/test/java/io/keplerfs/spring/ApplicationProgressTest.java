@@ -91,6 +91,20 @@ class ApplicationProgressTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"rollout", "health", "status", "view"})
+    void aBeanThatPollsForTheJoinLetsItsNodeJoin(String call) throws Exception {
+        ThrowingConsumer<KeplerNode> bean = node -> await().pollInSameThread().until(() -> switch (call) {
+            case "rollout" -> node.admin().rolloutObstacle().isEmpty();
+            case "health" -> node.health().ready() && members().size() == 2;
+            case "status" -> node.cluster().status() != null && members().size() == 2;
+            default -> node.cluster().admin().views().status().members().size() == 2;
+        });
+        try (var context = start(bean, NOTHING)) {
+            assertThat(members()).contains(context.getBean(KeplerNode.class).label());
+        }
+    }
+
+    @ParameterizedTest
     @CsvSource({"enabled=true, 1", "on-shutdown=leave, 2"})
     void anAutopilotIsReadyOnceItOwnsDataAndDrainsUnlessThatIsOverruled(String property, int remaining)
             throws Exception {

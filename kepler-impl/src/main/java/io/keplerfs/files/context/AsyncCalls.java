@@ -93,6 +93,9 @@ public record AsyncCalls(
 
     /** Reads even while this node is overloaded or {@linkplain ApplicationCalls#refuseWhile refuses calls}. */
     public <T> CompletableFuture<T> readAsOperator(Futures.Checked<T> read) {
+        if (startup != null) {
+            startup.noteStatusCall();
+        }
         return track(new CompletableFuture<>(), begin(Demand.EXEMPT), call -> read.start());
     }
 

@@ -53,6 +53,7 @@ public final class StartupWait {
     @GuardedBy("this")
     private @Nullable Deadline newWaits;
 
+    private volatile Runnable statusListener = () -> {};
     private volatile boolean wasReady;
     private volatile boolean hasReachedAll;
     private volatile boolean isOver;
@@ -66,6 +67,15 @@ public final class StartupWait {
     /** Call it once, before the first call. */
     public void start() {
         loop.execute(this::release);
+    }
+
+    /** Sets who hears of each call of the application for the state of the cluster, on the thread of that call. */
+    public void onStatusCall(Runnable listener) {
+        statusListener = listener;
+    }
+
+    void noteStatusCall() {
+        statusListener.run();
     }
 
     /** Is told that the members or the view have changed. */
