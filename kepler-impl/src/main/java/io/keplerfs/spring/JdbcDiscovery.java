@@ -3,90 +3,33 @@ package io.keplerfs.spring;
 import io.keplerfs.SeedProvider;
 import io.keplerfs.jdbc.JdbcSeeds;
 import io.keplerfs.spring.KeplerProperties.Discovery;
-import java.util.List;
 import java.util.Optional;
 import javax.sql.DataSource;
-import org.springframework.beans.factory.BeanCreationException;
-import org.springframework.beans.factory.BeanCurrentlyInCreationException;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
 import org.springframework.beans.factory.NoUniqueBeanDefinitionException;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.NamedBeanHolder;
-import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
-import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
-import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
 /** Makes the {@link JdbcSeeds} for {@code kepler.discovery: jdbc}. It borrows no connection itself. */
 record JdbcDiscovery(KeplerProperties properties, Environment environment, ConfigurableListableBeanFactory beans) {
-    private static final String INITIALIZED = "keplerDatabaseInitialized";
-
-    /** Flyway calls the beans of these types during a migration. */
-    private static final List<String> MIGRATION_BEANS =
-            List.of("org.flywaydb.core.api.migration.JavaMigration", "org.flywaydb.core.api.callback.Callback");
-
-    /** Has a bean that Spring Boot makes only after Flyway, Liquibase and its own scripts have run. */
-    @Configuration(proxyBeanMethods = false)
-    static final class Initialization {
-        record Done() {}
-
-        @Bean(INITIALIZED)
-        @Lazy
-        @DependsOnDatabaseInitialization
-        Done done() {
-            return new Done();
-        }
-    }
-
     /** Returns nothing if discovery is off. A malformed property fails the start even then. */
     Optional<SeedProvider> seeds() {
         Optional<String> name = properties.get("discovery-name", String.class);
         boolean createsTable = properties.getOrDefault("discovery-create-table", Boolean.class);
         boolean allowsLoopback = properties.getOrDefault("discovery-loopback", Boolean.class);
         if (properties.getOrDefault("discovery", Discovery.class) == Discovery.NONE) {
-            if (beans.getBeanNamesForType(JdbcSeeds.class, false, false).length > 0) {
-                initializeDatabase();
-            }
             return Optional.empty();
         } else if (!properties.list("seeds").isEmpty()) {
             throw new SetupException("kepler.discovery is jdbc, but kepler.seeds is set too", "Remove one of them");
         }
         JdbcSeeds seeds =
                 named(name.orElseGet(() -> environment.getProperty("spring.application.name", "")), dataSource());
-        initializeDatabase();
         if (createsTable) {
             seeds = seeds.withTableCreation();
         }
         return Optional.of(allowsLoopback ? seeds.withLoopback() : seeds);
-    }
-
-    /**
-     * Runs the migrations before the node starts. They may create its table, and Flyway refuses a new schema that has a table already.
-     * If a migration itself needs the node, the node starts first. A declared dependency would fail such a start.
-     */
-    private void initializeDatabase() {
-        if (hasMigrationBeans()) {
-            return;
-        }
-        try {
-            beans.getBean(INITIALIZED);
-        } catch (BeanCreationException failed) {
-            if (!failed.contains(BeanCurrentlyInCreationException.class)) {
-                throw failed;
-            }
-        }
-    }
-
-    /** Such a bean may look up another one that is waiting for the node. Its migration would then fail halfway. */
-    private boolean hasMigrationBeans() {
-        ClassLoader loader = beans.getBeanClassLoader();
-        return MIGRATION_BEANS.stream()
-                .filter(type -> ClassUtils.isPresent(type, loader))
-                .anyMatch(type ->
-                        beans.getBeanNamesForType(ClassUtils.resolveClassName(type, loader), true, false).length > 0);
     }
 
     private JdbcSeeds named(String name, DataSource database) {

@@ -17,6 +17,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
@@ -30,7 +31,7 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 @Conditional(KeplerAutoConfiguration.Enabled.class)
 @Import({
     NodeConfiguration.class,
-    JdbcDiscovery.Initialization.class,
+    MigrationOrder.Initialization.class,
     ClientConfiguration.class,
     UploadsConfiguration.class,
     WebConfiguration.class,
@@ -65,6 +66,7 @@ public final class KeplerAutoConfiguration {
     /** A node without seeds needs no other to begin. So the first start of a new application has its buckets at once. */
     @Bean
     @Lazy(false)
+    @DependsOn(MigrationOrder.BEAN)
     Provisioning keplerBuckets(
             KeplerProperties properties,
             ObjectProvider<KeplerOptions> options,

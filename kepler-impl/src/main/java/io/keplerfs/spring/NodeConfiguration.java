@@ -43,6 +43,7 @@ final class NodeConfiguration {
     private static final Logger log = LoggerFactory.getLogger(NodeConfiguration.class);
 
     @Bean
+    @DependsOn(MigrationOrder.BEAN)
     @ConditionalOnMissingBean({KeplerOptions.class, KeplerNode.class, KeplerCluster.class})
     KeplerOptions keplerOptions(
             KeplerProperties properties,
@@ -62,6 +63,7 @@ final class NodeConfiguration {
 
     @Bean
     @Lazy(false)
+    @DependsOn(MigrationOrder.BEAN)
     @ConditionalOnMissingBean({KeplerNode.class, KeplerCluster.class})
     KeplerNode keplerNode(
             KeplerOptions options,
@@ -157,7 +159,7 @@ final class NodeConfiguration {
     }
 
     @Bean
-    @DependsOn({"keplerBuckets", "keplerShutdown"})
+    @DependsOn({MigrationOrder.BEAN, "keplerBuckets", "keplerShutdown"})
     @ConditionalOnBean(KeplerNode.class)
     @ConditionalOnMissingBean
     KeplerCluster keplerCluster(KeplerNode node, ObjectProvider<ClusterDecorator> decorator) {

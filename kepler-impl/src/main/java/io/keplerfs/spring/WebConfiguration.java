@@ -18,6 +18,7 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 final class WebConfiguration {
     /** The paths of {@code kepler.uploads} are protected before any bean has the template. */
     @Bean
+    @DependsOn(MigrationOrder.BEAN)
     @ConditionalOnMissingBean
     @DependsOn(UploadsConfiguration.SWEEPS)
     KeplerTemplate keplerTemplate(KeplerCluster cluster) {

@@ -176,6 +176,30 @@ class JdbcDiscoveryTest {
     }
 
     @Test
+    void aMigrationThatIsNoBeanLooksTheClusterUpBeforeTheTableExists() throws Exception {
+        assertStartsWith(LooksTheClusterUp.class, true);
+    }
+
+    static final class LooksABeanUp {
+        LooksABeanUp(ObjectProvider<WritesFile> inbox, AtomicInteger runs) {
+            assertThat(runs.incrementAndGet()).as("runs of the migration").isOne();
+            assertThat(inbox.getObject()).isNotNull();
+        }
+    }
+
+    @Test
+    void migrationsKeepTheirUsualOrderOnceTheTableExists() throws Exception {
+        try (Connection keepsDatabase = DriverManager.getConnection(url, "", "")) {
+            JdbcDataSource database = new JdbcDataSource();
+            database.setURL(url);
+            JdbcSeeds.createTable(database);
+
+            assertStartsWith(LooksABeanUp.class, false);
+            assertThat(labels(keepsDatabase)).isEmpty();
+        }
+    }
+
+    @Test
     void instancesStartBeforeTheTableExistsAndCloseBeforeTheirPools() throws Exception {
         try (Connection database = DriverManager.getConnection(url, "", "")) {
             application("a").run(first -> {
