@@ -48,6 +48,19 @@ class WorldTest {
                         .cleaningUp()));
     }
 
+    /** Without a lost disk, the sweep gets no excuse. */
+    @Test
+    @Tag("seeds")
+    void sweepsKeepTheFilesOfRowsWhileNodesFail() {
+        Seeds.each(
+                Seeds.count(2),
+                seed -> Simulation.check(Plan.quiet(seed)
+                        .withFewFiles()
+                        .seconds(90)
+                        .with(Feature.UPLOADS, Feature.ENCRYPTION, Order.JOIN, Order.DRAIN)
+                        .with(Fault.CRASH, Fault.POWER_CUT, Fault.PARTITION, Fault.LATE_REQUESTS, Fault.IO_ERRORS)));
+    }
+
     @Test
     @Tag("promise")
     @Tag("seeds")
