@@ -1,6 +1,7 @@
 package io.keplerfs.jdbc;
 
 import java.sql.SQLException;
+import java.sql.SQLTimeoutException;
 import java.util.Set;
 
 /** Recognizes the errors for which KeplerFS has advice. */
@@ -25,6 +26,11 @@ final class SqlErrors {
                 || state.equals("90096")
                 || (state.equals("42000") && Set.of(1142, 1143, 1031).contains(failure.getErrorCode()))
                 || (state.equals("S0005") && failure.getErrorCode() == 229);
+    }
+
+    /** PostgreSQL reports a timeout only as a cancelled statement. */
+    static boolean isTimeout(SQLException failure) {
+        return failure instanceof SQLTimeoutException || "57014".equals(failure.getSQLState());
     }
 
     /** Whether the error is of the standard class "syntax error or access rule violation". */

@@ -46,7 +46,7 @@ final class Sweep {
     interface Claim {
         Claim NONE = isMoving -> {};
 
-        /** Throws if another instance has taken over. */
+        /** @param isMoving whether files are about to go to the trash */
         void keep(boolean isMoving) throws KeplerException;
     }
 

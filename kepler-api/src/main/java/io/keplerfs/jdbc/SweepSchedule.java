@@ -73,7 +73,7 @@ final class SweepSchedule {
             failingSince = Optional.empty();
             loggedFailure = "";
             return min(isFileAwaited || hasJustStarted ? Duration.ofSeconds(1) : LOOK_EVERY, settings.after());
-        } catch (KeplerException | RuntimeException failure) {
+        } catch (KeplerException | RuntimeException | VirtualMachineError failure) {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             }
@@ -112,7 +112,7 @@ final class SweepSchedule {
     }
 
     /** A cluster that is still starting is no problem, so a failure counts only when it has lasted for a minute. */
-    private Duration pauseAfter(Exception failure) {
+    private Duration pauseAfter(Throwable failure) {
         Instant now = clock.now();
         Instant since = failingSince.orElse(now);
         failingSince = Optional.of(since);
@@ -146,11 +146,8 @@ final class SweepSchedule {
             throws KeplerException, InterruptedException {
         Optional<SweepReport> report = turns.run(seen, kind);
         if (report.isPresent()) {
-            SweepState state = seen.state();
-            SweepState next = kind == Sweep.Kind.RESTORE_PASS
-                    ? state.afterRestorePass(report.get())
-                    : state.afterSweep(report.get());
-            last = SweepState.of(next.toNotes()).last();
+            last = SweepState.of(seen.state().after(kind, report.get()).toNotes())
+                    .last();
             log(report.get(), kind);
         }
         return report;

@@ -76,15 +76,28 @@ record SweepState(Instant claimedAt, Instant movedAt, Instant restoredAt, int fa
         return new SweepState(claimedAt, now, restoredAt, failures, last);
     }
 
-    SweepState afterSweep(SweepReport report) {
+    /** Returns the state without the claim of the work that has this report. */
+    SweepState after(Sweep.Kind kind, SweepReport report) {
+        return kind == Sweep.Kind.RESTORE_PASS ? afterRestorePass(report) : afterSweep(report);
+    }
+
+    private SweepState afterSweep(SweepReport report) {
         int inARow = report.problem().isPresent() ? failures + 1 : 0;
         return new SweepState(NEVER, movedAfter(report), restoredAt, inARow, Optional.of(report));
     }
 
-    /** A pass with a problem is repeated a minute later. The restored files count for the last sweep, so that health shows them. */
-    SweepState afterRestorePass(SweepReport pass) {
-        Instant moved = pass.problem().isPresent() ? pass.time() : movedAfter(pass);
-        return new SweepState(NEVER, moved, pass.time(), failures, last.map(sweep -> including(pass, sweep)));
+    /**
+     * A pass with a problem is repeated a minute later, and brings the next sweep forward, whose report replaces that problem. The restored
+     * files count for the last sweep, so that health shows them.
+     */
+    private SweepState afterRestorePass(SweepReport pass) {
+        boolean hasFailed = pass.problem().isPresent();
+        return new SweepState(
+                NEVER,
+                hasFailed ? pass.time() : movedAfter(pass),
+                pass.time(),
+                hasFailed ? Math.max(1, failures) : failures,
+                last.map(sweep -> including(pass, sweep)));
     }
 
     private Instant movedAfter(SweepReport run) {

@@ -12,6 +12,7 @@ import io.keplerfs.inner.UploadPath;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /**
  * Lets one instance at a time sweep a path, by conditional writes of its {@link SweepState}. A claim rests on wall clocks, which suffices
@@ -19,6 +20,7 @@ import java.util.Optional;
  */
 final class SweepTurns {
     private static final Duration RENEW_EVERY = SweepState.MINUTE.dividedBy(4);
+    private static final int ATTEMPTS = 3;
 
     /** The state as it was read or written, with the condition for the next write. */
     record Seen(SweepState state, PutOptions condition) {}
@@ -53,21 +55,17 @@ final class SweepTurns {
         }
         // Neither clock can make a file look old by itself.
         Instant now = byCluster.isBefore(clock.now()) ? byCluster : clock.now();
-        SweepReport report;
+        UnaryOperator<SweepState> outcome = stillDue -> stillDue.claimed(SweepState.NEVER);
         try {
-            report = sweepUnlessOverlapping(kind, turn, now);
-        } catch (KeplerException | InterruptedException | RuntimeException stopped) {
-            turn.end(turn.moved().claimed(SweepState.NEVER));
-            throw stopped;
+            SweepReport report = sweepUnlessOverlapping(kind, turn, now);
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+            outcome = state -> state.after(kind, report);
+            return Optional.of(report);
+        } finally {
+            turn.end(outcome);
         }
-        boolean wasInterrupted = Thread.currentThread().isInterrupted();
-        if (wasInterrupted) {
-            turn.end(turn.moved().claimed(SweepState.NEVER));
-            throw new InterruptedException();
-        }
-        SweepState state = turn.moved();
-        turn.end(kind == Sweep.Kind.RESTORE_PASS ? state.afterRestorePass(report) : state.afterSweep(report));
-        return Optional.of(report);
     }
 
     /** Changes nothing, and so needs no claim. */
@@ -124,7 +122,7 @@ final class SweepTurns {
     /** One claim of this instance. Confined to the thread of its sweep. */
     private final class Turn implements Sweep.Claim {
         private Seen seen;
-        private Instant movedAt = SweepState.NEVER;
+        private boolean hasMoved;
 
         Turn(Seen seen) {
             this.seen = seen;
@@ -134,21 +132,29 @@ final class SweepTurns {
         @Override
         public void keep(boolean isMoving) throws KeplerException {
             Instant now = clock.now();
-            boolean isFirstMove = isMoving && movedAt.equals(SweepState.NEVER);
-            movedAt = isMoving ? now : movedAt;
+            boolean isFirstMove = isMoving && !hasMoved;
+            hasMoved |= isMoving;
             if (isFirstMove || !SweepState.isRecent(seen.state().claimedAt(), RENEW_EVERY, now)) {
-                try {
-                    var unused = write(moved().claimed(now));
-                } catch (PreconditionFailedException lost) {
-                    throw new PreconditionFailedException("another instance has taken the sweep over", lost);
-                }
+                update(state -> state.claimed(now));
             }
         }
 
-        SweepState moved() {
-            return movedAt.equals(SweepState.NEVER)
-                    ? seen.state()
-                    : seen.state().moving(clock.now());
+        /**
+         * Goes on if another instance has taken over. A query that outlasts the claim would otherwise let the instances take the sweep
+         * from each other for ever.
+         */
+        private void update(UnaryOperator<SweepState> change) throws KeplerException {
+            for (int attempt = 1; ; attempt++) {
+                try {
+                    var unused = write(change.apply(hasMoved ? seen.state().moving(clock.now()) : seen.state()));
+                    return;
+                } catch (PreconditionFailedException changed) {
+                    if (attempt == ATTEMPTS) {
+                        throw changed;
+                    }
+                    seen = read();
+                }
+            }
         }
 
         FileInfo write(SweepState next) throws KeplerException {
@@ -162,10 +168,10 @@ final class SweepTurns {
         }
 
         /** Works on an interrupted thread too, so that a deploy does not keep the other instances waiting. */
-        void end(SweepState last) {
+        void end(UnaryOperator<SweepState> outcome) {
             boolean isInterrupted = Thread.interrupted();
             try {
-                var unused = write(last);
+                update(outcome);
             } catch (KeplerException endsByItself) {
                 // The claim expires, and the work is still due then.
             } finally {

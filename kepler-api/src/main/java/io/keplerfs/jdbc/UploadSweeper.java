@@ -163,7 +163,7 @@ public final class UploadSweeper implements AutoCloseable {
                         "the database rejects the query of " + path() + ": " + failure.getMessage(), failure);
             }
             log.log(
-                    Level.WARNING,
+                    SqlErrors.isTimeout(failure) ? Level.DEBUG : Level.WARNING, // A sweep gives a slow query more time.
                     "the query of " + path() + " has failed at the start. No file is removed unless it succeeds later: "
                             + failure.getMessage());
         }

@@ -325,10 +325,37 @@ class SweepStoriesTest {
             return newSweeper(PATH).sweep();
         });
 
-        assertThat(call(sweeper::sweep).problem()).get().asString().contains("another instance");
+        assertThat(call(sweeper::sweep).trashed()).isEqualTo(1);
         call(sweeper::sweep);
 
         assertThat(in(files)).containsExactly("unused", "used");
+    }
+
+    @Test
+    void aQueryThatOutlastsTheClaimDoesNotKeepTwoInstancesFromSweeping() {
+        oneFileLosesItsRow();
+        afterQuery = () -> world.threads.sleep(ofSeconds(100));
+        running(sweeper);
+        running(newSweeper(PATH));
+
+        world.pass(ofMinutes(4));
+
+        assertThat(in(trash)).containsExactly("unused");
+    }
+
+    @Test
+    void theProblemOfARestorePassLeavesHealthWhenTheDatabaseIsBack() {
+        oneFileLosesItsRow();
+        running(sweeper);
+        world.pass(ofSeconds(10));
+        isDatabaseDown = true;
+        world.pass(ofSeconds(70));
+        assertThat(sweeper.lastSweep().orElseThrow().problem()).isPresent();
+
+        isDatabaseDown = false;
+        world.pass(ofMinutes(3));
+
+        assertThat(sweeper.lastSweep().orElseThrow().problem()).isEmpty();
     }
 
     @Test
