@@ -81,11 +81,16 @@ final class KeyQuery implements KeysInUse.Source {
         });
     }
 
-    private static void elements(@Nullable Array array, Consumer<@Nullable String> keys) throws SQLException {
-        if (array != null) {
-            for (Object element : (Object[]) array.getArray()) {
-                keys.accept(Objects.toString(element, null));
+    /** The elements of an array may be arrays, as those of {@code array_agg} over a column of arrays are. */
+    private static void elements(@Nullable Object value, Consumer<@Nullable String> keys) throws SQLException {
+        if (value instanceof Array array) {
+            elements(array.getArray(), keys);
+        } else if (value instanceof Object[] all) {
+            for (Object element : all) {
+                elements(element, keys);
             }
+        } else {
+            keys.accept(Objects.toString(value, null));
         }
     }
 
