@@ -111,7 +111,9 @@ final class UploadTrash {
                 copies.add(new Copy(Piece.of(file), file.key(), condition));
             }
         }
-        return delete(files, copy(trash, unchanged, copies, "moved to the trash"), "moved to the trash");
+        List<Optional<KeplerException>> outcomes =
+                copy(trash, copies).stream().map(CopyResult::failure).toList();
+        return delete(files, succeeded(unchanged, outcomes, "moved to the trash"), "moved to the trash");
     }
 
     private static boolean isSame(FileInfo now, FileInfo listed) {
@@ -135,7 +137,11 @@ final class UploadTrash {
         List<Copy> copies = entries.stream()
                 .map(entry -> new Copy(Piece.of(entry), entry.key(), optionsOfReturn(entry)))
                 .toList();
-        List<FileInfo> restored = copy(files, entries, copies, "brought back");
+        List<Optional<KeplerException>> outcomes = new ArrayList<>();
+        for (CopyResult result : copy(files, copies)) {
+            outcomes.add(withoutForbiddenGrants(result).failure());
+        }
+        List<FileInfo> restored = succeeded(entries, outcomes, "brought back");
         var unused = erase(restored);
         return restored;
     }
@@ -148,6 +154,15 @@ final class UploadTrash {
                         .withMetadata(entry.metadata())
                         .withNotes(entry.notes())
                 : PutOptions.ifAbsent();
+    }
+
+    /** Only an access key with every right for the bucket may write grants. With any other, the file comes back private. */
+    private CopyResult withoutForbiddenGrants(CopyResult first) throws KeplerException {
+        boolean isForbidden = first.failure().orElse(null) instanceof ForbiddenException;
+        return isForbidden && CopyAccess.hasGrants(first.copy().options().notes())
+                ? files.copyBatch(List.of(first.copy().withOptions(PutOptions.ifAbsent())))
+                        .get(0)
+                : first;
     }
 
     /** Deletes entries of the trash for good. */
@@ -165,10 +180,8 @@ final class UploadTrash {
         return found;
     }
 
-    private List<FileInfo> copy(Bucket target, List<FileInfo> sources, List<Copy> copies, String action)
-            throws KeplerException {
-        List<CopyResult> results = copies.isEmpty() ? List.of() : target.copyBatch(copies);
-        return succeeded(sources, results.stream().map(CopyResult::failure).toList(), action);
+    private static List<CopyResult> copy(Bucket target, List<Copy> copies) throws KeplerException {
+        return copies.isEmpty() ? List.of() : target.copyBatch(copies);
     }
 
     private List<FileInfo> delete(Bucket bucket, List<FileInfo> versions, String action) throws KeplerException {
