@@ -8,6 +8,7 @@ import org.springframework.beans.factory.support.BeanDefinitionBuilder;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
 import org.springframework.context.annotation.Lazy;
@@ -22,6 +23,7 @@ final class UploadsConfiguration {
 
     @Bean(SWEEPS)
     @Lazy(false)
+    @DependsOn(MigrationOrder.BEAN)
     UploadSweeps keplerUploadSweeps(
             KeplerProperties properties,
             ObjectProvider<KeplerCluster> clusters,

@@ -18,9 +18,8 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 final class WebConfiguration {
     /** The paths of {@code kepler.uploads} are protected before any bean has the template. */
     @Bean
-    @DependsOn(MigrationOrder.BEAN)
+    @DependsOn({MigrationOrder.BEAN, UploadsConfiguration.SWEEPS})
     @ConditionalOnMissingBean
-    @DependsOn(UploadsConfiguration.SWEEPS)
     KeplerTemplate keplerTemplate(KeplerCluster cluster) {
         return new KeplerTemplate(cluster);
     }
