@@ -79,7 +79,7 @@ record HealthReport(String status, Map<String, Object> details) {
     }
 
     /** The timeouts of a future start a thread of the JDK, which keeps the class loader of its first caller for ever. */
-    private static <T> T within(Duration timeout, CompletableFuture<T> answer, T otherwise) {
+    static <T> T within(Duration timeout, CompletableFuture<T> answer, T otherwise) {
         try {
             return Objects.requireNonNull(
                     Uninterruptibles.getUninterruptibly(answer, timeout.toMillis(), TimeUnit.MILLISECONDS));

@@ -6,9 +6,9 @@ import io.keplerfs.work.IsolatedThreads;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
@@ -38,7 +38,7 @@ final class MigrationOrder implements FactoryBean<MigrationOrder.Settled> {
     private static final String OPTIONS = "keplerOptions";
 
     /** An application may start without its database. */
-    private static final int LOOKUP_SECONDS = 3;
+    private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(3);
 
     /** Flyway calls the beans of these types during a migration. */
     private static final List<String> MIGRATION_BEANS =
@@ -128,9 +128,8 @@ final class MigrationOrder implements FactoryBean<MigrationOrder.Settled> {
         }
         CompletableFuture<Boolean> found = new CompletableFuture<>();
         Thread thread = new IsolatedThreads().newThread("kepler-seeds-query", () -> found.complete(hasTable(database)));
-        thread.setDaemon(true);
         thread.start();
-        return found.completeOnTimeout(false, LOOKUP_SECONDS, TimeUnit.SECONDS).join();
+        return HealthReport.within(LOOKUP_TIMEOUT, found, false);
     }
 
     private static boolean hasTable(DataSource database) {
