@@ -379,6 +379,9 @@
             <version>3.12.0</version>
             <configuration>
               <doclint>all,-missing</doclint>
+              <tags>
+                <tag><name>implNote</name><placement>a</placement><head>Implementation Note:</head></tag>
+              </tags>
               <detectOfflineLinks>false</detectOfflineLinks>
               <quiet>true</quiet>
               <!-- Javadoc 17 reads package-info.java in the encoding of the locale, whatever -encoding says. -->

@@ -133,6 +133,8 @@
                              encoding="${project.build.sourceEncoding}" failonerror="true">
                       <fileset dir="${project.build.sourceDirectory}" includes="**/*.java" excludes="module-info.java"/>
                       <arg value="-Xdoclint:all,-missing"/>
+                      <arg value="-tag"/>
+                      <arg value="implNote:a:Implementation Note:"/>
                       <arg value="-Werror"/>
                       <arg value="-quiet"/>
                       <arg line="-J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC"/>

@@ -34,6 +34,19 @@ import java.util.stream.StreamSupport;
  * Stores named files. A bucket object is a handle: making one does no I/O, and calls fail with
  * {@link NotFoundException} if the bucket does not exist. Thread-safe.
  *
+ * <table class="striped">
+ *   <caption>Everyday calls</caption>
+ *   <tr><th>to</th><th>call</th></tr>
+ *   <tr><td>store a file</td><td>{@link #put(String, byte[])}, {@link #put(String, InputStream)}, {@link #put(String, Path)}</td></tr>
+ *   <tr><td>add bytes to its end</td><td>{@link #append(String, InputStream, PutOptions)}</td></tr>
+ *   <tr><td>read it</td><td>{@link #get(String)}, {@link #get(String, Path)}, {@link #open(String)}</td></tr>
+ *   <tr><td>read ranges of one version</td><td>{@link #snapshot(String, GetOptions)}</td></tr>
+ *   <tr><td>learn whether it exists, and its size</td><td>{@link #find(String)}</td></tr>
+ *   <tr><td>list files</td><td>{@link #list(String)}, {@link #listPage(ListOptions)}</td></tr>
+ *   <tr><td>copy or rename a file</td><td>{@link #copy(String, String, PutOptions)}, {@link #move(String, String)}</td></tr>
+ *   <tr><td>delete it</td><td>{@link #delete(String)}</td></tr>
+ * </table>
+ *
  * <pre>{@code
  * bucket.put("notes.txt", "sunny".getBytes(UTF_8));
  * bucket.put("2026/photo.jpg", photo);
@@ -57,7 +70,7 @@ import java.util.stream.StreamSupport;
  * bucket. A callback that is added to a completed future runs at once, on the thread that adds it. Cancelling a future does not
  * cancel its call. A blocking write whose thread is interrupted begins no further attempt.
  *
- * <p>A class that wraps a bucket should forward {@code append} and {@code annotate}. Otherwise an append with notes or {@code
+ * @implNote A class that wraps a bucket should forward {@code append} and {@code annotate}. Otherwise an append with notes or {@code
  * ifNotTag} can miss a concurrent move or change of notes. A change of notes beside other writers of a versioned file can then also
  * happen twice, be overwritten, or stay on an older version although the call fails.
  *
@@ -110,6 +123,9 @@ public interface Bucket {
      * Writes a copy of a local file. Outcomes are those of {@link #put(String, byte[], PutOptions)}. A remote client sends a file
      * above 64 MiB {@linkplain PartUpload#completeFrom in parts}, unless the put is fast. If the options have no content type, it
      * {@linkplain PutOptions#withContentTypeOf comes from} the key, or else from the name of the local file.
+     *
+     * <p>The put takes no snapshot, so the local file must not change meanwhile. The put refuses a changing file only if it sends parts,
+     * and only if the size or the time has changed.
      *
      * @throws IOException if the local file cannot be read. Then nothing becomes visible
      */
@@ -175,7 +191,8 @@ public interface Bucket {
      *
      * <p>The new version keeps the content type, metadata, notes and encryption of the old one, and the options add to these. It keeps
      * neither the tag, nor the hold, nor a checksum. A condition is about the version that the bytes would follow. For example, {@link
-     * PutOptions#withIfPresent()} creates no file. An empty stream makes a new version too.
+     * PutOptions#withIfPresent()} creates no file. An empty stream makes a new version too. Appends do not hold up a delete or a change
+     * of attributes, which acts on the latest version.
      *
      * <p>A node runs the call, and neither reads nor copies the old bytes (docs/java/nio.md#cost). For a node that lacks the call, the
      * client {@linkplain #join joins} the version and the bytes.
@@ -554,7 +571,8 @@ public interface Bucket {
 
     /**
      * Lists one page. It contains all matching files that were put before this call began, except with {@link
-     * Durability#FAST}. With {@link Consistency#LOCAL} it contains those that the answering node knows.
+     * Durability#FAST}. With {@link Consistency#LOCAL} it contains those that the answering node knows. With a delimiter, it has
+     * exactly the folders that contain a file.
      */
     default ListPage listPage(ListOptions options) throws KeplerException {
         return Waiting.forResult(Waiting.forDefaultMethod(this).listPageAsync(options));

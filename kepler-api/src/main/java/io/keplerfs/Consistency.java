@@ -13,7 +13,7 @@ public enum Consistency {
     QUORUM,
     /**
      * Returns the version that the answering node knows, which can be old. A node that does not own the file may not
-     * know it, and gets chunks that it lacks from other nodes. The content of a version that was replaced long ago is
+     * know it, and gets chunks that it lacks from other nodes. It also needs them if it has never seen the bucket. The content of a version that was replaced long ago is
      * gone, and reading it fails with {@link UnavailableException}.
      */
     LOCAL;

@@ -14,8 +14,9 @@ public enum Durability {
     /** The write is on every node that owns it. */
     ALL,
     /**
-     * The write is on the answering node alone, which delivers it to the owners later. It works without any other node.
-     * Until then only reads through that node see it.
+     * The write is on the answering node alone, which delivers it to the owners later. Until then only reads through that node see it,
+     * and it is lost if that node loses its disk. It needs no majority, except on a node that owns no data, waits to join, or is leaving.
+     * Such a node writes as with {@link #QUORUM}.
      * A concurrent write can replace it, see {@link Bucket#conflicts()}. It cannot have a condition or a fencing token.
      */
     FAST;

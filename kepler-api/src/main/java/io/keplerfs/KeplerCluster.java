@@ -157,7 +157,8 @@ public interface KeplerCluster extends AutoCloseable {
 
     /**
      * Deletes an empty bucket, with its conflicts, its unfinished uploads and the {@link Durability#FAST} writes that other nodes have
-     * not delivered. A new bucket with this name gets nothing of it. The call takes ten seconds longer while a node does not answer.
+     * not delivered. A new bucket with this name gets nothing of it, not even fencing tokens or signed links. If a put races with the
+     * call, one of the two fails. The call takes ten seconds longer while a node does not answer.
      * The locks, reservations and implicit directory markers of file systems go with the bucket.
      *
      * @throws PreconditionFailedException if the bucket contains files, older versions or markers, or is written during the call
