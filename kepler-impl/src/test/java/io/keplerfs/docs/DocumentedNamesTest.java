@@ -26,7 +26,7 @@ class DocumentedNamesTest {
     private static final Pattern NAME =
             Pattern.compile("(?<package>(?:[a-z]+\\.)*)(?<type>[A-Z]\\w*[a-z]\\w*)?(?:[.#](?<member>[a-z]\\w*))?");
 
-    /** Headers of HTTP, operations and errors of S3, and events of S3 and the flight recorder. */
+    /** Headers of HTTP, operations and errors of S3, events of S3 and the flight recorder, and a class of Spring Data. */
     private static final Set<String> FOREIGN = Set.of(
             "Allow",
             "Authorization",
@@ -34,6 +34,7 @@ class DocumentedNamesTest {
             "Expect",
             "Forwarded",
             "BadDigest",
+            "ChainedTransactionManager",
             "CopyObject",
             "InvalidDigest",
             "PostObject",
@@ -52,7 +53,7 @@ class DocumentedNamesTest {
             "java.util.",
             "java.util.function.");
 
-    /** The first cell of a row. The table of migration.md has the calls there that do not exist. */
+    /** The first cell of a row. The table of from-earlier-builds.md has the calls there that do not exist. */
     private static final Pattern OLD_CALL = Pattern.compile("^\\|[^|]*", Pattern.MULTILINE);
 
     private final Map<String, List<String>> sources = new HashMap<>();
@@ -94,7 +95,9 @@ class DocumentedNamesTest {
 
     private static String withoutOldCalls(Path document) throws IOException {
         String text = Files.readString(document);
-        return document.endsWith("migration.md") ? OLD_CALL.matcher(text).replaceAll("") : text;
+        return document.endsWith("from-earlier-builds.md")
+                ? OLD_CALL.matcher(text).replaceAll("")
+                : text;
     }
 
     /** Operations, errors, elements and headers of S3 look like types. */
@@ -128,6 +131,10 @@ class DocumentedNamesTest {
     }
 
     private boolean exists(String type, String member) {
+        if (type.equals("Files") && member != null) {
+            return Stream.of(Files.class.getMethods())
+                    .anyMatch(method -> method.getName().equals(member));
+        }
         List<String> found = sources.getOrDefault(type, List.of());
         return member == null
                 ? !found.isEmpty() || isNested(type)

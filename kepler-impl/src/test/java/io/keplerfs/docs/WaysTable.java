@@ -6,13 +6,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Reads a table of docs/guarantees.md. */
+/** Reads a table of docs/reference/ways.md. */
 public final class WaysTable {
     private WaysTable() {}
 
     /** The head and the rows of the table whose first cell has this text. Each way gets a row of its own. */
     public static List<List<String>> read(String firstCell) throws IOException {
-        return Files.readAllLines(Path.of("../docs/guarantees.md")).stream()
+        return Files.readAllLines(Path.of("../docs/reference/ways.md")).stream()
                 .dropWhile(line -> !line.startsWith("| " + firstCell + " |"))
                 .takeWhile(line -> line.startsWith("|"))
                 .filter(line -> !line.startsWith("|-"))

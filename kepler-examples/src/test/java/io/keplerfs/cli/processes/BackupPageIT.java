@@ -43,7 +43,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 @Tag("gate")
 class BackupPageIT {
-    private static final Path PAGE = Path.of("..", "docs", "operating", "backup.md");
     private static final String NODE = "TARGETS_FILE=targets.json kepler node";
     private static final List<String> FIRST_KEYS =
             List.of("a", "a/b", "a//b", "../x", "folder/", "ü +%41", ".kepler/claim");
@@ -55,6 +54,8 @@ class BackupPageIT {
 
     /** The commands of the page that have not run. */
     private final Queue<String> commands = new ArrayDeque<>();
+
+    private final StringBuilder printed = new StringBuilder();
 
     /** The writes of each key, in their order. */
     private final Map<String, List<Write>> writes = new ConcurrentHashMap<>();
@@ -69,7 +70,7 @@ class BackupPageIT {
 
     @Test
     void everyFileThatWasOlderThanTheLagComesBack() throws Exception {
-        readPage();
+        commands.addAll(BackupPage.MIRROR.commands());
         Path keys = Files.writeString(
                 home.resolve("keys"), "default " + Base64.getEncoder().encodeToString(new byte[32]) + "\n");
         Map<String, String> settings = Map.of("INITIAL_BUCKETS", "photos", "S3_KEY_FILE", keys.toString());
@@ -102,6 +103,7 @@ class BackupPageIT {
                             .contentLength())
                     .isEqualTo(sizeOf(writes.get("after-the-loss").get(1).seed()));
             assertThat(commands).isEmpty();
+            BackupPage.MIRROR.assertShows(printed);
             assertThat(daemons.logs()).doesNotContain(OffsiteServer.SECRET);
         }
     }
@@ -254,19 +256,6 @@ class BackupPageIT {
         }
     }
 
-    private void readPage() throws IOException {
-        boolean inBlock = false;
-        for (String line : Files.readAllLines(PAGE)) {
-            if (line.equals(SiteLossPageIT.SECTION)) {
-                return;
-            } else if (line.startsWith("```")) {
-                inBlock = line.equals("```sh");
-            } else if (inBlock) {
-                commands.add(line);
-            }
-        }
-    }
-
     /** Runs the next command of the page, which must begin like this. Only addresses, the time and the access key are those of the test. */
     private String run(String start) throws IOException, InterruptedException {
         String line = commands.remove();
@@ -280,12 +269,14 @@ class BackupPageIT {
         }
         // Any other address would be none of the test.
         assertThat(line).matches("kepler .* --url http://127.0.0.1:3001|\\(umask .*\"https://s3.example.com\".*");
-        return RecoveryPage.shell(
+        String output = RecoveryPage.shell(
                 home,
                 line.replace("http://127.0.0.1:3001", daemons.a().url())
                         .replace("2h ago", beforeTheDelete.toString())
                         .replace("https://s3.example.com", offsite.url())
                         .replace("\"KEY\"", '"' + OffsiteServer.KEY_ID + '"')
                         .replace("\"SECRET\"", '"' + OffsiteServer.SECRET + '"'));
+        printed.append(output);
+        return output;
     }
 }

@@ -34,31 +34,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of docs/operating/backup.md#the-loss-of-a-site word for word. Only the address is that of the test. */
+/** Runs the commands of docs/operating/backup.md#with-an-export word for word. Only the address is that of the test. */
 @Tag("long")
 class SiteLossPageIT {
-    static final String SECTION = "## The loss of a site";
-
     private static final Quota QUOTA = Quota.NONE.withBytes(1_000_000);
 
     @TempDir
     private Path home;
 
     private final Queue<String> commands = new ArrayDeque<>();
+    private final StringBuilder printed = new StringBuilder();
     private final Queue<String> events = new ConcurrentLinkedQueue<>();
 
     @Test
     void aClientGoesOnAtTheNewSiteWithItsOldKey() throws Exception {
-        String page = Files.readString(Path.of("..", "docs", "operating", "backup.md"));
-        Pattern.compile("(?s)```sh\n(.*?)```")
-                .matcher(page.substring(page.indexOf(SECTION)))
-                .results()
-                .forEach(block -> block.group(1).lines().forEach(commands::add));
+        commands.addAll(BackupPage.EXPORT.commands());
         HttpServer receiver = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         receiver.createContext("/", exchange -> {
             events.add(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
@@ -81,6 +75,7 @@ class SiteLossPageIT {
             receiver.stop(0);
         }
         assertThat(commands).isEmpty();
+        BackupPage.EXPORT.assertShows(printed);
     }
 
     private Credentials beforeTheLoss() throws Exception {
@@ -150,9 +145,11 @@ class SiteLossPageIT {
     private String run(Daemons site, String start) throws IOException, InterruptedException {
         String line = commands.remove();
         assertThat(line).startsWith(start).matches("kepler .* --url http://127.0.0.1:3001|\\(umask .*");
-        return RecoveryPage.shell(
+        String output = RecoveryPage.shell(
                 home,
                 line.replace("http://127.0.0.1:3001", site.a().url()),
                 Map.of("CLUSTER_SECRET_FILE", home.resolve("secret").toString()));
+        printed.append(output);
+        return output;
     }
 }

@@ -1,5 +1,5 @@
 /**
- * Parses the documents in the settings of a bucket, and applies them. Every way into a bucket asks here, and docs/guarantees.md#ways-in
+ * Parses the documents in the settings of a bucket, and applies them. Every way into a bucket asks here, and docs/reference/ways.md#ways-in
  * says which rule binds which way.
  *
  * <pre>

@@ -54,7 +54,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Walks each cell of the table of ways in and rules in docs/guarantees.md#ways-in, with a bucket of its own. */
+/** Walks each cell of the table of ways in and rules in docs/reference/ways.md#ways-in, with a bucket of its own. */
 @Tag("long")
 class WaysInTest {
     private static final byte[] OLD = "the old file".getBytes(UTF_8);

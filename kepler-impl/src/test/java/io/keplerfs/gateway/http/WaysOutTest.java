@@ -55,7 +55,7 @@ import org.springframework.http.ResponseEntity;
 import org.springframework.http.converter.ResourceRegionHttpMessageConverter;
 import org.springframework.mock.http.MockHttpOutputMessage;
 
-/** Reads one object on every way out, and compares what arrives with the table of docs/guarantees.md#ways-out. */
+/** Reads one object on every way out, and compares what arrives with the table of docs/reference/ways.md#ways-out. */
 @Tag("long")
 class WaysOutTest {
     private static final String KEY = "page.html";
