@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Destroys a member without data after the voters have accepted its drain, and before it has told anybody of the decision. */
+/** Destroys a member without data after the voters have accepted its drain, and before it has told anybody (L27). */
 @Tag("long")
 @Tag("busy")
 class UnansweredOrderStoryTest {

@@ -332,7 +332,7 @@ public final class FaultInjector {
         return !lost.isEmpty();
     }
 
-    /** The snapshots come back only if the other members would notice that. The guarantees name the cases in which they do not. */
+    /** The snapshots come back only if the other members would notice that. See docs/operating/recovery.md#restores-that-go-unnoticed. */
     private boolean rollBackLater(WholeNode witness, Duration time) {
         Map<WholeNode, DiskContent> snapshots = new LinkedHashMap<>();
         othersAround(witness).forEach(node -> snapshots.put(node, node.diskContent.copy()));

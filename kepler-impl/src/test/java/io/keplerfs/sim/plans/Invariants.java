@@ -29,6 +29,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -39,6 +40,9 @@ import org.jspecify.annotations.Nullable;
  * the files against {@link Losses}.
  */
 public final class Invariants {
+    /** The event that a plan counts if it meets this row of docs/reference/known-limitations.md. */
+    static final String UNANSWERED_DRAIN = "known limitation L27";
+
     /** Time for two rounds of anti-entropy, because a row may be too young for the first one. */
     private static final Duration AGREED_WITHIN = Duration.ofMinutes(25);
     /** Undecided references are skipped for ten minutes, and one round over all files takes nine. */
@@ -58,6 +62,7 @@ public final class Invariants {
     private final @Nullable MixedLevels levels;
     private int fewestOwners = World.REPLICATION;
     private boolean hasEvicted;
+    private long repeatedDrainNanos = Long.MIN_VALUE;
 
     Invariants(Simulation run) {
         this.run = run;
@@ -124,8 +129,8 @@ public final class Invariants {
     }
 
     /**
-     * Call it when a sole owner is put back. It is also the only voter, so it can decide the views since its snapshot anew. The guarantees
-     * say: "The node was the only owner of data when the snapshot was taken, and reaches no other member."
+     * Call it when a sole owner is put back. It is also the only voter, so it can decide the views since its snapshot anew. That is
+     * a case of docs/operating/recovery.md#restores-that-go-unnoticed.
      */
     void excuseViewsIfCutOff(WholeNode owner, View ofSnapshot, View newest) {
         if (world.nodes.stream()
@@ -239,10 +244,11 @@ public final class Invariants {
 
     /** Whether no node joins or leaves the cluster of this node. */
     boolean isSettled(WholeNode node) {
-        return run.newestAround(node)
-                .filter(known -> known.next().isEmpty())
-                .filter(known -> known.current().members().stream().noneMatch(ViewMember::draining))
-                .isPresent();
+        return run.newestAround(node).filter(Invariants::isSettled).isPresent();
+    }
+
+    private static boolean isSettled(Ownership known) {
+        return known.next().isEmpty() && known.current().members().stream().noneMatch(ViewMember::draining);
     }
 
     static boolean isJoining(WholeNode node) {
@@ -258,13 +264,20 @@ public final class Invariants {
 
     private boolean isAtRest() {
         run.losses.excuseDamageBeyondRepair();
+        return isAtRestIn(run::newestAround);
+    }
+
+    /** @param newest the stage that an owner must have reached */
+    private boolean isAtRestIn(Function<WholeNode, Optional<Ownership>> newest) {
         Set<NodeId> living = run.owners().stream().map(WholeNode::id).collect(Collectors.toSet());
         return isOneCluster()
                 && run.owners().stream()
                         .allMatch(node -> node.ownership() != null
                                 && !node.isPaused()
-                                && isSettled(node)
-                                && run.newestAround(node).orElseThrow().stage()
+                                && newest.apply(node)
+                                        .filter(Invariants::isSettled)
+                                        .isPresent()
+                                && newest.apply(node).orElseThrow().stage()
                                         == node.ownership().stage()
                                 && node.ownership().allMembers().equals(living)
                                 && node.level() == FormatLevel.NEWEST);
@@ -282,7 +295,10 @@ public final class Invariants {
         }
         run.faults.enlargeDisks();
         for (boolean hasEnded = false; !hasEnded; ) {
-            world.require(this::isAtRest, timeLeftForOrders(), "an order does not end");
+            if (!world.becomesTrue(this::isAtRest, timeLeftForOrders())) {
+                unansweredDrain().ifPresent(this::reportAndRepeatDrain);
+                world.require(this::isAtRest, timeLeftForOrders(), "an order does not end");
+            }
             long stage = stage();
             // The garbage collector has had a turn by then, and a command that has timed out can no longer take effect.
             world.pass(Times.max(Duration.ofSeconds(run.plan.orders.isEmpty() ? 1 : 15), run.operator.doubtEndsIn()));
@@ -296,8 +312,39 @@ public final class Invariants {
         always();
     }
 
+    /**
+     * Recognizes the limitation L27, and returns the node that should drain. The owners are at rest in one view. Only destroyed members
+     * without data know the next view, and it differs by the drain of one owner.
+     */
+    private Optional<WholeNode> unansweredDrain() {
+        Optional<Ownership> agreed = run.owners().stream().findFirst().flatMap(WholeNode::lastOwnership);
+        if (agreed.isEmpty() || !isAtRestIn(any -> agreed)) {
+            return Optional.empty();
+        }
+        View view = agreed.get().current();
+        View next = run.newestAround(run.owners().get(0)).orElseThrow().newest();
+        boolean isUnheard = world.nodes.stream()
+                .filter(node -> node.lastOwnership()
+                        .filter(known -> known.current().clusterId().equals(view.clusterId()))
+                        .filter(known -> known.stage() > agreed.get().stage())
+                        .isPresent())
+                .allMatch(node -> node.destroyed && !node.ownsData);
+        List<WholeNode> draining = world.nodes(node -> next.isDraining(node.id()));
+        return isUnheard && next.epoch() == view.epoch() + 1 && next.ids().equals(view.ids()) && draining.size() == 1
+                ? Optional.of(draining.get(0))
+                : Optional.empty();
+    }
+
+    /** The plan goes on with the advice of that limitation, which must end the drain. */
+    private void reportAndRepeatDrain(WholeNode member) {
+        world.note(UNANSWERED_DRAIN, "the drain of " + member.name() + " was decided, and nobody has heard of it");
+        repeatedDrainNanos = run.now();
+        run.operator.repeatDrain(member);
+    }
+
     private Duration timeLeftForOrders() {
-        return Times.max(Duration.ZERO, Simulation.ENDS_WITHIN.minusNanos(run.now() - run.faults.endNanos()));
+        long since = Math.max(run.faults.endNanos(), repeatedDrainNanos);
+        return Times.max(Duration.ZERO, Simulation.ENDS_WITHIN.minusNanos(run.now() - since));
     }
 
     private long stage() {

@@ -37,6 +37,9 @@ import java.util.stream.Stream;
 /**
  * Knows from the disks which files the faults have really destroyed. Only those may be missing in the end. A disk that the operator has
  * wiped after an all-clear excuses nothing, unless a fault has struck that the report could not know of.
+ *
+ * <p>Each excuse cites a known limitation by its number, or a line of the fault model. {@code KnownLimitationsTest} and {@code
+ * DocumentedSectionsTest} check that these exist.
  */
 public final class Losses {
     private final Simulation run;
@@ -105,7 +108,7 @@ public final class Losses {
         return forgotten.contains(BucketRecord.BUCKETS + "/" + bucket);
     }
 
-    /** Whether the only good replica of a chunk may be on a node that is no member at present. */
+    /** Whether the only good replica of a chunk may be on a node that is no member at present (L5, and a merge in docs/guarantees.md#suspending-events). */
     public boolean mayBeAway() {
         return run.invariants.hasEvicted() || hasLastReplicaOutside;
     }
@@ -141,7 +144,7 @@ public final class Losses {
         return damagedNanos.getOrDefault(item, -1L) >= nanos;
     }
 
-    /** Call it before this replica is damaged. */
+    /** Call it before this replica is damaged. Only the last good one is excused, for rows too: docs/guarantees.md#all-replicas-lost. */
     void damage(WholeNode node, ChunkId chunk) {
         damagedNanos.put(chunk, run.now());
         excuseChunk(List.of(node), chunk);
@@ -156,7 +159,7 @@ public final class Losses {
 
     /**
      * Excuses the damaged rows whose good replicas will be set aside: on an evicted node, on a node that was put back, or on the
-     * draining members of a cluster that has ended. Call it often.
+     * draining members of a cluster that has ended (L5). Call it often.
      */
     void excuseDamageBeyondRepair() {
         observeDrains();
@@ -216,7 +219,7 @@ public final class Losses {
         return node.onDisk(tables -> tables.register(row.key())).accepted().compareTo(row.accepted()) >= 0;
     }
 
-    /** Call it before these disks are destroyed or put back without an all-clear. */
+    /** Call it before these disks are destroyed or put back without an all-clear. It excuses what only they have: docs/guarantees.md#two-disks-lost. */
     void lose(List<WholeNode> nodes) {
         for (WholeNode node : nodes) {
             excuseReplicas(nodes, node, any -> true);
@@ -228,7 +231,7 @@ public final class Losses {
 
     /**
      * Call it before a view is forced on this node, and run the result when that has succeeded. The view leaves out the members that have
-     * joined while the node was cut off. The manual says: "An acknowledged write or delete is lost if no survivor has a replica of it."
+     * joined while the node was cut off. Their writes are lost if no survivor has a replica: docs/guarantees.md#suspending-events.
      * Chunks are not excused, because those members bring them back when they join again.
      *
      * @param listed the members that the node has reported
@@ -270,8 +273,8 @@ public final class Losses {
     }
 
     /**
-     * Call it before a drained node is wiped. The guarantees say: "A drain reads each replica once. It cannot know of a replica that is
-     * damaged after the drain has begun, or of an owner that loses its disk in that time and is still a member when the drain ends."
+     * Call it before a drained node is wiped. A drain cannot know of a replica that is damaged after the drain has begun, or of an owner
+     * that loses its disk in that time and is still a member when the drain ends (L6).
      */
     void believeDrain(WholeNode node, long orderedNanos) {
         observeDrains();
@@ -292,9 +295,8 @@ public final class Losses {
     }
 
     /**
-     * What a report of redundancy can know. The guarantees say: "The report of redundancy reads no replica, so it counts a damaged one
-     * until a read or the scrub finds the damage. It does not cover a fast write, a fault or a change of members that comes after you have
-     * asked for it."
+     * What a report of redundancy can know. It counts a damaged replica until a read or the scrub finds the damage. It does not cover a
+     * fast write, a fault or a change of members that comes after the question (L6).
      */
     final class RedundancyReport {
         private final WholeNode reporter;
@@ -323,7 +325,7 @@ public final class Losses {
             return run.newestAround(reporter).map(Ownership::stage);
         }
 
-        /** Call it before this node is wiped. The cluster knows nothing of the writes that an evicted node has not delivered. */
+        /** Call it before this node is wiped. The cluster knows nothing of the writes that an evicted node has not delivered (L6). */
         void believe(WholeNode node, boolean isEvicted) {
             if (anyDiskLostSince(askedNanos) || !stage().equals(stageBefore)) {
                 boolean isCovered = !isEvicted && hasStayedMember(node);
@@ -353,7 +355,7 @@ public final class Losses {
                                         .isPresent());
     }
 
-    /** Nodes that are put back together, or a sole owner, can form a majority before they meet a member that knows, and then undo their writes. */
+    /** Nodes that are put back together, or a sole owner, can form a majority before they meet a member that knows, and then undo their writes: docs/guarantees.md#suspending-events. */
     void undo(WholeNode node, DiskContent snapshot) {
         rowsOf(node).stream()
                 .filter(row -> !snapshot.tables
@@ -370,7 +372,7 @@ public final class Losses {
                 .forEach(row -> excuse(forgotten, nameOf(row.key())));
     }
 
-    /** The other owners of a former cluster may have set their registers aside. */
+    /** A fast write is on one disk: docs/guarantees.md#fast-writes. The other owners of a former cluster may have set their registers aside (L5). */
     private void excuseUndelivered(WholeNode node) {
         undeliveredBy(node).forEach(key -> excuse(forgotten, nameOf(key)));
     }
@@ -404,7 +406,7 @@ public final class Losses {
         return rows.stream();
     }
 
-    /** A replica that no file references is garbage, which its node may collect. It does not save the files that still need the chunk. */
+    /** A replica that no file references is garbage, which its node may collect. It does not save the files that still need the chunk (L5). */
     private void excuseChunk(List<WholeNode> lost, ChunkId chunk) {
         List<WholeNode> holders = run.owners().stream()
                 .filter(other -> !lost.contains(other)

@@ -392,6 +392,11 @@ public final class Operator {
                         node, Map.of(member, ordered), status -> status.hasHandedOver(member.id(), member.name())));
     }
 
+    /** Follows the advice of the limitation L27. */
+    void repeatDrain(WholeNode member) {
+        drain(world.someNode(), member);
+    }
+
     private void shrink(WholeNode node, ViewStatus before, List<WholeNode> kept, Order order) {
         Map<WholeNode, Long> others = new LinkedHashMap<>();
         kept.forEach(leaving::remove);

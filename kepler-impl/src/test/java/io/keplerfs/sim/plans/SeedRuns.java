@@ -43,8 +43,13 @@ public final class SeedRuns {
             if (violations.isEmpty()) {
                 passed.accept(run);
                 System.out.printf(
-                        "seed %d passes: %d virtual seconds in %.1f s%n",
-                        seed, run.now() / 1_000_000_000, (System.nanoTime() - beganNanos) / 1e9);
+                        "seed %d %s: %d virtual seconds in %.1f s%n",
+                        seed,
+                        run.world.counts.containsKey(Invariants.UNANSWERED_DRAIN)
+                                ? "meets the " + Invariants.UNANSWERED_DRAIN
+                                : "passes",
+                        run.now() / 1_000_000_000,
+                        (System.nanoTime() - beganNanos) / 1e9);
             } else {
                 failed.add(seed);
                 writeStory(run);

@@ -132,7 +132,7 @@ public final class Simulation {
         world.pass(Duration.ZERO);
     }
 
-    private void bootstrap() {
+    void bootstrap() {
         for (int side = 0; side < plan.clusters.size(); side++) {
             for (int number = 0; number < plan.clusters.get(side); number++) {
                 WholeNode node = newNode(side, number == 0);

@@ -26,6 +26,8 @@ class WorldFigures {
                 LongStream.range(first, first + count),
                 run -> run.world.counts.forEach((what, times) -> counts.merge(what, times, Long::sum)));
         System.out.println("events: " + counts);
+        System.out.println("plans that meet the " + Invariants.UNANSWERED_DRAIN + ": "
+                + counts.getOrDefault(Invariants.UNANSWERED_DRAIN, 0L));
         Figure.print("world.seeds_per_minute", count * 60_000_000_000L / (System.nanoTime() - beganNanos));
         assertThat(failed)
                 .as("replay one with -Plong -Dtest='WorldTest#drawnPlans*' -Dseed=N")

@@ -198,7 +198,7 @@ final class BucketCaller extends Caller {
             Retries.Attempt<Boolean> attempt = retried -> {
                 boolean existed =
                         bucket.delete(key(file), retried.map(first::retryOf).orElse(first));
-                // The guarantees let a repeated delete say that a missing file has existed, but not the opposite.
+                // L2 lets a repeated delete say that a missing file has existed, but not the opposite.
                 if (!kind.isFast() && (retried.isEmpty() || !existed)) {
                     call.seen = existed ? Seen.PRESENT : Seen.ABSENT;
                 }

@@ -310,7 +310,7 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         LongSupplier calls = callsSince;
         if (isDeclined || (!isAtOnce && world.oneIn(2))) {
             story += " (" + method.getName() + " is repeated late)";
-            // The guarantees let the copy of a declined request pass within a second at a node that was out of reach.
+            // L12 lets the copy of a declined request pass within a second at a node that was out of reach.
             Duration earliest =
                     Duration.ofMillis(isDeclined && !isCalm.getAsBoolean() ? LATEST_REPETITION.toMillis() : 0);
             world.loop.after(
@@ -328,12 +328,12 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         }
         CompletableFuture<?> answer = first.isCompletedExceptionally() ? second : first;
         CompletableFuture<?> repeated = answer == first ? second : first;
-        // The guarantees let a repeated delete find a missing file, and one of two simultaneous copies miss its source.
+        // L2 lets a repeated delete find a missing file, and one of two simultaneous copies miss its source.
         boolean foundNoFile = !answer.isCompletedExceptionally() && Boolean.FALSE.equals(answer.join());
         return foundNoFile || (isAtOnce && failureOf(repeated) instanceof NotFoundException) ? answer : repeated;
     }
 
-    /** The guarantees let a fast write happen again if it is repeated through another node. */
+    /** L30 lets a fast write happen again if it is repeated through another node. */
     private CompletableFuture<?> sendFastAgain(Bucket bucket, Method method, Object[] arguments, VersionId id) {
         world.threads.sleep(world.upTo(100));
         requireAlive(false);

@@ -174,7 +174,7 @@ final class FileModel {
         }));
     }
 
-    /** In a versioned bucket, each attempt of a wrapper's change of notes may take effect before the call ends. */
+    /** In a versioned bucket, each attempt of a wrapper's change of notes may take effect before the call ends (L31). */
     private void addEarlierAttempts(Call call) {
         int earlier = Math.min(MOST_EARLIER_ATTEMPTS, call.attempts - (call.mayHaveChanged() ? 1 : 0));
         if (earlier > 0 && (pair.hasVersions || pair.calls.stream().anyMatch(any -> any.isKept))) {

@@ -91,7 +91,7 @@ final class Retries {
                     break;
                 }
             } catch (KeplerException refused) {
-                // The guarantees say: "Of two requests that run at the same time, one can ... miss its source".
+                // L2 lets one of two requests that run at the same time miss its source.
                 boolean mayStillSucceed =
                         overlaps && WITH_SOURCE.contains(call.kind) && refused instanceof NotFoundException;
                 if (!mayStillSucceed && !caller.pair.isDestroyed(caller.pool.plan) && !caller.hasEnded()) {

@@ -83,7 +83,7 @@ final class Sequences {
         }
     }
 
-    /** The guarantees let a fast write happen again if it has never been current, or if its id has no time. Those of the pool have one. */
+    /** L30 lets a fast write happen again if it has never been current, or if its id has no time. Those of the pool have one. */
     private List<Repeatable> writeAndKeep(Kind kind) throws IOException {
         BucketCaller caller = newCaller();
         List<Repeatable> kept = caller.connection.keepWrites();

@@ -33,6 +33,18 @@
  *       nodes, most of them through the remote client
  * </ul>
  *
+ * <p>Each exception that the product needs is a known limitation, or a line of the fault model:
+ *
+ * <ul>
+ *   <li>A destroyed file need not be readable (docs/guarantees.md#all-replicas-lost). The calls on a file are not ordered if its newest
+ *       value is on no disk (docs/guarantees.md#two-disks-lost), or if it changed during a merge (docs/guarantees.md#suspending-events)
+ *   <li>A call may fail in an outage (docs/guarantees.md#two-owners-down), or if it needs a replica that repair cannot use (L5)
+ *   <li>A fast write may lose, and become a conflict (docs/guarantees.md#fast-writes)
+ *   <li>A late duplicate may happen again (L1, L12, L30), and the second answer may differ (L2)
+ *   <li>A node that has missed the start of versioning may keep no version (L7)
+ *   <li>A wrapper's change of notes may happen twice (L31)
+ * </ul>
+ *
  * <p>It also checks that no keystream is used twice, and that no existing file loses the references to its chunks.
  */
 @NullMarked
