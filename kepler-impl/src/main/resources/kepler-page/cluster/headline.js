@@ -103,7 +103,7 @@ function outlook(absent, copies) {
     'only-replicas': 'Some files may have no other replica',
   }[waitsBecause];
   const otherWay = { 'too-few-nodes': 'start another one', 'only-replicas': 'evict it if its disk is lost' }[waitsBecause] ?? 'evict it';
-  if (reason) return `${reason}, so ${subject} is waited for. Start it again, or ${otherWay}.`;
+  if (reason) return `${reason}, so the cluster waits for ${subject} to return. Start it again, or ${otherWay}.`;
   if (evictedInSeconds === undefined) return '';
   const seconds = evictedInSeconds - (Date.now() - toldAt) / 1000;
   return `If ${subject} stays away for ${duration(seconds)} more, the other nodes make new replicas.`;

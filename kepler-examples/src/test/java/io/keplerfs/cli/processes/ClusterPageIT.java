@@ -139,7 +139,8 @@ class ClusterPageIT {
 
             nodes.c().terminate();
             check(
-                    browser.awaitText(".headline", "Three replicas need three nodes, so it is waited for"),
+                    browser.awaitText(
+                            ".headline", "Three replicas need three nodes, so the cluster waits for it to return"),
                     "three-nodes");
             nodes.a().kill();
             browser.awaitText(".headline", "The console waits for news");
