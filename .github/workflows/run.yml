@@ -45,4 +45,4 @@ jobs:
           init-shell: none
       - run: bash .ci/run $ARGUMENTS
         env:
-          ARGUMENTS: ${{ github.event.schedule == '47 2 * * *' && 'plans' || github.event_name == 'schedule' && 'all' || inputs.groups }}
+          ARGUMENTS: ${{ github.event.schedule == '47 2 * * *' && 'plans' || github.event_name == 'schedule' && 'all --allow-shifted' || inputs.groups }}

@@ -127,6 +127,13 @@ class RunScriptTest {
     }
 
     @Test
+    void aRunThatAllowsShiftedSeedsDoesNotCountForARelease() throws Exception {
+        assertThat(project.run(0, ".ci/run all --allow-shifted")).doesNotContain("seeds.required=true");
+
+        assertThat(project.run(0, ".ci/run all")).contains(VERIFIES).doesNotContain("earlier run");
+    }
+
+    @Test
     void onlyAllRequiresTheSeedsToReachTheirCases() throws Exception {
         assertThat(project.run(0, ".ci/run")).doesNotContain("seeds.required=true");
         assertThat(project.run(0, ".ci/run all").lines().filter(line -> line.startsWith("mvn ")))

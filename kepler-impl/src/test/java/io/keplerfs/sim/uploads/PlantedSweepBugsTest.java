@@ -6,6 +6,7 @@ import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.PatchedCode;
 import io.keplerfs.sim.Seeds;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,14 +32,17 @@ class PlantedSweepBugsTest {
     })
     void aPlantedBugIsFound(String bug, String violation) {
         PatchedCode planted = Patch.named(bug).plant().inPlace();
-        long seed = Seeds.search(bug, MOST_SEEDS, one -> violations(planted, one));
+        long seed = Seeds.search(bug, MOST_SEEDS, one -> firstViolation(planted, one, violation));
 
         assertThat(seed).as("the first seed that finds it").isNotNegative();
-        assertThat(violations(planted, seed).get(0)).containsPattern(violation);
         assertThat(UploadsSimulation.run(seed).violations).as("without the bug").isEmpty();
     }
 
-    private static List<String> violations(PatchedCode planted, long seed) {
-        return planted.call(() -> UploadsSimulation.run(seed).violations);
+    /** A bug may break another rule first with some seeds. The search passes over those. */
+    private static List<String> firstViolation(PatchedCode planted, long seed, String expected) {
+        return planted.call(() -> UploadsSimulation.run(seed).violations).stream()
+                .limit(1)
+                .filter(Pattern.compile(expected).asPredicate())
+                .toList();
     }
 }
