@@ -54,6 +54,7 @@ final class Instance extends WholeNode {
     private final List<CompletableFuture<?>> requests = new ArrayList<>();
 
     private @Nullable Sockets sockets;
+    private @Nullable Volume volume;
     private @Nullable VirtualGossip gossip;
     private @Nullable NodeInternals node;
     private @Nullable KeplerCluster application;
@@ -82,6 +83,7 @@ final class Instance extends WholeNode {
         provider.nodeStarts(options, gossipAddress());
         seeds = new SimSeeds(provider);
         retention = RetentionTimes.of(options.collectAfter(), options.trashRetention());
+        storeWrapper = disk -> volume = new Volume(run.platform, disk);
     }
 
     void mount(Instance predecessor) {
@@ -313,6 +315,10 @@ final class Instance extends WholeNode {
 
     Sockets sockets() {
         return Objects.requireNonNull(sockets);
+    }
+
+    Volume volume() {
+        return Objects.requireNonNull(volume);
     }
 
     Optional<VirtualGossip> gossip() {

@@ -41,6 +41,7 @@ final class Judge {
     /** The members know of a death within this time. */
     private static final Duration NOTICED_WITHIN = Duration.ofSeconds(30);
 
+    private static final Duration FAILS_WITHIN = Duration.ofSeconds(2);
     private static final Duration REST_WITHIN = Duration.ofMinutes(5);
 
     private static final Pattern NAMES_LOSS = Pattern.compile("unavailable|lost|missing|only replicas");
@@ -168,6 +169,13 @@ final class Judge {
                     lives + " joins, although it has run for only "
                             + stable.get().toMillis() + " ms");
         }
+    }
+
+    /** Is told that all disks of the cluster are gone, so that the next one is no second cluster. */
+    void forgetCluster() {
+        clusters.clear();
+        stages.clear();
+        killed.clear();
     }
 
     boolean hasJoined(Instance instance) {
@@ -336,6 +344,21 @@ final class Judge {
                     && warnings.stream().filter(namesIt).noneMatch(line -> line.startsWith("ERROR"))) {
                 broken(Law.MEMORY, "no error names the former cluster: " + warnings);
             }
+        }
+    }
+
+    /** Checks an instance that was ready, and has lost its majority. It lets time pass. */
+    void checkOutlastsOutage(Instance survivor) {
+        NodeHealth health = survivor.askForHealth();
+        long beganNanos = world.loop.nowNanos();
+        var unused = world.failureOf(survivor.serve(cluster -> cluster.bucket(World.BUCKET).getAsync("once-0")));
+        Duration took = Duration.ofNanos(world.loop.nowNanos() - beganNanos);
+        if (!survivor.isReady()) {
+            broken(Law.APPLICATION_STAYS, "the balancer has no instance left: " + survivor.describe());
+        } else if (health.writableShare() == 1 || !NAMES_LOSS.matcher(health.reason()).find()) {
+            broken(Law.HONEST_HEALTH, "files are unavailable, but " + survivor + " says: " + health.reason());
+        } else if (took.compareTo(FAILS_WITHIN) > 0) {
+            broken(Law.APPLICATION_STAYS, "a call without a majority takes " + took.toMillis() + " ms");
         }
     }
 

@@ -25,7 +25,17 @@ enum Law {
     /** A restart with the same disk is quick at any address, and logs no warning. */
     QUIET_RESTART,
     /** If files are unavailable or may be lost, health and log say so. */
-    HONEST_HEALTH;
+    HONEST_HEALTH,
+    /** An automatic eviction never fills the other disks. */
+    ROOM,
+    /** Readiness never blocks the deploy that cures a full disk. */
+    CURABLE_WAIT,
+    /** With {@code disks}, a rolling deploy can introduce the cluster, and a founder that dies blocks nobody for more than a minute. */
+    INTRODUCTION,
+    /** With temporary disks, a clean stop never ends the majority while some instance stays. */
+    MAJORITY_STAYS,
+    /** With {@code disks}, an outage of files is no outage of the application, and blocks no instance that brings its disk back. */
+    APPLICATION_STAYS;
 
     @Override
     @SuppressWarnings("EnumOrdinal") // the order of the laws is their numbering

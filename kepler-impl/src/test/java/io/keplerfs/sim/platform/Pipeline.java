@@ -52,6 +52,12 @@ final class Pipeline {
             case STOPPED_REPLACEMENT -> stopReplacement();
             case FULL_STOP -> fullStop();
             case FORGOTTEN_VOLUME -> forgetVolumes();
+            case PAUSE_ON_FULL_DISKS -> pauseOnFullDisks();
+            case LARGER_DISK -> replaceFullDisk();
+            case STOP_BESIDE_THE_DEAD -> stopBesideTheDead();
+            case STOP_TOGETHER -> stopTogether();
+            case SCALE_TO_ONE -> scaleToOne();
+            case RECREATE -> recreate();
         }
         awaitExits();
         awaitReady();
@@ -227,6 +233,117 @@ final class Pipeline {
         empty.forEach(platform::discardDisk);
         run.traffic.resume();
         bringDisksBack();
+    }
+
+    /** The other disks cannot take the share of an instance that freezes for longer than an eviction waits. */
+    private void pauseOnFullDisks() {
+        start(World.REPLICATION + 1 - old.size());
+        if (!awaitReady() || !judge.awaitRest()) {
+            return;
+        }
+        run.traffic.pause();
+        run.traffic.fill(400);
+        judge.awaitRest();
+        List<Instance> all = shuffled(platform.wanted());
+        all.forEach(instance -> instance.volume().leaveRoomFor(Volume.RESERVED_CHUNKS + 12));
+        platform.limitsDisks = true;
+
+        Duration pause = Duration.ofSeconds(100);
+        platform.freeze(all.get(0), pause);
+        world.pass(pause.minusSeconds(1));
+        for (Instance other : all.subList(1, all.size())) {
+            if (other.volume().usage().isFull()) {
+                judge.broken("the disk of " + other + " is full after a pause of " + all.get(0));
+            }
+        }
+        world.network().heal();
+        world.pass(Duration.ofSeconds(15));
+        platform.limitsDisks = false;
+        judge.awaitRest();
+        run.traffic.resume();
+    }
+
+    /** One disk has been full for a while, and a deploy replaces its instance. */
+    private void replaceFullDisk() {
+        Instance full = old.get(0);
+        run.traffic.pause();
+        run.traffic.fill(200);
+        old.forEach(instance -> instance.volume().enlarge());
+        full.volume().leaveRoomFor(0);
+        platform.limitsDisks = true;
+        run.traffic.fill(64);
+        platform.start(null, true);
+        if (awaitReady()) {
+            platform.stop(full);
+            awaitExits();
+            platform.discardDisk(full);
+        }
+        platform.limitsDisks = false;
+        run.traffic.resume();
+    }
+
+    /** The stop comes before or after the others have noticed the loss, and before the eviction. */
+    private void stopBesideTheDead() {
+        platform.loseMachine(old.get(0));
+        world.pass(world.upTo(world.oneIn(2) ? 3_000 : 50_000));
+        stop(old.subList(1, 2));
+        makeRoom();
+        start(2);
+    }
+
+    /** A machine with two instances is drained. */
+    private void stopTogether() {
+        if (run.plan.keepsDisks) {
+            judge.law = Law.RETURN;
+            judge.beginOutage();
+        }
+        stop(old.subList(0, 2));
+        if (run.plan.keepsDisks || !run.plan.isHasty) {
+            awaitExits();
+        }
+        start(2);
+    }
+
+    private void scaleToOne() {
+        if (run.plan.keepsDisks) {
+            judge.law = Law.APPLICATION_STAYS;
+            judge.beginOutage();
+        }
+        for (List<Instance> batch : Lists.partition(old.subList(1, old.size()), step.count() == 1 ? 1 : MOST_INSTANCES)) {
+            stop(batch);
+            awaitExits();
+        }
+        world.pass(Duration.ofSeconds(40));
+        if (run.plan.keepsDisks && old.size() > 1 && !judge.hasSeenKills()) {
+            judge.checkOutlastsOutage(old.get(0));
+        }
+        startInTurn(old.size() - 1);
+    }
+
+    /** New disks make the cluster wait, until somebody runs the statement that its health prints. */
+    private void recreate() {
+        stopAll();
+        if (run.plan.keepsDisks) {
+            startInTurn(old.size());
+            return;
+        }
+        run.traffic.pause();
+        List<Instance> empty = start(old.size(), platform::start);
+        run.awaitDatabase();
+        world.pass(Duration.ofSeconds(50));
+        judge.checkFormerClusterIsNamed(empty);
+        judge.forgetCluster();
+        platform.database.follow(empty.get(0).askForHealth().reason());
+        if (awaitReady()) {
+            run.traffic.beginAgain();
+        }
+    }
+
+    /** Starts each instance when the one before is ready, as a StatefulSet does by default. */
+    private void startInTurn(int count) {
+        for (int left = count; left > 0 && awaitReady(); left--) {
+            start(1);
+        }
     }
 
     private void start(int count) {

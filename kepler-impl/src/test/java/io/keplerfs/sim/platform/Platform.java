@@ -25,6 +25,9 @@ final class Platform implements VirtualGossip.Routes {
 
     Duration grace = PlatformPlan.FULL_GRACE;
 
+    /** Whether the sizes of the volumes count. */
+    boolean limitsDisks;
+
     private final PlatformRun run;
     private final Map<String, Instance> byHost = new HashMap<>();
     /** The instances whose disks wait for the next start. */
@@ -118,6 +121,18 @@ final class Platform implements VirtualGossip.Routes {
         }
         if (plan.keepsAddresses) {
             freeAddresses.push(instance.addressNumber);
+        }
+    }
+
+    /** Freezes the machine of an instance, which also drops its packets. The network must be healed afterwards. */
+    void freeze(Instance instance, Duration time) {
+        world.note("freeze", instance);
+        instance.life().pause(time);
+        for (Instance other : running()) {
+            if (other != instance) {
+                world.network().cut(instance.machine(), other.machine());
+                world.network().cut(other.machine(), instance.machine());
+            }
         }
     }
 

@@ -58,6 +58,12 @@ final class PlatformPlan {
 
     int expectedNodes = 3;
     int instances = 3;
+    /** Whether the first instances come with a rolling deploy, each when the one before is ready. */
+    boolean isIntroduced;
+
+    /** Whether the machine of the very first instance is lost within seconds. */
+    boolean losesFounder;
+
     /** Whether a new instance gets the disk of one that has ended. */
     boolean keepsDisks;
     /** Whether a new instance gets the address of one that has ended. Otherwise that address swallows all packets. */
@@ -119,6 +125,7 @@ final class PlatformPlan {
             case SHORT_JOB -> autopilot;
             case LOST_MACHINE, STOPPED_REPLACEMENT -> replacesDisks;
             case LOST_MAJORITY -> expectedNodes >= World.REPLICATION && !steps.isEmpty();
+            case PAUSE_ON_FULL_DISKS, LARGER_DISK, STOP_BESIDE_THE_DEAD, STOP_TOGETHER, SCALE_TO_ONE, RECREATE -> false;
         };
     }
 
@@ -134,7 +141,7 @@ final class PlatformPlan {
                         onlyLeaves ? " that only leaves" : "",
                         keepsDisks ? "kept" : "new",
                         keepsAddresses ? "kept" : "new",
-                        isHasty ? ", hasty" : "",
+                        (isHasty ? ", hasty" : "") + (isIntroduced ? ", introduced" : "") + (losesFounder ? ", founder lost" : ""),
                         latencyMillis,
                         steps);
     }

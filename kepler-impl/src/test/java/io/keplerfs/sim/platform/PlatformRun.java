@@ -67,12 +67,16 @@ final class PlatformRun {
     }
 
     private void play(Runnable script) {
-        for (int i = 0; i < plan.instances; i++) {
-            platform.start();
-            world.pass(world.upTo(2_000));
+        if (plan.isIntroduced) {
+            introduce();
+        } else {
+            for (int i = 0; i < plan.instances; i++) {
+                platform.start();
+                world.pass(world.upTo(2_000));
+            }
+            judge.awaitRest();
+            traffic.begin();
         }
-        judge.awaitRest();
-        traffic.begin();
         for (Step step : plan.steps) {
             if (!take(step)) {
                 world.pass(Duration.ZERO);
@@ -87,13 +91,33 @@ final class PlatformRun {
         world.pass(Duration.ZERO);
     }
 
+    /** The former release has no node, so the first instance is alone until it is ready. Users store files from then on. */
+    private void introduce() {
+        judge.law = Law.INTRODUCTION;
+        if (plan.losesFounder) {
+            Instance founder = platform.start();
+            world.pass(world.upTo(6_000));
+            platform.loseMachine(founder);
+            judge.forgetCluster();
+        }
+        judge.demandsSilence = !plan.losesFounder;
+        for (int i = 0; i < plan.instances; i++) {
+            judge.require(platform.start()::isReady, Duration.ofMinutes(1), "an instance does not get ready");
+            if (i == 0) {
+                traffic.begin();
+            }
+        }
+        judge.awaitRest();
+    }
+
     /** Returns false if the step has destroyed files, as the limit allows. */
     private boolean take(Step step) {
-        if (step.database() != Database.FINE || step.scene() == Scene.FORGOTTEN_VOLUME) {
+        if (step.database() != Database.FINE || step.scene() == Scene.FORGOTTEN_VOLUME || step.scene() == Scene.RECREATE) {
             world.pass(ROWS_RETURN_WITHIN);
         }
         judge.law = step.scene().law;
-        judge.isEveryDiskReturning = step.scene() == Scene.FULL_STOP || step.scene() == Scene.FORGOTTEN_VOLUME;
+        judge.isEveryDiskReturning = step.scene() == Scene.FULL_STOP || step.scene() == Scene.FORGOTTEN_VOLUME
+ || (step.scene() == Scene.RECREATE && plan.keepsDisks);
         judge.demandsSilence = step.database() == Database.FINE && !step.scene().isAccident();
         disturbDatabase(step);
         world.note(step.scene().name(), "begins: " + step);

@@ -14,7 +14,14 @@ enum Scene {
     STOPPED_REPLACEMENT(Law.REPLACEMENT),
     LOST_MAJORITY(Law.HONEST_HEALTH),
     FULL_STOP(Law.RETURN),
-    FORGOTTEN_VOLUME(Law.MEMORY);
+    FORGOTTEN_VOLUME(Law.MEMORY),
+    PAUSE_ON_FULL_DISKS(Law.ROOM),
+    LARGER_DISK(Law.CURABLE_WAIT),
+    STOP_BESIDE_THE_DEAD(Law.MAJORITY_STAYS),
+    STOP_TOGETHER(Law.MAJORITY_STAYS),
+    SCALE_TO_ONE(Law.MAJORITY_STAYS),
+    /** Scales to zero and back, as the strategy "Recreate" does. */
+    RECREATE(Law.APPLICATION_STAYS);
 
     /** The law that is broken if a call fails, a file is lost or the platform waits in vain during this scene. */
     final Law law;

@@ -110,6 +110,11 @@ final class SeedDatabase implements AutoCloseable {
         execute("DELETE FROM public.kepler_seeds");
     }
 
+    /** Runs the statement at the end of this advice. */
+    void follow(String advice) {
+        execute(advice.substring(advice.indexOf("DELETE FROM")));
+    }
+
     boolean lists(String address) {
         return !execute("SELECT * FROM public.kepler_seeds WHERE address = ?", address)
                 .isEmpty();

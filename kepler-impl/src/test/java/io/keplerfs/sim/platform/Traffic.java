@@ -125,6 +125,31 @@ final class Traffic {
         });
     }
 
+    /** Stores about so many chunks. It lets time pass. */
+    void fill(int chunks) {
+        for (int left = chunks * WholeNode.CHUNK; left > 0; left -= LARGE_BYTES) {
+            String key = "once-" + puts++;
+            byte[] content = large();
+            call(
+                    world.anyOf(run.platform.wanted()),
+                    "put of " + key,
+                    bucket -> bucket.putAsync(key, content, PutOptions.defaults()),
+                    receipt -> stored.add(new Stored(key, content, false, false)));
+            world.pass(Duration.ofMillis(100));
+        }
+        awaitCalls();
+    }
+
+    /** Gives up all files, and stores the first ones of a new cluster. It lets time pass. */
+    void beginAgain() {
+        stored.clear();
+        shared.clear();
+        fastPuts.clear();
+        hasTornFastPut = false;
+        fill(16);
+        resume();
+    }
+
     private byte[] large() {
         byte[] content = new byte[LARGE_BYTES];
         world.random.nextBytes(content);
