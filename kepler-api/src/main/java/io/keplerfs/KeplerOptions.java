@@ -42,6 +42,14 @@ public final class KeplerOptions {
     private final Builder values;
     private final Map<Setting<?>, Object> settings;
 
+    /** What a node does before it is closed. */
+    public enum OnShutdown {
+        /** It keeps its data and its place, and the others wait for it. An autopilot then evicts no node early. */
+        LEAVE,
+        /** It hands its data over. While too few nodes would remain, it waits for a new one, until {@link Builder#drainTimeout}. */
+        DRAIN
+    }
+
     private KeplerOptions(Builder values) {
         this.values = values;
         this.settings = values.settings;
@@ -212,6 +220,16 @@ public final class KeplerOptions {
     /** See {@link Builder#autopilot}. */
     public boolean autopilot() {
         return Settings.AUTOPILOT.get(settings);
+    }
+
+    /** See {@link Builder#onShutdown}. Empty if it is not set. */
+    public Optional<OnShutdown> onShutdown() {
+        return Settings.ON_SHUTDOWN.find(settings);
+    }
+
+    /** See {@link Builder#drainTimeout}. Empty if it is not set. */
+    public Optional<Duration> drainTimeout() {
+        return Settings.DRAIN_TIMEOUT.find(settings);
     }
 
     /** See {@link Builder#ownsData}. */
@@ -466,6 +484,19 @@ public final class KeplerOptions {
          */
         public Builder autopilot(boolean value) {
             return set(Settings.AUTOPILOT, value);
+        }
+
+        /** Sets what {@link KeplerNode#close} does first. By default the {@link #autopilot} decides, and without one the node leaves. */
+        public Builder onShutdown(OnShutdown value) {
+            return set(Settings.ON_SHUTDOWN, value);
+        }
+
+        /**
+         * Sets how long {@link KeplerNode#close} may hand data over. Default one minute with {@link OnShutdown#DRAIN}, and ten minutes
+         * if the {@link #autopilot} decides.
+         */
+        public Builder drainTimeout(Duration value) {
+            return set(Settings.DRAIN_TIMEOUT, value);
         }
 
         /**

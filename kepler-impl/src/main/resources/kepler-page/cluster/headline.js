@@ -101,8 +101,9 @@ function outlook(absent, copies) {
     'too-many-dead': 'With so many nodes away the network may be at fault',
     'whole-zone': 'A whole zone is away',
     'only-replicas': 'Some files may have no other replica',
+    'no-room': 'The other disks have no room for more replicas',
   }[waitsBecause];
-  const otherWay = { 'too-few-nodes': 'start another one', 'only-replicas': 'evict it if its disk is lost' }[waitsBecause] ?? 'evict it';
+  const otherWay = { 'too-few-nodes': 'start another one', 'no-room': 'start another one', 'only-replicas': 'evict it if its disk is lost' }[waitsBecause] ?? 'evict it';
   if (reason) return `${reason}, so the cluster waits for ${subject} to return. Start it again, or ${otherWay}.`;
   if (evictedInSeconds === undefined) return '';
   const seconds = evictedInSeconds - (Date.now() - toldAt) / 1000;

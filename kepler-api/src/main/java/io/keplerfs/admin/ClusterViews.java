@@ -174,7 +174,7 @@ public interface ClusterViews {
      * <ul>
      *   <li>Every acknowledged write that no survivor has a copy of is lost.
      *   <li>Nodes that are not survivors and come back join empty. They set their files aside, see {@link Salvage#openSetAside}.
-     *   <li>Call it on one node only, which must be a survivor.
+     *   <li>Call it on one node only. A node that is no survivor passes the order on to the first survivor.
      *   <li>Never call it while the other nodes may be running behind a broken network. What clients write there is lost too.
      * </ul>
      *

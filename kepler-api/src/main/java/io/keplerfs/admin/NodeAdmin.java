@@ -47,7 +47,8 @@ public interface NodeAdmin extends NodeMaintenance {
      * io.keplerfs.NodeHealth#ready}.
      *
      * <p>The update may go on once all holds that {@link io.keplerfs.NodeHealth#redundant} asks for except the number of nodes,
-     * and no node is being drained. A node that has restarted with its disk waits for that for 30 s at most. Until then each call
+     * and no node is being drained. A node that has restarted with its disk waits for that for 30 s at most. While
+     * another member has a full disk, which only the update may cure, it is enough that this node has its replicas. Until then each call
      * asks all members, which takes up to half a second.
      *
      * <p>In Spring, a node joins only after the application has started. If the starting thread polls this method, the node joins earlier.

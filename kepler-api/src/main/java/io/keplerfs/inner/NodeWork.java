@@ -17,6 +17,11 @@ public enum NodeWork {
         return this == FULL_DISK || this == STORAGE_OUTAGE || this == VIEW_NOT_STORED || this == FILES_SET_ASIDE;
     }
 
+    /** Whether no wait ends it, but a deploy with another disk or storage can. */
+    public boolean needsOtherStorage() {
+        return this == FULL_DISK || this == STORAGE_OUTAGE;
+    }
+
     /** Whether a change of ownership cannot end meanwhile. */
     public boolean holdsUpMove() {
         return this == DAMAGED_METADATA || this == FULL_DISK || this == VIEW_NOT_STORED;

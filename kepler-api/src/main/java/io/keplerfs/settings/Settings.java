@@ -9,6 +9,7 @@ import static io.keplerfs.settings.Kind.TEXT;
 import static io.keplerfs.settings.Kind.number;
 import static io.keplerfs.settings.Kind.time;
 
+import io.keplerfs.KeplerOptions.OnShutdown;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.text.AddressRange;
 import io.keplerfs.text.BucketAndKey;
@@ -101,6 +102,14 @@ public final class Settings {
     public static final Setting<Boolean> AUTOPILOT = declare("autopilot", BOOLEAN, false)
             .means(
                     "Whether nodes join once they are stable, hand their data over when they stop, and replace dead ones. It needs the number of expected nodes, and keeps at least so many owners");
+    public static final Setting<OnShutdown> ON_SHUTDOWN = declare("on-shutdown", Kind.choice(OnShutdown.class), null)
+            .byDefault("the autopilot decides, or else leave")
+            .means("What the node does before it stops. `leave` keeps its data and its place, and `drain` hands its data over");
+
+    public static final Setting<Duration> DRAIN_TIMEOUT = declare("drain-timeout", POSITIVE_TIME, null)
+            .byDefault("a minute for `drain`, ten minutes for the autopilot")
+            .means("Longest time for the hand-over at a stop");
+
     public static final Setting<Integer> REPLICATION_FACTOR = declare("replication-factor", number(1, 7), 3)
             .means("Number of replicas of each file, 1 to 7. The first node of a cluster decides");
     public static final Setting<Integer> CHUNK_SIZE = declare(

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterRepair;
 import io.keplerfs.admin.RepairStatus;
 import io.keplerfs.base.async.Futures;
@@ -98,6 +99,22 @@ record CapacityCheck(Rpc rpc, Store store, ClusterRepair repair) {
                 .orElseGet(() -> completedFuture(null));
     }
 
+    /** As {@link #requireRoomForEviction}, for a view that the members propose. Nobody watches them, so it fails if too many disks are unknown. */
+    CompletableFuture<Optional<String>> shortageOfEviction(View current, View proposal) {
+        Map<NodeId, Disk> disks = new ConcurrentSkipListMap<>();
+        return shortages(Move.of(current, proposal), disks).thenCompose(lacking -> {
+            Set<NodeId> doubtful = Sets.filter(
+                    Set.copyOf(proposal.owners()),
+                    owner -> lacking.containsKey(owner) || (rpc.reachable(owner) && !disks.containsKey(owner)));
+            if (stopsPuts(proposal, lacking.keySet())) {
+                return completedFuture(Optional.of(doesNotFit(lacking)));
+            }
+            return stopsPuts(proposal, doubtful)
+                    ? CompletableFuture.failedFuture(new UnavailableException("too few owners have told their free space"))
+                    : completedFuture(Optional.empty());
+        });
+    }
+
     /** Empty if no owner stays, or if none goes, as in a repetition or a cancel. */
     private static Optional<View> withFewerOwners(View newest, Predicate<ViewMember> stays) {
         List<ViewMember> owners = newest.members().stream()
@@ -112,9 +129,11 @@ record CapacityCheck(Rpc rpc, Store store, ClusterRepair repair) {
     private static CompletableFuture<Void> requireNone(Map<NodeId, String> shortages) {
         return shortages.isEmpty()
                 ? completedFuture(null)
-                : CompletableFuture.failedFuture(new PreconditionFailedException("the data does not fit: "
-                        + String.join("; ", shortages.values())
-                        + ". Delete files, enlarge the disks, or add a node first"));
+                : CompletableFuture.failedFuture(new PreconditionFailedException(doesNotFit(shortages)));
+    }
+
+    private static String doesNotFit(Map<NodeId, String> shortages) {
+        return "the data does not fit: " + String.join("; ", shortages.values()) + ". Delete files, enlarge the disks, or add a node first";
     }
 
     /** As {@link #reasonsToStayOut}, on a member. It asks nobody in the usual cases. */
@@ -147,9 +166,12 @@ record CapacityCheck(Rpc rpc, Store store, ClusterRepair repair) {
         return new Ownership(view, Optional.empty(), Set.of()).writableShare(others) < 1;
     }
 
-    /** Asks the nodes for their disks, and for their garbage only if the move does not fit with it. */
     private CompletableFuture<Map<NodeId, String>> shortages(Move move) {
-        Map<NodeId, Disk> disks = new ConcurrentSkipListMap<>();
+        return shortages(move, new ConcurrentSkipListMap<>());
+    }
+
+    /** Asks the nodes for their disks and puts the answers into the map. It asks for their garbage only if the move does not fit with it. */
+    private CompletableFuture<Map<NodeId, String>> shortages(Move move, Map<NodeId, Disk> disks) {
         List<NodeId> asked = Sets.union(
                         Set.copyOf(move.before().ids()), Set.copyOf(move.after().ids()))
                 .stream()

@@ -86,7 +86,7 @@ record ClusterContact(
     private String explain(Optional<View> cluster) {
         if (cluster.isPresent() && cluster.get().departed().contains(rpc.self())) {
             return "drained and removed from the cluster. Stop it, or keep it with 'kepler drain " + rpc.self()
-                    + " --cancel'";
+                    + " --cancel'" + Views.withoutGateway("cancel-drain", "cancelDrain");
         }
         Predicate<MemberInfo> isSelf = member -> member.id().equals(rpc.self());
         List<MemberInfo> all = membership.members();

@@ -4,6 +4,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.KeplerOptions.OnShutdown;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.CallListener;
@@ -13,6 +14,7 @@ import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.admin.MetadataBackup;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.cluster.autopilot.Departure;
 import io.keplerfs.cluster.view.policy.Candidacy;
 import io.keplerfs.files.EmbeddedCluster;
 import io.keplerfs.node.host.CloseStack;
@@ -29,16 +31,21 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Gives the application access to its running node, and closes the node. Thread-safe. */
 final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
     private static final Duration READY_INTERVAL = Duration.ofMillis(50);
     private static final Duration PROGRESS_INTERVAL = Duration.ofMillis(500);
+
+    private static final Logger log = LoggerFactory.getLogger(EmbeddedNode.class);
 
     private final NodeId id;
     private final KeplerOptions options;
@@ -52,10 +59,15 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
     private final EmbeddedCluster forApplication;
     private final ClusterKeys keys;
     private final HealthService health;
-    private final Duration handOverTimeout;
+    private final Optional<Duration> handOverTimeout;
+
+    /** False if the host drains this node itself. */
+    private final boolean drainsAtClose;
+
     private final NodeMeters meters;
     private final Backups backups;
     private final CloseStack closeStack;
+    private final AtomicBoolean closing = new AtomicBoolean();
     private final AtomicBoolean closed = new AtomicBoolean();
     private final CountDownLatch end = new CountDownLatch(1);
     private volatile @Nullable Thread closer;
@@ -67,7 +79,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
             int s3Port,
             NodeParts parts,
             ClusterKeys keys,
-            Duration handOverTimeout,
+            HostedNode.Rules rules,
             NodeMeters meters,
             Backups backups,
             CloseStack closeStack) {
@@ -80,7 +92,8 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
         this.forApplication = parts.openToApplication(polling::noteLook);
         this.keys = keys;
         this.health = parts.health();
-        this.handOverTimeout = handOverTimeout;
+        this.handOverTimeout = rules.handOverTimeout().or(options::drainTimeout);
+        this.drainsAtClose = rules.onShutdown().isEmpty() && options.onShutdown().equals(Optional.of(OnShutdown.DRAIN));
         this.meters = meters;
         this.backups = backups;
         this.closeStack = closeStack;
@@ -158,7 +171,11 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
 
     @Override
     public void hostStops() {
-        var unused = parts.handOver(handOverTimeout);
+        var unused = handOver();
+    }
+
+    private CompletableFuture<Void> handOver() {
+        return parts.handOver(handOverTimeout.orElse(Departure.DEFAULT_TIMEOUT));
     }
 
     @Override
@@ -276,9 +293,11 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
 
     @Override
     public void close() {
-        if (closed.compareAndSet(false, true)) {
+        if (closing.compareAndSet(false, true)) {
             closer = Thread.currentThread();
             try {
+                drainIfChosen();
+                closed.set(true);
                 awaitHandOver();
             } finally {
                 closeParts();
@@ -288,10 +307,25 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
         }
     }
 
+    /** An interrupt ends the drain. A node that has failed can hand over nothing. */
+    private void drainIfChosen() {
+        if (!drainsAtClose || !health.liveness().join().live()) {
+            return;
+        }
+        hostStops();
+        try {
+            new DrainAtShutdown(this, handOverTimeout.orElse(DrainAtShutdown.DEFAULT_TIMEOUT), text -> text).run();
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException failed) {
+            log.warn("node {} stops without a drain. Keep its disk if you can", label(), failed.getCause());
+        }
+    }
+
     /** An interrupt ends the wait, and so does the failure of the node. */
     private void awaitHandOver() {
         CountDownLatch handedOver = new CountDownLatch(1);
-        var unused = parts.handOver(handOverTimeout).thenRun(handedOver::countDown);
+        var unused = handOver().thenRun(handedOver::countDown);
         try {
             while (handedOver.getCount() > 0 && health.liveness().join().live()) {
                 var unusedResult = handedOver.await(PROGRESS_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
@@ -302,6 +336,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
     }
 
     private void closeParts() {
+        closed.set(true);
         try {
             closeStack.close();
         } finally {

@@ -98,6 +98,20 @@ record HealthService(
         return views.releases().refusal().or(guard::refusal).or(views::suspension);
     }
 
+    /** Whether {@link #health} would probably be ready, or the node is stopping. Sends no message. */
+    boolean seemsReady() {
+        boolean isOutside = views.ownsData()
+                && !views.candidacy().isCandidate()
+                && views.ownership().filter(known -> known.newest().has(rpc.self())).isEmpty();
+        StartupWait.Reach reach = reach();
+        return redundancy.isStopping()
+                || ((reach == StartupWait.Reach.SOME || reach == StartupWait.Reach.ALL)
+                        && !isOutside
+                        && !disk.isDown()
+                        && !clock.isFailing()
+                        && refusal().or(views::reasonToBeBehind).or(provisioning::obstacle).isEmpty());
+    }
+
     /** Makes this node not ready, although it goes on serving. */
     void announceStop() {
         redundancy.announceStop();
@@ -347,7 +361,7 @@ record HealthService(
             String otherWay = views.isAfterCancel(view)
                     ? ""
                     : ", or keep all nodes with: kepler shrink --keep "
-                            + view.members().stream().map(ViewMember::label).collect(Collectors.joining(","));
+                            + view.members().stream().map(ViewMember::label).collect(Collectors.joining(",")) + Views.withoutGateway("shrink-to", "shrinkTo");
             reasons.add("a drain cannot end while an owner has no room. Make room" + otherWay);
         }
         return reasons.isEmpty() ? "all members answer" : String.join("; ", reasons);

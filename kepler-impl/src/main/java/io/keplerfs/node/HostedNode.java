@@ -2,6 +2,7 @@ package io.keplerfs.node;
 
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.KeplerOptions.OnShutdown;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.node.host.RequiredLibraries;
 import java.io.IOException;
@@ -15,12 +16,11 @@ public interface HostedNode {
      * What the host has decided beside the options.
      *
      * @param reportsStart whether the node stays out of the view until the host has started
-     * @param handsOver false if the host itself decides what a stop does, even with an autopilot
-     * @param evictsEarly false if the disks outlast their processes, so that an autopilot waits for dead members
-     * @param handOverTimeout empty for the default
+     * @param onShutdown what the host itself does at a stop. Empty if it leaves that to the options
+     * @param handOverTimeout empty for that of the options
      */
-    record Rules(boolean reportsStart, boolean handsOver, boolean evictsEarly, Optional<Duration> handOverTimeout) {
-        static final Rules PLAIN_JAVA = new Rules(false, true, true, Optional.empty());
+    record Rules(boolean reportsStart, Optional<OnShutdown> onShutdown, Optional<Duration> handOverTimeout) {
+        static final Rules PLAIN_JAVA = new Rules(false, Optional.empty(), Optional.empty());
     }
 
     /** As {@link KeplerNode#start}. */

@@ -11,6 +11,7 @@ import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.autopilot.CandidateEntry;
 import io.keplerfs.cluster.autopilot.Departure;
 import io.keplerfs.cluster.autopilot.DrainOfStop;
+import io.keplerfs.cluster.autopilot.UnreadyLog;
 import io.keplerfs.cluster.identity.IdentityGuard;
 import io.keplerfs.cluster.monitor.ClusterMonitor;
 import io.keplerfs.cluster.register.AcceptorServer;
@@ -25,6 +26,7 @@ import io.keplerfs.cluster.repair.context.RepairContext;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
 import io.keplerfs.cluster.repair.context.UploadNeedCheck;
 import io.keplerfs.cluster.repair.control.ChunkExplainer;
+import io.keplerfs.cluster.repair.control.ForcedViewRelay;
 import io.keplerfs.cluster.repair.control.RepairControlClient;
 import io.keplerfs.cluster.repair.control.RepairControlServer;
 import io.keplerfs.cluster.repair.control.ReplicationQueueControl;
@@ -250,7 +252,8 @@ public final class NodeParts {
                 environment.membership()::members,
                 policy.views(),
                 (current, next) -> capacity().refusals(current, next),
-                soleHolders);
+                soleHolders,
+                (current, next) -> capacity().shortageOfEviction(current, next));
         viewAdmin = new ViewAdmin(loop, rpc, views, proposer, environment.membership()::members, policy.views());
         levels = new LevelAdmin(loop, rpc.self(), views, proposer, environment.membership()::members);
         guard = buildGuard();
@@ -429,6 +432,8 @@ public final class NodeParts {
     }
 
     private EmbeddedCluster.Admin buildAdmin(RepairContext replication, AntiEntropy antiEntropy) {
+        NodeViews orders = new NodeViews(rpc, store, views, viewAdmin, redundancy, guard, capacity);
+        new ForcedViewRelay(rpc).serve(orders::forceHere);
         return new EmbeddedCluster.Admin(
                 new ChunkExplainer(replication, antiEntropy),
                 new StatusService(
@@ -440,7 +445,7 @@ public final class NodeParts {
                         environment.listeners(),
                         health,
                         () -> s3Uri),
-                new NodeViews(rpc, store, views, viewAdmin, redundancy, guard, capacity),
+                orders,
                 new NodeUpgrade(views, levels),
                 new RepairControlClient(
                         replication,
@@ -675,6 +680,7 @@ public final class NodeParts {
         startup.start();
         loop.execute(cluster::countMergeConflicts);
         new OutageLog(loop, health).start();
+        new UnreadyLog(loop, () -> health.seemsReady() && rollout.lastObstacle().isEmpty(), this::reasonToBeUnready).start();
         return cluster.with(startup);
     }
 
@@ -682,6 +688,10 @@ public final class NodeParts {
     EmbeddedCluster openToApplication(Runnable onStatusCall) {
         startup.onStatusCall(onStatusCall);
         return openToApplication();
+    }
+
+    private CompletableFuture<Optional<String>> reasonToBeUnready() {
+        return health.health(false).thenApply(own -> own.ready() ? rollout.lastObstacle() : Optional.of(own.reason()));
     }
 
     /** The cluster as the parts of this node use it. */

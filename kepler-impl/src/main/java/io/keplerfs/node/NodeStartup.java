@@ -15,7 +15,6 @@ import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.base.net.CertificateFiles;
 import io.keplerfs.base.net.TlsIdentity;
 import io.keplerfs.base.wire.FormatLevel;
-import io.keplerfs.cluster.autopilot.Departure;
 import io.keplerfs.cluster.monitor.ClusterMonitor;
 import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
@@ -204,9 +203,8 @@ final class NodeStartup {
         startWatchdog(opened.environment());
         NodeMeters meters = new NodeMeters(gatewayMeasures, () -> measures(parts, membership), callTimes);
         closeStack.add(() -> leaveIfJoining(parts));
-        Duration handOver = rules.handOverTimeout().orElse(Departure.DEFAULT_TIMEOUT);
         KeplerNode node = new EmbeddedNode(
-                store.nodeId(), options, address, ports.s3(), parts, secrets, handOver, meters, backups, closeStack);
+                store.nodeId(), options, address, ports.s3(), parts, secrets, rules, meters, backups, closeStack);
         node.httpUri().ifPresent(uri -> access.gatewayListens(uri, ports.http(), random, closeStack));
         if (ports.s3() != 0) {
             access.keepKeysFresh();
@@ -353,9 +351,7 @@ final class NodeStartup {
     }
 
     private NodeParts buildParts(NodeParts.Environment environment, HostedNode.Rules rules) {
-        Autopilot autopilot = options.autopilot() && options.ownsData()
-                ? new Autopilot(options.expectedNodes(), rules.handsOver(), rules.evictsEarly())
-                : Autopilot.OFF;
+        Autopilot autopilot = Autopilot.of(options, rules.onShutdown().or(options::onShutdown));
         ViewPolicy views =
                 new ViewPolicy(options.evictAfter(), options.replaceSameLabel(), options.minimumOwners(), autopilot);
         NodeParts.Policy policy = new NodeParts.Policy(

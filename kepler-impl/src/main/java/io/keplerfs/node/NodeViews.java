@@ -6,6 +6,7 @@ import io.keplerfs.admin.ViewStatus;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.identity.IdentityGuard;
+import io.keplerfs.cluster.repair.control.ForcedViewRelay;
 import io.keplerfs.cluster.repair.ownership.Drain;
 import io.keplerfs.cluster.repair.redundancy.RedundancyCheck;
 import io.keplerfs.cluster.replication.DiskUsageRpc;
@@ -178,11 +179,21 @@ final class NodeViews implements ClusterViews {
 
     @Override
     public CompletableFuture<Void> forceAsync(List<NodeId> survivors) {
+        List<NodeId> named = List.copyOf(survivors);
+        if (named.isEmpty() || named.contains(rpc.self()) || guard.twin().isPresent()) {
+            return forceHere(named);
+        }
+        // The caller reads the view of this node next.
+        return new ForcedViewRelay(rpc)
+                .passOn(named)
+                .thenCompose(forced -> viewAdmin.tryToLearnFrom(named.get(0)));
+    }
+
+    CompletableFuture<Void> forceHere(List<NodeId> named) {
         if (guard.twin().isPresent()) {
             return CompletableFuture.failedFuture(
                     new PreconditionFailedException(guard.twin().get()));
         }
-        List<NodeId> named = List.copyOf(survivors);
         return new DiskUsageRpc(rpc)
                 .full(named)
                 .thenCompose(full -> viewAdmin.force(named, full))

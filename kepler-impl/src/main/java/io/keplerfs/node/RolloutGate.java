@@ -24,6 +24,7 @@ final class RolloutGate {
     private final LongSupplier nanoClock;
     private final long startNanos;
     private volatile boolean open;
+    private volatile Optional<String> lastObstacle = Optional.empty();
 
     /**
      * @param unfinished tells what the members still have to do. Empty if nothing
@@ -43,7 +44,13 @@ final class RolloutGate {
                 : unfinished.get().thenApply(this::openUnless);
     }
 
+    /** What the last caller was told to wait for. Empty if the gate is open, or nobody has asked. */
+    Optional<String> lastObstacle() {
+        return open ? Optional.empty() : lastObstacle;
+    }
+
     private Optional<String> openUnless(Optional<String> obstacle) {
+        lastObstacle = obstacle;
         if (obstacle.isPresent() && !open) {
             if (!keptItsDisk || nanoClock.getAsLong() - startNanos < RESTART_WAITS.toNanos()) {
                 return obstacle;

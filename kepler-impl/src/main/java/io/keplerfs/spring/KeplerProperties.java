@@ -53,12 +53,6 @@ final class KeplerProperties {
         JDBC
     }
 
-    /** What the node does before it is closed. */
-    enum OnShutdown {
-        LEAVE,
-        DRAIN
-    }
-
     private final Environment environment;
     private final Binder binder;
 

@@ -4,12 +4,13 @@ import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.KeplerOptions.OnShutdown;
 import io.keplerfs.SeedProvider;
+import io.keplerfs.node.DrainAtShutdown;
 import io.keplerfs.node.HostedNode;
 import io.keplerfs.node.WeakSecretException;
 import io.keplerfs.node.host.LibraryMismatchException;
 import io.keplerfs.node.host.OptionalLibrary;
-import io.keplerfs.spring.KeplerProperties.OnShutdown;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -90,13 +91,11 @@ final class NodeConfiguration {
         }
     }
 
-    /** An explicit {@code kepler.on-shutdown} overrules the autopilot. */
+    /** These properties also hold for options and nodes that the application has made itself. */
     private static HostedNode.Rules rules(KeplerProperties properties) {
-        Optional<OnShutdown> chosen = properties.get("on-shutdown", OnShutdown.class);
         return new HostedNode.Rules(
                 /* reportsStart= */ true,
-                chosen.isEmpty(),
-                !chosen.equals(Optional.of(OnShutdown.LEAVE)),
+                properties.get("on-shutdown", OnShutdown.class),
                 properties.get("drain-timeout", Duration.class));
     }
 
@@ -104,6 +103,7 @@ final class NodeConfiguration {
         if (options.ownsData()
                 && options.seedProvider().filter(SeedProvider::registersNodes).isPresent()
                 && !options.autopilot()
+                && options.onShutdown().isEmpty()
                 && properties.get("autopilot", String.class).isEmpty()
                 && properties.get("on-shutdown", OnShutdown.class).isEmpty()) {
             log.warn(
@@ -148,13 +148,13 @@ final class NodeConfiguration {
     @Lazy(false)
     @ConditionalOnBean(KeplerNode.class)
     DisposableBean keplerShutdown(KeplerProperties properties, KeplerNode node) {
-        Duration timeout = properties.getOrDefault("drain-timeout", Duration.class);
+        Duration timeout = properties.get("drain-timeout", Duration.class).orElse(DrainAtShutdown.DEFAULT_TIMEOUT);
         if (timeout.isNegative() || timeout.isZero()) {
             throw properties.invalid("drain-timeout", "it must be positive");
         }
-        return switch (properties.getOrDefault("on-shutdown", KeplerProperties.OnShutdown.class)) {
+        return switch (properties.get("on-shutdown", OnShutdown.class).orElse(OnShutdown.LEAVE)) {
             case LEAVE -> () -> {};
-            case DRAIN -> new DrainAtShutdown(node, timeout);
+            case DRAIN -> new DrainAtShutdown(node, timeout, PropertyNames::inProperties)::run;
         };
     }
 

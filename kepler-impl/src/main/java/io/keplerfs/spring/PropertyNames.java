@@ -4,9 +4,7 @@ import com.google.common.base.CaseFormat;
 import io.keplerfs.settings.Setting;
 import io.keplerfs.spring.KeplerProperties.Discovery;
 import io.keplerfs.spring.KeplerProperties.Mode;
-import io.keplerfs.spring.KeplerProperties.OnShutdown;
 import io.keplerfs.text.Words;
-import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -53,16 +51,6 @@ final class PropertyNames {
                     Boolean.class,
                     "false",
                     "Whether a node on loopback uses the database too, for a cluster on one machine"),
-            new Own(
-                    "on-shutdown",
-                    OnShutdown.class,
-                    "leave",
-                    "`leave` keeps the node's place, `drain` removes it. If it is not set, `autopilot` decides at each stop"),
-            new Own(
-                    "drain-timeout",
-                    Duration.class,
-                    "60s",
-                    "Longest time for the drain at shutdown. If it is not set, `autopilot` takes up to ten minutes"),
             new Own(
                     "targets",
                     Map.class,
@@ -124,7 +112,11 @@ final class PropertyNames {
 
     /** Returns the message with properties in place of the variables and builder methods that it names. */
     static String translate(Exception failure) {
-        return SETTING.matcher(String.valueOf(failure.getMessage()))
+        return inProperties(String.valueOf(failure.getMessage()));
+    }
+
+    static String inProperties(String message) {
+        return SETTING.matcher(message)
                 .replaceAll(word -> propertyFor(word.group()))
                 .replaceAll("(kepler\\.[a-z.-]+)(=true)?, \\1\\b", "$1$2")
                 .replaceAll("(kepler\\.[a-z.-]+) \\((\\1|httpTls|nodeTls|seeds)\\)", "$1");

@@ -4,7 +4,7 @@
  * <ul>
  *   <li>For applications: {@link KeplerTemplate}, {@link KeplerResource} and {@link KeplerOptionsCustomizer}.
  *   <li>Beans: {@link KeplerAutoConfiguration} imports one configuration for each optional library. {@code BucketCreation} and
- *       {@code DrainAtShutdown} work at the start and at the end.
+ *       {@code ApplicationProgress} work at the start and at the end.
  *   <li>Properties: {@code KeplerProperties} reads them, {@code NodeProperties} makes the options of a node, and {@code
  *       PropertyNames} finds misspelt ones. {@code SetupException} says what to correct.
  *   <li>Web: {@code FileResponse} answers a request for a file, and {@code KeplerExceptionHandler} one that has failed.

@@ -85,7 +85,7 @@ class LayersTest {
             entry("cluster.repair.context", "RepairContext RetentionTimes UploadNeedCheck"),
             entry(
                     "cluster.repair.control",
-                    "ChunkExplainer RepairControlClient RepairControlServer ReplicationQueueControl"),
+                    "ChunkExplainer ForcedViewRelay RepairControlClient RepairControlServer ReplicationQueueControl"),
             entry("cluster.repair.loss", "LostRegisters MissingFileSearch MissingFilesRpc StandIns"),
             entry("cluster.repair.ownership", "Drain OwnershipChange RegisterMoveLimit"),
             entry(

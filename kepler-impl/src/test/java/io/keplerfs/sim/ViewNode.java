@@ -176,7 +176,8 @@ final class ViewNode implements SimHost {
                     () -> world.membersAsSeenBy(this),
                     policy,
                     (current, next) -> CompletableFuture.completedFuture(Map.of()),
-                    new NoSoleHolders());
+                    new NoSoleHolders(),
+(current, next) -> CompletableFuture.completedFuture(Optional.empty()));
             ViewAdmin asked = new ViewAdmin(life, rpc, own, proposer, () -> world.membersAsSeenBy(this), policy);
             viewAdmin = asked;
             viewProposer = proposer;

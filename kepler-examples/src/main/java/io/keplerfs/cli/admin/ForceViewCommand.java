@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
             "Every write without a replica on the survivors is lost, even if it was acknowledged. Lost nodes that "
                     + "return join as "
                     + "new members.",
-            "Run the command once, on one survivor. Never run it while the other nodes can still be running behind "
+            "Run the command once. A node that is no survivor passes it on. Never run it while the other nodes can still be running behind "
                     + "a broken "
                     + "network."
         },
@@ -36,7 +36,7 @@ public final class ForceViewCommand extends ViewCommand {
             splitSynopsisLabel = ",",
             paramLabel = "NODE",
             description =
-                    "Labels or ids of all members that still run, including this one and draining ones. Leave out members without data.")
+                    "Labels or ids of all members that still run, including draining ones. Leave out members without data.")
     private List<String> survivors = new ArrayList<>();
 
     @Option(names = "--i-accept-data-loss", description = "Required confirmation.")
@@ -77,6 +77,7 @@ public final class ForceViewCommand extends ViewCommand {
             throw new NotFoundException(
                     "the answering node has not joined a cluster yet, so it has no view to force. "
                             + "If it is an empty replacement, run the command on a survivor that has its old data directory, and select that node with --url. "
+                            + "If no survivor has a gateway, restart this node with OWNS_DATA=false, so that it can pass the command on. "
                             + "If the cluster is new, it needs no forced view: start its other nodes, or check SEEDS and EXPECTED_NODES");
         }
         List<NodeId> nodes = new ArrayList<>();

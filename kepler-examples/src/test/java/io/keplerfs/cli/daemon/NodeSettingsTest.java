@@ -87,6 +87,8 @@ class NodeSettingsTest {
         environment.put("ADVERTISE_TRANSFER_PORT", "15000");
         environment.put("OWNS_DATA", "false");
         environment.put("AUTOPILOT", "true");
+        environment.put("ON_SHUTDOWN", "drain");
+        environment.put("DRAIN_TIMEOUT_S", "90");
         environment.put("COMPRESS", "true");
         environment.put("SEEDS", "10.0.0.1:4000, [::1]:4002");
         environment.put("FOUND_AFTER_S", "90");
@@ -186,6 +188,8 @@ class NodeSettingsTest {
         assertThat(options.replaceSameLabel()).isFalse();
         assertThat(options.ownsData()).isFalse();
         assertThat(options.autopilot()).isTrue();
+        assertThat(options.onShutdown()).contains(KeplerOptions.OnShutdown.DRAIN);
+        assertThat(options.drainTimeout()).contains(Duration.ofSeconds(90));
         assertThat(options.compress()).isTrue();
         assertThat(options.advertiseHttpPort()).isEqualTo(13000);
         assertThat(options.advertiseGossipPort()).isEqualTo(14000);

@@ -127,7 +127,7 @@ final class SqliteLibrary {
     static void warnOfKnownBug(SqlConnection sql) {
         String version = sql.text("SELECT sqlite_version()");
         if (hasWalResetBug(version)) {
-            log.warn(
+            log.info(
                     "SQLite {} has the WAL-reset bug. The node avoids it, as long as other programs open meta.db read-only. {}",
                     version,
                     ADVICE);

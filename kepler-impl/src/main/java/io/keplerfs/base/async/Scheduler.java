@@ -1,5 +1,6 @@
 package io.keplerfs.base.async;
 
+import io.keplerfs.UnavailableException;
 import io.keplerfs.text.Escapes;
 import io.keplerfs.values.RecurringJob;
 import java.time.Duration;
@@ -214,7 +215,9 @@ public final class Scheduler {
             if (inARow == 1) {
                 warnAtNanos = loop.nanoTime() + WARN_AFTER.toNanos();
             }
-            if (inARow >= WARN_AFTER_FAILURES && loop.nanoTime() - warnAtNanos >= 0) {
+            // The node logs an outage once, instead of once for each job.
+            boolean isOutage = CompletionFailures.unwrap(failure) instanceof UnavailableException;
+            if (!isOutage && inARow >= WARN_AFTER_FAILURES && loop.nanoTime() - warnAtNanos >= 0) {
                 warned = true;
                 warnAtNanos = loop.nanoTime() + WARN_EVERY.toNanos();
                 log.warn(

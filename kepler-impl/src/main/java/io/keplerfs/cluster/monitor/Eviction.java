@@ -16,6 +16,7 @@ public sealed interface Eviction {
         TOO_FEW_NODES,
         TOO_MANY_DEAD,
         WHOLE_ZONE,
-        ONLY_REPLICAS
+        ONLY_REPLICAS,
+        NO_ROOM
     }
 }

@@ -212,6 +212,11 @@ public final class ChunkHandoff {
         WireReader id = new WireReader(task.id());
         ChunkRef chunk = new ChunkRef(id.chunk(), id.uint());
         Pin pin = id.pin();
+        // A full disk could never finish this task, and so never its drain. A node that owns data again compares anew.
+        if (task.target().equals(store.nodeId())
+                && views.ownership().filter(now -> now.next().isEmpty() && now.current().isDraining(task.target())).isPresent()) {
+            return completedFuture(null);
+        }
         // A task for this node stands for all references of its chunk, and others may be left.
         return store.read(tables -> tables.hasReference(pin.upload(), Reference.State.DROPPED))
                 .thenCompose(released -> !released

@@ -9,7 +9,7 @@ import io.keplerfs.base.wire.WireWriter;
  * others use the control lane.
  *
  * <p>SYNC_VALUES, SYNC_HURRY and FIRST_KEYS need format level 3. CHUNK_CHAIN and CHUNK_RECEIPT need level 4.
- * FEED_WAKEUP, BULK_QUERY and BULK_ACCEPT need level 5. RECALL, PENDING_DELETE, GIVE_WAY, ID_SPENT and SOLE_HOLDERS are
+ * FEED_WAKEUP, BULK_QUERY and BULK_ACCEPT need level 5. RECALL, PENDING_DELETE, GIVE_WAY, ID_SPENT, SOLE_HOLDERS and FORCE_VIEW are
  * sent at any level. An older release refuses them, which does no harm.
  */
 public enum MessageKind {
@@ -53,6 +53,8 @@ public enum MessageKind {
     DRAIN_PROGRESS(13),
     /** View: keep older releases away from your store, because the next view may have this format level. */
     LEVEL_PROMISE(50),
+    /** View: force a view of these survivors, of which you are one. */
+    FORCE_VIEW(101),
     /** Chunks: record references, return which bytes are missing. */
     PIN(20),
     /** Chunks: store these bytes. */

@@ -365,7 +365,7 @@ public final class ClusterFounding implements ClusterEntry {
         if (!ofUnknownRelease().isEmpty()) {
             log.warn(
                     "the nodes {} have not told their releases, so the cluster begins at format level {}. "
-                            + "Run 'kepler upgrade finish' when they have joined",
+                            + "Run 'kepler upgrade finish' when they have joined" + Views.FINISH_WITHOUT_GATEWAY,
                     ofUnknownRelease(),
                     own.oldestLevel());
             return FormatLevel.of(own.oldestLevel());

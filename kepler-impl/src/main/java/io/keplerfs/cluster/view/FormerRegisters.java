@@ -44,6 +44,7 @@ public final class FormerRegisters {
     private static final Duration LONGEST_WAIT = Duration.ofMinutes(30);
 
     private static final Duration SHORTEST_WAIT = Duration.ofSeconds(1);
+    private static final Duration LOOK_AT_DISK_EVERY = Duration.ofSeconds(30);
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Logger log = LoggerFactory.getLogger(FormerRegisters.class);
 
@@ -56,6 +57,7 @@ public final class FormerRegisters {
 
     private long stage;
     private long enteredNanos;
+    private long dueNanos;
 
     /** The last stage in which this node was found to have no register of others. */
     private long cleanStage;
@@ -85,16 +87,34 @@ public final class FormerRegisters {
             enteredNanos = loop.nanoTime();
         }
         if (isFirst) {
+            dueNanos = enteredNanos + wait.toNanos();
             loop.jobs()
-                    .selfPaced("register-handover", failures -> wait, this::runIfDue)
-                    .startAfter(wait);
+                    .selfPaced("register-handover", failures -> wait, this::look)
+                    .startAfter(untilNextLook(wait));
         }
+    }
+
+    /** A nearly full disk does not wait. */
+    private CompletableFuture<Duration> look() {
+        Duration left = Duration.ofNanos(dueNanos - loop.nanoTime());
+        boolean isUrgent = store.usage().isNearlyFull() && cleanStage != stage;
+        if (left.toNanos() > 0 && !isUrgent) {
+            return completedFuture(untilNextLook(left));
+        }
+        return runIfDue().thenApply(pause -> {
+            dueNanos = loop.nanoTime() + pause.toNanos();
+            return untilNextLook(pause);
+        });
+    }
+
+    private static Duration untilNextLook(Duration untilDue) {
+        return Times.min(untilDue, LOOK_AT_DISK_EVERY);
     }
 
     private CompletableFuture<Duration> runIfDue() {
         Duration left = wait.minusNanos(loop.nanoTime() - enteredNanos);
         Ownership now = views.ownership().orElse(null);
-        if (left.toNanos() > 0) {
+        if (left.toNanos() > 0 && !store.usage().isNearlyFull()) {
             return completedFuture(left);
         } else if (now == null || now.next().isPresent() || !now.current().has(store.nodeId())) {
             return completedFuture(wait);

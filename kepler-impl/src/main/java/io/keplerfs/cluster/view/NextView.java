@@ -52,10 +52,15 @@ final class NextView {
     /** The nodes that want to join, as of the last {@link #noteDeaths}. */
     private List<ViewMember> waiting = List.of();
 
+    private @Nullable Shortage shortage;
+
     private Autopilot.Replicas replicas = Autopilot.Replicas.AWAITED;
     private long replicasEpoch;
     private long replicasSinceNanos;
     private long warnedEpoch;
+
+    /** The other disks cannot take the share of a dead owner. That holds in one view, and until another node wants to join. */
+    private record Shortage(long epoch, List<ViewMember> waiting) {}
 
     NextView(ViewPolicy policy, Predicate<NodeId> hasOnlyReplicas) {
         this.hasOnlyReplicas = hasOnlyReplicas;
@@ -70,6 +75,21 @@ final class NextView {
         deadSinceNanos.keySet().retainAll(dead);
         dead.forEach(id -> deadSinceNanos.putIfAbsent(id, nowNanos));
         waiting = admissible(view, members);
+    }
+
+    /** Is told whether the eviction that is due in this view fits on the other disks. Returns whether that is news. */
+    boolean noteRoom(View view, boolean fits) {
+        boolean isNews = fits == lacksRoom(view, waiting);
+        shortage = fits ? null : new Shortage(view.epoch(), waiting);
+        return isNews;
+    }
+
+    boolean lacksRoom(View view) {
+        return lacksRoom(view, waiting);
+    }
+
+    private boolean lacksRoom(View view, List<ViewMember> joining) {
+        return shortage != null && shortage.epoch() == view.epoch() && shortage.waiting().containsAll(joining);
     }
 
     /** Whether the next view depends on {@link #noteReplicas}. */
@@ -218,6 +238,8 @@ final class NextView {
         return Maps.toMap(dead, id -> {
             if (hasOnlyReplicas.test(id)) {
                 return Eviction.Blocked.ONLY_REPLICAS;
+            } else if (lacksRoom(current, joining) && !current.isDraining(id)) {
+                return Eviction.Blocked.NO_ROOM;
             } else if (policy.autopilot().evictsEarly()) {
                 return byAutopilot(id, current, joining, nowNanos);
             }

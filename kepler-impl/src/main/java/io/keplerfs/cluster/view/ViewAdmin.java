@@ -180,7 +180,7 @@ public record ViewAdmin(
                 + (shrinks
                         ? "The running shrink continues until you run 'kepler shrink --keep " + remaining + "'. "
                         : "")
-                + "To take the node back, restart it, or run 'kepler drain " + node + " --cancel'");
+                + "To take the node back, restart it, or run 'kepler drain " + node + " --cancel'" + Views.withoutGateway("cancel-drain", "cancelDrain"));
     }
 
     /** With an absent member, a drain would never end, or leave the files without a majority. */
@@ -320,7 +320,7 @@ public record ViewAdmin(
     private String adviceForTooFew(View current) {
         if (!Ownership.isMajority(current.ring().voters(Ring.MAX_VOTERS), id -> id.equals(rpc.self()) || !isDead(id))) {
             return "The running nodes are no majority, so no node can join either. Start the other nodes again. "
-                    + "If their disks are lost, see 'kepler force-view' in docs/operating/recovery.md";
+                    + "If their disks are lost, see 'kepler force-view' in docs/operating/recovery.md" + Views.FORCE_WITHOUT_GATEWAY;
         }
         return current.owners().size() == 1
                 ? "Add a node first"
@@ -351,6 +351,11 @@ public record ViewAdmin(
                 named.stream().filter(id -> !id.equals(rpc.self())).toList();
         return Futures.all(others, this::learnFromSurvivor)
                 .thenComposeAsync(learnt -> forceNow(named, full), loop::execute);
+    }
+
+    /** Asks the node for its view. Also completes if it does not answer. */
+    public CompletableFuture<Void> tryToLearnFrom(NodeId node) {
+        return views.gossip().learnFrom(node).handle((learnt, silent) -> true).thenAccept(asked -> {});
     }
 
     private CompletableFuture<ViewGossip.Offer> learnFromSurvivor(NodeId survivor) {
@@ -429,7 +434,7 @@ public record ViewAdmin(
         for (ViewMember member : current.members()) {
             try {
                 evicted(current, member.id());
-                return ". Or go on without " + member.label() + ": kepler evict " + member.id();
+                return ". Or go on without " + member.label() + ": kepler evict " + member.id() + Views.withoutGateway("evict", "evict");
             } catch (PreconditionFailedException aliveOrNeeded) {
                 // Another member may qualify.
             }

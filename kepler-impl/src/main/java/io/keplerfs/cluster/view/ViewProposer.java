@@ -60,6 +60,13 @@ public final class ViewProposer {
         CompletableFuture<Map<NodeId, String>> refusals(View current, View proposal);
     }
 
+    /** Finds out whether the owners of a proposal have room for the share of the owner that it evicts. */
+    @FunctionalInterface
+    public interface RoomCheck {
+        /** Completes with the figures if they have not, and fails if that is unknown. Is called on the loop. */
+        CompletableFuture<Optional<String>> shortage(View current, View proposal);
+    }
+
     /** Tells which members must not be evicted automatically, because their disks have the only replicas of something. */
     public interface EvictionCheck {
         /** Whether this node knows that of the member. Thread-safe. */
@@ -82,6 +89,7 @@ public final class ViewProposer {
     /** How long the members wait before they propose a change again whose move was cancelled. */
     private static final Duration AFTER_CANCEL = Duration.ofMinutes(10);
 
+    private static final Duration ASK_FOR_ROOM_EVERY = Duration.ofSeconds(10);
     private static final Duration TICK = Duration.ofMillis(500);
     private static final Duration DECIDE_TIMEOUT = Duration.ofSeconds(5);
     private static final Logger log = LoggerFactory.getLogger(ViewProposer.class);
@@ -98,6 +106,7 @@ public final class ViewProposer {
     private final LevelGate levelGate;
     private final JoinGate joinGate;
     private final EvictionCheck evictionCheck;
+    private final RoomCheck roomCheck;
 
     private record PendingEdit(ViewEdit edit, CompletableFuture<View> done, long deadlineNanos) {}
 
@@ -107,6 +116,12 @@ public final class ViewProposer {
     private boolean deciding;
     private boolean askingForReplicas;
     private long epochToEnd;
+
+    /** The last eviction for which this node has asked the disks, and when. */
+    private @Nullable View askedEviction;
+
+    private long askedForRoomNanos;
+
     private @Nullable Ownership lastMove;
 
     /** The nodes that wait for the cluster that this node has founded. Empty after its first view. Any thread reads it. */
@@ -123,7 +138,9 @@ public final class ViewProposer {
             Supplier<List<MemberInfo>> membership,
             ViewPolicy policy,
             JoinCheck joinCheck,
-            EvictionCheck evictionCheck) {
+            EvictionCheck evictionCheck,
+            RoomCheck roomCheck) {
+        this.roomCheck = roomCheck;
         this.evictionCheck = evictionCheck;
         this.joinGate = new JoinGate(loop, joinCheck);
         this.loop = loop;
@@ -229,6 +246,7 @@ public final class ViewProposer {
             propose(current, current.successor(current.members()));
         } else if (current.has(self)) {
             askForReplicas(ownership, admitted);
+            askForRoomAgain(current);
             proposeWhenDue(current, joinGate.filter(current, admitted), batching);
         }
     }
@@ -328,6 +346,9 @@ public final class ViewProposer {
         deciding = true;
         CompletableFuture<Boolean> checked = mayEvict(current, proposal)
                 .thenCompose(may -> may ? joinGate.admits(current, proposal) : CompletableFuture.completedFuture(false))
+                .thenCompose(may -> may && evictsOwner(current, proposal)
+                        ? hasRoom(current, proposal)
+                        : CompletableFuture.completedFuture(may))
                 .thenCompose(may -> may && autopilot.isOn()
                         ? levelGate.confirm(current, proposal)
                         : CompletableFuture.completedFuture(may));
@@ -349,6 +370,38 @@ public final class ViewProposer {
                 : evictionCheck
                         .askMembers()
                         .thenApply(asked -> evicted.stream().noneMatch(evictionCheck::hasOnlyReplicas));
+    }
+
+    /** An owner whose label a new node takes has lost its disk, so no wait would bring it back. */
+    private static boolean evictsOwner(View current, View proposal) {
+        List<String> labels = proposal.members().stream()
+                .filter(member -> !current.has(member.id()))
+                .map(ViewMember::label)
+                .toList();
+        return current.members().stream()
+                .anyMatch(member -> !member.draining() && !proposal.has(member.id()) && !labels.contains(member.label()));
+    }
+
+    /** Completes on the loop, with false if the disks are unknown. */
+    private CompletableFuture<Boolean> hasRoom(View current, View eviction) {
+        askedEviction = eviction;
+        askedForRoomNanos = loop.nanoTime();
+        return loop.onLoop(roomCheck.shortage(current, eviction))
+                .thenApply(shortage -> {
+                    if (rules.noteRoom(current, shortage.isEmpty())) {
+                        shortage.ifPresent(figures -> log.warn("no dead node is evicted, because {}", figures));
+                    }
+                    return shortage.isEmpty();
+                })
+                .exceptionally(unknown -> false);
+    }
+
+    private void askForRoomAgain(View current) {
+        if (askedEviction != null
+                && rules.lacksRoom(current)
+                && loop.nanoTime() - askedForRoomNanos >= ASK_FOR_ROOM_EVERY.toNanos()) {
+            var unused = hasRoom(current, askedEviction);
+        }
     }
 
     private void propose(View current, View proposal) {

@@ -40,9 +40,14 @@ import org.slf4j.LoggerFactory;
  * an owner that has entered a transition never again accepts a message of the view before.
  */
 public final class Views implements OwnerLookup, OwnershipStageGate {
+    /** Follows each advice to raise the format level. */
+    public static final String FINISH_WITHOUT_GATEWAY =
+            " (without a gateway, use the action 'finish' of /actuator/kepler/upgrade in Spring Boot, or cluster.admin().upgrade().finish in Java)";
+
     /** Is part of each advice to force a view. The command needs a gateway, which an embedded node may lack. */
     public static final String FORCE_WITHOUT_GATEWAY =
-            " (without a gateway, use the action 'force' of /actuator/kepler/view in Spring Boot, or cluster.admin().views().force in Java)";
+            " (without a gateway, use the action 'force' of /actuator/kepler/view in Spring Boot, or cluster.admin().views().force in Java."
+                    + " A new instance passes the order on, so only that one needs management.endpoint.kepler.access=unrestricted)";
 
     private static final Duration LOOK_AGAIN = Duration.ofMillis(20);
     /** For how long a new owner must be unable to go on before it withdraws from a move. */
@@ -687,5 +692,10 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
      */
     void force(List<ViewMember> survivors) {
         learn(Objects.requireNonNull(newest, "no view to force").forced(survivors));
+    }
+
+    /** Follows the advice to run a command that changes the view, and names its twins in an embedded node. */
+    public static String withoutGateway(String action, String method) {
+        return " (without a gateway, use the action '" + action + "' of /actuator/kepler/view in Spring Boot, or cluster.admin().views()." + method + " in Java)";
     }
 }

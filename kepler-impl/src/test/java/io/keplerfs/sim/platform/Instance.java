@@ -3,6 +3,7 @@ package io.keplerfs.sim.platform;
 import com.google.common.base.Throwables;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.KeplerOptions.OnShutdown;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.backend.swim.SimSeeds;
 import io.keplerfs.backend.swim.VirtualGossip;
@@ -118,9 +119,7 @@ final class Instance extends WholeNode {
                 options.evictAfter(),
                 options.replaceSameLabel(),
                 options.minimumOwners(),
-                options.autopilot()
-                        ? new Autopilot(options.expectedNodes(), !run.plan.onlyLeaves, !run.plan.onlyLeaves)
-                        : Autopilot.OFF);
+                Autopilot.of(options, Optional.of(OnShutdown.LEAVE).filter(leave -> run.plan.onlyLeaves)));
         return new NodeParts.Policy(
                 views, Bandwidth.LEAST, retention, options.expectedNodes(), options.foundAfter(), true, true, false);
     }

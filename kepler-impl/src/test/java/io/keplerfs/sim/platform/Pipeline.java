@@ -269,7 +269,7 @@ final class Pipeline {
         run.traffic.pause();
         run.traffic.fill(200);
         old.forEach(instance -> instance.volume().enlarge());
-        full.volume().leaveRoomFor(0);
+        full.volume().fillUp();
         platform.limitsDisks = true;
         run.traffic.fill(64);
         platform.start(null, true);

@@ -1,5 +1,7 @@
 package io.keplerfs.sim.platform;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.PatchedCode;
 import io.keplerfs.sim.recorded.RecordedSeeds;
@@ -7,11 +9,12 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Proves that drawn plans of the platform find a breach of each of the first seven laws. */
+/** Proves that the platform finds breaches of its laws: drawn plans those of the first seven, and scripted ones those of later laws. */
 @Tag("long")
 @Tag("busy")
 @Isolated
@@ -49,5 +52,23 @@ class PlantedPlatformBugsTest {
             }
             return found;
         });
+    }
+
+    @Test
+    void aPauseFindsAnEvictionWithoutRoom() {
+        assertFinds("EVICTION_IGNORES_ROOM", Law.ROOM, FullDisksAndRescueTest::pauseOnFullDisks);
+    }
+
+    @Test
+    void aLargerDiskFindsAWaitWithoutEnd() {
+        assertFinds("READINESS_WAITS_FOR_A_FULL_DISK", Law.CURABLE_WAIT, FullDisksAndRescueTest::largerDisk);
+    }
+
+    /** The class that has the plan also runs it without the bug. */
+    private static void assertFinds(String bug, Law law, PatchedCode.Story<PlatformPlan> plan) {
+        assertThat(Patch.named(bug).plant().inPlace().call(() -> new PlatformRun(plan.get()).run()))
+                .singleElement()
+                .asString()
+                .startsWith(law + ":");
     }
 }

@@ -5,6 +5,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.turbo.TurboFilter;
 import ch.qos.logback.core.spi.FilterReply;
+import io.keplerfs.cluster.autopilot.UnreadyLog;
 import io.keplerfs.sim.whole.World;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +13,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 import org.slf4j.helpers.MessageFormatter;
 
-/** Takes the warnings and errors that the nodes of one run log, and adds them to its story. {@code -Dsim.log=true} adds the level INFO. */
+/** Takes the warnings, errors and reasons to be unready that the nodes of one run log, and adds them to its story. {@code -Dsim.log=true} adds the level INFO. */
 final class RunLog extends TurboFilter implements AutoCloseable {
 
     private static final Level LOWEST = Boolean.getBoolean("sim.log") ? Level.INFO : Level.WARN;
@@ -40,7 +41,7 @@ final class RunLog extends TurboFilter implements AutoCloseable {
             Marker marker, Logger logger, Level level, @Nullable String format, Object[] values, Throwable cause) {
         if (!Thread.currentThread().equals(thread)) {
             return FilterReply.NEUTRAL;
-        } else if (!level.isGreaterOrEqual(LOWEST)) {
+        } else if (!level.isGreaterOrEqual(logger.getName().equals(UnreadyLog.class.getName()) ? Level.INFO : LOWEST)) {
             return FilterReply.DENY;
         } else if (format == null) {
             // The caller only asks whether the level is on.

@@ -18,6 +18,7 @@ final class Volume extends ForwardingStore {
 
     private final Platform platform;
     private final Store disk;
+    private boolean isFilledUp;
     private long sizeBytes = 100_000 * CHUNK_BYTES;
 
     Volume(Platform platform, Store disk) {
@@ -31,6 +32,11 @@ final class Volume extends ForwardingStore {
         sizeBytes = disk.usage().chunkBytes() * SCALE + chunks * CHUNK_BYTES;
     }
 
+    /** Lets other data take all free space, also what the node frees later. */
+    void fillUp() {
+        isFilledUp = true;
+    }
+
     void enlarge() {
         leaveRoomFor(100_000);
     }
@@ -39,7 +45,7 @@ final class Volume extends ForwardingStore {
     public Usage usage() {
         Usage real = disk.usage();
         long usedBytes = real.chunkBytes() * SCALE;
-        return platform.limitsDisks ? new Usage(real.chunks(), usedBytes, sizeBytes - usedBytes, sizeBytes) : real;
+        return platform.limitsDisks ? new Usage(real.chunks(), usedBytes, isFilledUp ? 0 : sizeBytes - usedBytes, sizeBytes) : real;
     }
 
     @Override

@@ -120,20 +120,27 @@ public final class RedundancyCheck {
             return CompletableFuture.completedFuture(Work.OUTAGE);
         } else if (node.store().awaitsRepair()) {
             return CompletableFuture.completedFuture(Work.DAMAGE);
-        } else if (antiEntropy.informedEpoch() != epoch) {
+        }
+        return ownCopies(epoch)
+                .thenCompose(work -> !work.isDone()
+                        ? CompletableFuture.completedFuture(work)
+                        : held.get()
+                                .thenApply(kinds -> activity(kinds)
+                                        .or(this::bucketCopies)
+                                        .or(this::awaitedHolder)
+                                        .orElse(Work.NONE)));
+    }
+
+    /** What this node still does before it has all its copies. */
+    private CompletableFuture<Work> ownCopies(long epoch) {
+        if (antiEntropy.informedEpoch() != epoch) {
             return CompletableFuture.completedFuture(Work.busy("asks which chunks it should have"));
         } else if (antiEntropy.comparedEpoch() != epoch) {
             return CompletableFuture.completedFuture(Work.busy("compares its files with the other owners"));
         }
         return node.store()
                 .read(tables -> tables.copiesQueued(Set.of(node.self()), 1) > 0)
-                .thenCompose(fetches -> fetches
-                        ? CompletableFuture.completedFuture(Work.busy("fetches chunks that it lacks"))
-                        : held.get()
-                                .thenApply(kinds -> activity(kinds)
-                                        .or(this::bucketCopies)
-                                        .or(this::awaitedHolder)
-                                        .orElse(Work.NONE)));
+                .thenApply(fetches -> fetches ? Work.busy("fetches chunks that it lacks") : Work.NONE);
     }
 
     private Optional<Work> bucketCopies() {
@@ -223,15 +230,34 @@ public final class RedundancyCheck {
                         : "");
     }
 
-    /** As {@link #obstacle()}, but any number of owners and copies will do, and a drain must have ended. */
+    /**
+     * As {@link #obstacle()}, but any number of owners and copies will do, and a drain must have ended. While another member has a full
+     * disk or no storage, the others owe it copies and no drain ends. It is then enough that all answer, and that this node has its copies.
+     */
     public CompletableFuture<Optional<String>> unfinishedWork() {
-        return node.settledView()
-                .map(view -> view.members().stream()
+        View view = node.settledView().orElse(null);
+        if (view == null) {
+            return moving();
+        }
+        List<NodeId> outside = reachableOutside(view);
+        return askAll(view, outside).thenCompose(answers -> isOnlyHeldUpByStorage(view, answers)
+                ? ownCopies(view.epoch()).thenApply(work -> Optional.of("this node " + work.text()).filter(text -> !work.isDone()))
+                : CompletableFuture.completedFuture(view.members().stream()
                         .filter(ViewMember::draining)
                         .findFirst()
-                        .map(member -> CompletableFuture.completedFuture(Optional.of(member.label() + " is draining")))
-                        .orElseGet(() -> askMembers(view)))
-                .orElseGet(this::moving);
+                        .map(member -> member.label() + " is draining")
+                        .or(() -> obstacleIn(view, outside, answers))));
+    }
+
+    /** This node is no cure if it lacks room itself, and files that are set aside would end with the disk of their member. */
+    private boolean isOnlyHeldUpByStorage(View view, Map<NodeId, Answer> answers) {
+        Map<NodeId, NodeWork> work = Maps.transformValues(
+                Maps.filterEntries(answers, answer -> view.has(answer.getKey()) && answer.getValue().epoch() == view.epoch()),
+                answer -> answer.work().kind());
+        return work.size() == view.members().size()
+                && !work.getOrDefault(node.self(), NodeWork.FULL_DISK).needsOperator()
+                && !work.containsValue(NodeWork.FILES_SET_ASIDE)
+                && work.values().stream().anyMatch(NodeWork::needsOtherStorage);
     }
 
     /** Names the members that may hold the move up. */
@@ -259,10 +285,13 @@ public final class RedundancyCheck {
 
     private CompletableFuture<Optional<String>> askMembers(View view) {
         List<NodeId> outside = reachableOutside(view);
-        return askAll(view, outside)
-                .thenApply(answers -> obstacle(view, answers)
-                        .or(() -> obstacleOutside(view, outside, answers))
-                        .or(() -> doubtOfMembers(view, answers)));
+        return askAll(view, outside).thenApply(answers -> obstacleIn(view, outside, answers));
+    }
+
+    private Optional<String> obstacleIn(View view, List<NodeId> outside, Map<NodeId, Answer> answers) {
+        return obstacle(view, answers)
+                .or(() -> obstacleOutside(view, outside, answers))
+                .or(() -> doubtOfMembers(view, answers));
     }
 
     /** Whether the nodes outside the view owe nothing. It completes the {@linkplain io.keplerfs.cluster.repair.redundancy.CopyReporter reports} of the members. Never fails. */

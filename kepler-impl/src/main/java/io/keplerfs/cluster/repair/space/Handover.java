@@ -73,7 +73,7 @@ public final class Handover {
         this.hashedUntilNanos = changedNanos;
     }
 
-    /** Keeps all copies with a reference for {@link io.keplerfs.cluster.repair.context.RetentionTimes#surplusCopy} from now on. */
+    /** Keeps all copies with a reference for {@link io.keplerfs.cluster.repair.context.RetentionTimes#surplusCopy} from now on, unless the disk is nearly full. */
     public void postpone() {
         changedNanos = loop.nanoTime();
     }
@@ -88,8 +88,8 @@ public final class Handover {
             return;
         }
         running = true;
-        boolean waited =
-                loop.nanoTime() - changedNanos >= node.retention().surplusCopy().toNanos();
+        boolean waited = store.usage().isNearlyFull()
+                || loop.nanoTime() - changedNanos >= node.retention().surplusCopy().toNanos();
         List<Integer> ready = antiEntropy.heldForOthers().stream()
                 .filter(partition -> waited && ownersAreEqual(settled.current(), partition))
                 .boxed()

@@ -1,6 +1,9 @@
 package io.keplerfs.cluster.view.policy;
 
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.KeplerOptions.OnShutdown;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * Says when an owner may go without an operator: only if enough others remain, by a drain if it lives, and by an early eviction if it
@@ -27,6 +30,13 @@ public record Autopilot(int floor, boolean handsOver, boolean evictsEarly) {
         NONE_AWAITED,
         /** An owner waits for chunks, which only a dead member may have, or has not answered. */
         AWAITED
+    }
+
+    /** An explicit choice of what a stop does overrules the hand-over. If nodes only leave, their disks return, so none is evicted early. */
+    public static Autopilot of(KeplerOptions options, Optional<OnShutdown> onShutdown) {
+        return options.autopilot() && options.ownsData()
+                ? new Autopilot(options.expectedNodes(), onShutdown.isEmpty(), !onShutdown.equals(Optional.of(OnShutdown.LEAVE)))
+                : OFF;
     }
 
     public static Autopilot keeping(int floor) {

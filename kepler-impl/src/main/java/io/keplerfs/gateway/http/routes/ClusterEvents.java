@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
  * a member has a {@code role}: joining, active, draining or gone. While it responds, it has {@code version}, {@code startedAt},
  * {@code diskBytes}, {@code freeBytes}, {@code diskFull} and possibly {@code compression}. A suspect has {@code
  * verdictWithinSeconds}. One that is dead or has left has {@code evictedInSeconds}, counted from the event, or else {@code
- * waitsBecause}: too-few-nodes, too-many-dead, whole-zone or only-replicas.
+ * waitsBecause}: too-few-nodes, too-many-dead, whole-zone, only-replicas or no-room.
  *
  * <p>{@code log} is {@code {"at","tone","node","label","code","text"}}, without a node if it is about the whole cluster. The tone is
  * plain, good, warn or bad. The code is node-started, member-met, member-alive, member-suspect, member-dead, member-left,

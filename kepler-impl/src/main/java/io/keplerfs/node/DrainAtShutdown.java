@@ -1,39 +1,42 @@
-package io.keplerfs.spring;
+package io.keplerfs.node;
 
 import io.keplerfs.KeplerException;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.admin.ClusterAdmin;
-import io.keplerfs.node.HostedNode;
 import io.keplerfs.work.IsolatedThreads;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.factory.DisposableBean;
 
 /**
  * Hands the data of a node over before it is closed. If that fails, the node is only stopped, and the others evict it later.
  *
  * <p>While too few nodes would remain, it waits for another one. Kubernetes starts the replacement of a deleted pod at once.
  */
-final class DrainAtShutdown implements DisposableBean {
+public final class DrainAtShutdown {
+    public static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(1);
+
     private static final Duration PAUSE = Duration.ofMillis(500);
     private static final Logger log = LoggerFactory.getLogger(DrainAtShutdown.class);
 
     private final KeplerNode node;
     private final Duration timeout;
+    private final UnaryOperator<String> inHostsWords;
     private volatile String obstacle = "the other nodes have not agreed to it";
 
-    DrainAtShutdown(KeplerNode node, Duration timeout) {
+    /** @param inHostsWords puts the names that the host has for settings into a message */
+    public DrainAtShutdown(KeplerNode node, Duration timeout, UnaryOperator<String> inHostsWords) {
+        this.inHostsWords = inHostsWords;
         this.node = node;
         this.timeout = timeout;
     }
 
-    @Override
-    public void destroy() throws InterruptedException, ExecutionException {
+    public void run() throws InterruptedException, ExecutionException {
         FutureTask<Boolean> drain = new FutureTask<>(this::drain);
         new IsolatedThreads()
                 .newThread("kepler-" + node.label() + "-drain", drain)
@@ -44,10 +47,11 @@ final class DrainAtShutdown implements DisposableBean {
             }
         } catch (TimeoutException late) {
             log.warn(
-                    "node {} stops without a complete drain after {} ms (kepler.drain-timeout): {}. Keep its disk if you can",
+                    "node {} stops without a complete drain after {} ms ({}): {}. Keep its disk if you can",
                     node.label(),
                     timeout.toMillis(),
-                    obstacle);
+ inHostsWords.apply("DRAIN_TIMEOUT_S, drainTimeout"),
+ obstacle);
         } finally {
             drain.cancel(true);
         }
@@ -69,7 +73,7 @@ final class DrainAtShutdown implements DisposableBean {
                 node.drain(left -> obstacle = left + " chunks and manifests are still to be handed over");
                 return true;
             } catch (KeplerException refused) {
-                String why = PropertyNames.translate(refused);
+                String why = inHostsWords.apply(String.valueOf(refused.getMessage()));
                 if (!why.equals(obstacle)) {
                     log.info("the drain waits: {}", why);
                 }
