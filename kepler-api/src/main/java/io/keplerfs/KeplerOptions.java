@@ -39,8 +39,19 @@ public final class KeplerOptions {
     /** A {@link Builder#httpPort} that turns the HTTP gateway off. */
     public static final int NO_HTTP = -1;
 
+    /** Tells {@link Builder#backup} that the files have no backup. */
+    public static final String NO_BACKUP = "none";
+
     private final Builder values;
     private final Map<Setting<?>, Object> settings;
+
+    /** Whether the data directory of a node outlives its instance. */
+    public enum Disks {
+        /** The disk returns with the next instance. An owner that stops keeps its place if the files would otherwise have too few replicas. */
+        LASTING,
+        /** The disk ends with its instance. An owner that stops hands its data to whoever stays. A stop of all nodes loses all files. */
+        TEMPORARY
+    }
 
     /** What a node does before it is closed. */
     public enum OnShutdown {
@@ -215,6 +226,16 @@ public final class KeplerOptions {
     /** See {@link Builder#weight}. */
     public int weight() {
         return Settings.WEIGHT.get(settings);
+    }
+
+    /** See {@link Builder#disks}. Empty if it is not set. */
+    public Optional<Disks> disks() {
+        return Settings.DISKS.find(settings);
+    }
+
+    /** See {@link Builder#backup}. Empty if it is not set. */
+    public Optional<String> backup() {
+        return Settings.BACKUP.find(settings);
     }
 
     /** See {@link Builder#autopilot}. */
@@ -472,7 +493,27 @@ public final class KeplerOptions {
         }
 
         /**
-         * With true, the cluster follows the deploys of its application without an operator. It needs {@link #expectedNodes}, and
+         * States whether the data directory outlives its instance. It turns the {@link #autopilot} on, and decides what a stop and a death
+         * do. Use the same on every node. docs/operating/deploying.md has the rules.
+         *
+         * <ul>
+         *   <li>With {@link io.keplerfs.jdbc.JdbcSeeds}, the first node bootstraps the cluster alone. Other seeds need {@link #expectedNodes}.
+         *   <li>Call {@link KeplerNode#close} when the process gets SIGTERM.
+         *   <li>Let your readiness probe ask only {@link io.keplerfs.admin.NodeAdmin#rolloutObstacle}. An instance that was ready then stays
+         *       ready while files are unavailable. Let your liveness probe ask {@link NodeHealth#live}.
+         * </ul>
+         */
+        public Builder disks(Disks value) {
+            return set(Settings.DISKS, value);
+        }
+
+        /** Only {@link #NO_BACKUP} is allowed. {@link Disks#TEMPORARY} requires it, as your consent that a stop of all nodes loses the files. */
+        public Builder backup(String target) {
+            return set(Settings.BACKUP, target);
+        }
+
+        /**
+         * With true, the cluster follows the deploys of its application without an operator. Prefer {@link #disks}. Without that, it needs {@link #expectedNodes}, and
          * removes an owner only if so many others remain. With 2 expected nodes, one other is enough for a hand-over. Default false.
          *
          * <ul>

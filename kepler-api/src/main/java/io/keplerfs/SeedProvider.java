@@ -82,6 +82,18 @@ public interface SeedProvider {
     default void forgetCluster(UUID cluster) throws IOException {}
 
     /**
+     * Lets the registry choose the node that bootstraps a cluster alone. A node asks before it does that, if it has {@link
+     * KeplerOptions.Builder#disks} and expects no number of nodes. It does not start so with a provider that lacks this method. The
+     * node calls it on the thread of {@link #seeds}, and uses the answer for ten seconds. Default false.
+     *
+     * @return true for at most one node within 30 s. That node may get true again
+     * @throws IOException if the registry does not answer. The node tries again
+     */
+    default boolean claimBootstrap() throws IOException {
+        return false;
+    }
+
+    /**
      * What a registry knows besides the current seeds. It keeps empty nodes from founding a second cluster.
      *
      * @param otherAddresses {@code host:port} of further entries, such as outdated ones. Their nodes may still run, and only have lost

@@ -44,7 +44,8 @@ public interface NodeAdmin extends NodeMaintenance {
 
     /**
      * Says why a rolling update must not go on to the next node yet. Make it a part of the readiness probe, beside {@link
-     * io.keplerfs.NodeHealth#ready}.
+     * io.keplerfs.NodeHealth#ready}. With {@link io.keplerfs.KeplerOptions.Builder#disks}, it includes that check until it has passed once,
+     * so use it alone.
      *
      * <p>The update may go on once all holds that {@link io.keplerfs.NodeHealth#redundant} asks for except the number of nodes,
      * and no node is being drained. A node that has restarted with its disk waits for that for 30 s at most. While

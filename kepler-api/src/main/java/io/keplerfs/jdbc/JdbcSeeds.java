@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the instances of an application find each other through their database. Pass it to {@link KeplerOptions.Builder#seedProvider},
- * and set {@link KeplerOptions.Builder#expectedNodes}. Thread-safe. One object serves one node at a time.
+ * and set {@link KeplerOptions.Builder#disks}. Thread-safe. One object serves one node at a time.
  *
  * <p>Each node that owns data writes its gossip address into the table {@code kepler_seeds}, and each node reads the rows of the
  * others. One more row remembers that the cluster has files. The cluster secret decides who may join, and a running cluster does not need the
@@ -103,14 +103,14 @@ public final class JdbcSeeds implements SeedProvider {
     /**
      * {@inheritDoc}
      *
-     * @throws IllegalArgumentException if the node owns data and expects no number of nodes, or if another node uses this provider
+     * @throws IllegalArgumentException if the node owns data and has neither a kind of disks nor expected nodes, or if another node uses this provider
      */
     @Override
     public void nodeStarts(KeplerOptions options, String gossipAddress) {
-        if (options.ownsData() && options.expectedNodes() == 0) {
+        if (options.ownsData() && options.expectedNodes() == 0 && options.disks().isEmpty()) {
             throw new IllegalArgumentException("discovery through a database needs expectedNodes, the number of nodes"
                     + " that bootstrap the cluster together. An empty table does not show that there is no cluster,"
-                    + " because the nodes with the data may just be down");
+                    + " because the nodes with the data may just be down. Or set DISKS (disks) to lasting or temporary");
         } else if (!inUse.compareAndSet(false, true)) {
             throw new IllegalArgumentException("another running node uses this " + this + ". Give each node its own");
         }
@@ -131,7 +131,7 @@ public final class JdbcSeeds implements SeedProvider {
             throw new IOException(this + " knows no node. A wrapper must pass on all methods of SeedProvider");
         } else if (current.registration() != null) {
             return current.registration().refresh(nanoClock.getAsLong());
-        } else if (current.node().ownsData() && current.node().expectedNodes() == 1) {
+        } else if (current.node().ownsData() && (current.node().expectedNodes() == 1 || SeedRegistration.foundsAlone(current.node()))) {
             return List.of(current.address());
         }
         throw new IOException("this node is on loopback, so it does not use the table kepler_seeds. Set its bind host,"
@@ -154,6 +154,13 @@ public final class JdbcSeeds implements SeedProvider {
     @Override
     public void forgetCluster(UUID cluster) throws IOException {
         setRemembered(cluster, false);
+    }
+
+    /** Only the node may call this method, as with {@link #seeds}. A node that keeps away from the table has no rival. */
+    @Override
+    public boolean claimBootstrap() throws IOException {
+        Optional<SeedRegistration> registration = registration();
+        return registration.isEmpty() || registration.get().claimBootstrap();
     }
 
     private void setRemembered(UUID cluster, boolean isRemembered) throws IOException {

@@ -8,6 +8,7 @@ import io.keplerfs.text.HostText;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.lang.System.Logger.Level;
+import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashSet;
@@ -55,6 +56,7 @@ final class SeedRegistration {
     private Set<String> malformed = Set.of();
     private boolean hasAnswered;
     private boolean mayHaveRow;
+    private boolean hasClaimed;
     private boolean ended;
     private boolean isInOutage;
     private OptionalLong outageEndedNanos = OptionalLong.empty();
@@ -68,6 +70,11 @@ final class SeedRegistration {
         this.createsTable = createsTable;
         this.node = node;
         this.address = address;
+    }
+
+    /** Whether the row of the founder replaces a number of expected nodes. */
+    static boolean foundsAlone(KeplerOptions node) {
+        return node.disks().isPresent() && node.expectedNodes() == 0;
     }
 
     List<String> refresh(long nowNanos) throws IOException {
@@ -97,7 +104,7 @@ final class SeedRegistration {
         return hasAnswered
                 && !mayLackRows()
                 && node.ownsData()
-                && node.expectedNodes() == 1
+                && (node.expectedNodes() == 1 || (foundsAlone(node) && answer.size() == 1))
                 && nowNanos - askedNanos < REST_ALONE.toNanos();
     }
 
@@ -174,7 +181,7 @@ final class SeedRegistration {
         Set<String> others = new TreeSet<>();
         Set<UUID> clusters = new HashSet<>();
         Set<String> skipped = new HashSet<>();
-        for (Row row : table.read(cluster, MOST_ROWS)) {
+        for (Row row : table.read(cluster, MOST_ROWS, foundsAlone(node) ? SeedRows.FRESH_FOR_FOUNDER : SeedRows.FRESH)) {
             Runnable skip = () -> skipped.add(row.address());
             if (row.kind() == Kind.CLUSTER) {
                 parseCluster(row.address()).ifPresentOrElse(clusters::add, skip);
@@ -200,6 +207,29 @@ final class SeedRegistration {
         return "give the new cluster another name (in JdbcSeeds.of, or in Spring kepler.discovery-name), or run: DELETE FROM "
                 + table.name() + " WHERE cluster_name = '" + SeedRows.CLUSTERS + "' AND label = '"
                 + cluster.replace("'", "''") + "'";
+    }
+
+    boolean claimBootstrap() throws IOException {
+        acquire();
+        try {
+            if (ended || mayLackRows()) {
+                return false;
+            }
+            try (SeedRows table = connect()) {
+                hasClaimed = true;
+                return table.claim(cluster, holder());
+            }
+        } catch (SQLException | RuntimeException failed) {
+            isInOutage = true;
+            throw unusable(failed);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** An address may be longer than the column. */
+    private String holder() {
+        return UUID.nameUUIDFromBytes((address + " " + node.label()).getBytes(StandardCharsets.UTF_8)).toString();
     }
 
     History history() {
@@ -271,6 +301,9 @@ final class SeedRegistration {
             if (mayHaveRow) {
                 try (SeedRows table = connect()) {
                     table.delete(cluster, address);
+                    if (hasClaimed) {
+                        table.release(cluster, holder());
+                    }
                 }
             }
         } catch (SQLException failed) {

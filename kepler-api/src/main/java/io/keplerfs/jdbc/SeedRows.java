@@ -12,6 +12,15 @@ interface SeedRows extends AutoCloseable {
      */
     String CLUSTERS = "(clusters with files)";
 
+    /** The {@code cluster_name} of the row that chooses the founder. Its address is the name of the cluster, and its label the holder. */
+    String FOUNDERS = "(founders)";
+
+    /** A claim to be the founder holds for this time. */
+    Duration CLAIMED = Duration.ofSeconds(30);
+
+    /** Replaces {@link #FRESH} where a node bootstraps a cluster alone, so that a dead founder blocks nobody for a minute. */
+    Duration FRESH_FOR_FOUNDER = Duration.ofSeconds(45);
+
     /** A node writes its row four times within this time. */
     Duration FRESH = Duration.ofMinutes(2);
 
@@ -39,7 +48,13 @@ interface SeedRows extends AutoCloseable {
     void write(String cluster, String address, String label) throws SQLException;
 
     /** Returns the rows of this name in the order of {@link Kind}, and within each kind the newest first. Clusters and nodes each have the limit. */
-    List<Row> read(String cluster, int limit) throws SQLException;
+    List<Row> read(String cluster, int limit, Duration fresh) throws SQLException;
+
+    /** Takes or renews the row of the founder. Returns false if another holder has written it within {@link #CLAIMED}. */
+    boolean claim(String cluster, String holder) throws SQLException;
+
+    /** Deletes the row of the founder, if this holder has it. */
+    void release(String cluster, String holder) throws SQLException;
 
     void delete(String cluster, String address) throws SQLException;
 

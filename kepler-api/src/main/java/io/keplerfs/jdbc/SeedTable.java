@@ -112,11 +112,9 @@ final class SeedTable implements SeedRows {
     public void write(String cluster, String address, String label) throws SQLException {
         String update = "UPDATE %s SET label = ?, written_millis = %s WHERE cluster_name = ? AND address = ?"
                 .formatted(table(), now());
-        String insert = "INSERT INTO %s (label, cluster_name, address, written_millis) VALUES (?, ?, ?, %s)"
-                .formatted(table(), now());
         if (change(update, label, cluster, address) == 0) {
             try {
-                change(insert, label, cluster, address);
+                change(insert(), label, cluster, address);
             } catch (SQLException failed) {
                 // All members write the row of their cluster, so another one may have been faster.
                 if (!cluster.equals(CLUSTERS) || change(update, label, cluster, address) == 0) {
@@ -127,20 +125,59 @@ final class SeedTable implements SeedRows {
     }
 
     @Override
-    public List<Row> read(String cluster, int most) throws SQLException {
-        List<Row> rows = read(cluster, most, /* withClusters= */ true);
+    public boolean claim(String cluster, String holder) throws SQLException {
+        String update = "UPDATE %s SET label = ?, written_millis = %s WHERE cluster_name = ? AND address = ? AND (label = ? OR NOT %s)"
+                .formatted(table(), now(), writtenWithin(CLAIMED));
+        if (change(update, holder, FOUNDERS, cluster, holder) > 0) {
+            return true;
+        } else if (hasFounder(cluster)) {
+            return false;
+        }
+        try {
+            change(insert(), holder, FOUNDERS, cluster);
+            return true;
+        } catch (SQLException failed) {
+            // The primary key lets only one node insert the row.
+            if (hasFounder(cluster)) {
+                return false;
+            }
+            throw failed;
+        }
+    }
+
+    private boolean hasFounder(String cluster) throws SQLException {
+        Call<Boolean> exists = statement -> {
+            try (ResultSet rows = statement.executeQuery()) {
+                return rows.next();
+            }
+        };
+        return run("SELECT label FROM " + table() + " WHERE cluster_name = ? AND address = ?", exists, FOUNDERS, cluster);
+    }
+
+    @Override
+    public void release(String cluster, String holder) throws SQLException {
+        change("DELETE FROM " + table() + " WHERE cluster_name = ? AND address = ? AND label = ?", FOUNDERS, cluster, holder);
+    }
+
+    private String insert() throws SQLException {
+        return "INSERT INTO %s (label, cluster_name, address, written_millis) VALUES (?, ?, ?, %s)".formatted(table(), now());
+    }
+
+    @Override
+    public List<Row> read(String cluster, int most, Duration fresh) throws SQLException {
+        List<Row> rows = read(cluster, most, fresh, /* withClusters= */ true);
         if (rows.size() == most && rows.get(0).kind() == Kind.CLUSTER) {
             // The rows of clusters never expire, and an environment whose disks do not last adds one with each deploy.
             rows.removeIf(row -> row.kind() != Kind.CLUSTER);
-            rows.addAll(read(cluster, most, /* withClusters= */ false));
+            rows.addAll(read(cluster, most, fresh, /* withClusters= */ false));
         }
         return rows;
     }
 
-    private List<Row> read(String cluster, int most, boolean withClusters) throws SQLException {
+    private List<Row> read(String cluster, int most, Duration fresh, boolean withClusters) throws SQLException {
         RowLimit limit = RowLimit.of(most, connection);
         String isCluster = "cluster_name = '" + CLUSTERS + "'";
-        String select = "SELECT CASE WHEN " + isCluster + " THEN 0 WHEN " + writtenWithin(FRESH)
+        String select = "SELECT CASE WHEN " + isCluster + " THEN 0 WHEN " + writtenWithin(fresh)
                 + " THEN 1 ELSE 2 END AS row_kind, address FROM " + table() + " WHERE cluster_name = ? OR ("
                 + (withClusters ? isCluster : "1 = 0")
                 + " AND label = ?) ORDER BY row_kind, written_millis DESC" + limit.clause();

@@ -1,5 +1,6 @@
 package io.keplerfs.settings;
 
+import io.keplerfs.KeplerOptions.Disks;
 import io.keplerfs.text.HostText;
 import io.keplerfs.text.Placeholders;
 import io.keplerfs.text.Words;
@@ -16,6 +17,7 @@ public record Combinations(Map<Setting<?>, Object> values) {
         checkAccess();
         checkSeeds();
         checkInitialKey();
+        checkDisks();
         checkAutopilot();
         if (Settings.NODE_TLS_CERT.find(values).isPresent() && !hasSecret()) {
             throw new IllegalArgumentException(
@@ -72,9 +74,24 @@ public record Combinations(Map<Setting<?>, Object> values) {
                 .ifPresent(secret -> Words.named("INITIAL_KEY_SECRET (initialKey)", () -> Placeholders.secret(secret)));
     }
 
+    private void checkDisks() {
+        Disks disks = Settings.DISKS.find(values).orElse(null);
+        if (disks == null || !Settings.OWNS_DATA.get(values)) {
+            return;
+        } else if (!Settings.AUTOPILOT.get(values)) {
+            throw new IllegalArgumentException("DISKS (disks) turns the autopilot on, but AUTOPILOT (autopilot) is false. Remove one of them");
+        } else if (disks == Disks.TEMPORARY && Settings.BACKUP.find(values).isEmpty()) {
+            throw new IllegalArgumentException("DISKS (disks) is temporary, so a stop of all instances loses all files. Use lasting disks, "
+                    + "or accept that by setting BACKUP (backup) to none. docs/operating/backup.md shows how to mirror the files");
+        } else if (!Settings.SEEDS.get(values).isEmpty() && Settings.EXPECTED_NODES.get(values) == 0) {
+            throw new IllegalArgumentException("with SEEDS (seeds), DISKS (disks) needs EXPECTED_NODES (expectedNodes), or an empty node that "
+                    + "starts first could bootstrap a second cluster. Set it to 3, or to the number of instances if you run fewer");
+        }
+    }
+
     /** A node without data may share the configuration of the owners, and has no use for the setting. */
     private void checkAutopilot() {
-        if (!Settings.AUTOPILOT.get(values) || !Settings.OWNS_DATA.get(values)) {
+        if (!Settings.AUTOPILOT.get(values) || !Settings.OWNS_DATA.get(values) || Settings.DISKS.find(values).isPresent()) {
             return;
         }
         int expected = Settings.EXPECTED_NODES.get(values);

@@ -76,6 +76,7 @@ final class Backends {
         } else if (seedProvider.isPresent() && options.membership().isPresent()) {
             throw new IllegalArgumentException("seedProvider has no effect with another membership. Set seeds instead");
         }
+        seedProvider.ifPresent(history -> PlugInGaps.requireFounderChoice(options, history.provider()));
     }
 
     private static Optional<SeedProvider> registeredSeedProvider(KeplerOptions options) {

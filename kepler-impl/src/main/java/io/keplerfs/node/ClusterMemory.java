@@ -47,13 +47,15 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry 
     private final Views views;
     private final SeedHistory history;
     private final boolean autopilot;
+    private final boolean choosesFounder;
     private volatile boolean hasFiles;
     private volatile RegisterKey cursor = BEFORE_FILES;
 
     /** Confined to the loop. */
     private String logged = "";
 
-    ClusterMemory(Loop loop, Store store, Views views, SeedHistory history, boolean autopilot) {
+    ClusterMemory(Loop loop, Store store, Views views, SeedHistory history, boolean autopilot, boolean choosesFounder) {
+        this.choosesFounder = choosesFounder;
         this.loop = loop;
         this.store = store;
         this.views = views;
@@ -130,6 +132,16 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry 
     @Override
     public boolean isOutdated(String address) {
         return history.last().otherAddresses().contains(address);
+    }
+
+    @Override
+    public boolean choosesFounder() {
+        return choosesFounder;
+    }
+
+    @Override
+    public CompletableFuture<Boolean> claim() {
+        return history.claimBootstrap();
     }
 
     @Override

@@ -170,6 +170,11 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
     }
 
     @Override
+    public boolean staysReady(NodeHealth own) {
+        return parts.staysReady(own).join();
+    }
+
+    @Override
     public void hostStops() {
         var unused = handOver();
     }

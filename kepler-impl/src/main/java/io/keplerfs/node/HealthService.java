@@ -18,6 +18,7 @@ import io.keplerfs.cluster.view.Views;
 import io.keplerfs.files.context.ApplicationCalls;
 import io.keplerfs.files.context.StartupWait;
 import io.keplerfs.gateway.http.call.HealthCheck;
+import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
@@ -112,6 +113,15 @@ record HealthService(
                         && refusal().or(views::reasonToBeBehind).or(provisioning::obstacle).isEmpty());
     }
 
+    /** Whether some files lack a majority although every seed answers, so that the missing members do not run. Sends no message. */
+    boolean waitsForStoppedMembers() {
+        List<Membership.Seed> seeds = contact.membership().seeds();
+        return !seeds.isEmpty()
+                && seeds.stream().allMatch(seed -> seed.node().isPresent())
+                && refusal().isEmpty()
+                && views.ownership().filter(known -> known.lacksMajority(answering(known))).isPresent();
+    }
+
     /** Makes this node not ready, although it goes on serving. */
     void announceStop() {
         redundancy.announceStop();
@@ -132,7 +142,7 @@ record HealthService(
     @Override
     public CompletableFuture<NodeHealth> health(boolean withRedundant) {
         return calls.probe(
-                loop, () -> check(withRedundant).thenApply(own -> withKeys(withLosses(withRegistry(own)))), () -> {
+                loop, () -> check(withRedundant).thenApply(own -> withKeys(withLosses(withReplicas(withRegistry(own))))), () -> {
                     NodeHealth liveness = liveness().join();
                     return liveness.live() ? Condition.UNREADY.because(calls.whyCutOff()) : liveness;
                 });
@@ -146,6 +156,23 @@ record HealthService(
                 ? own
                 : new NodeHealth(
                         own.live(), own.ready(), own.writableShare(), own.redundant(), own.reason() + "; " + problem);
+    }
+
+    /** With a kind of disks, a cluster can have few owners without an operator who has chosen that. */
+    private NodeHealth withReplicas(NodeHealth own) {
+        return views.ownership()
+                .map(Ownership::newest)
+                .filter(view -> own.ready()
+                        && views.candidacy().autopilot().disks().isPresent()
+                        && view.owners().size() < view.replication())
+                .map(view -> new NodeHealth(
+                        own.live(),
+                        own.ready(),
+                        own.writableShare(),
+                        own.redundant(),
+                        own.reason() + "; files have only " + view.owners().size() + " of " + view.replication()
+                                + " replicas until more instances run"))
+                .orElse(own);
     }
 
     /** The node stays ready. It serves all other files, and a rollout that brings new keys must be able to continue. */

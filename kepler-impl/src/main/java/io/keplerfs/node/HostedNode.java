@@ -3,6 +3,7 @@ package io.keplerfs.node;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.KeplerOptions.OnShutdown;
+import io.keplerfs.NodeHealth;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.node.host.RequiredLibraries;
 import java.io.IOException;
@@ -40,6 +41,9 @@ public interface HostedNode {
     void hostRunsTasks();
 
     void hostIsReady();
+
+    /** Whether the readiness probe should pass although the node has this health, which is not ready. */
+    boolean staysReady(NodeHealth health);
 
     /** The node no longer joins, and begins its hand-over. It serves calls until it is closed. */
     void hostStops();

@@ -1,6 +1,8 @@
 package io.keplerfs.node;
 
 import io.keplerfs.KeplerEvent;
+import io.keplerfs.KeplerOptions.Disks;
+import io.keplerfs.NodeHealth;
 import io.keplerfs.access.SignedLink;
 import io.keplerfs.backend.tcp.TcpTransport;
 import io.keplerfs.base.async.Listeners;
@@ -10,6 +12,7 @@ import io.keplerfs.base.net.SeedHistory;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.autopilot.CandidateEntry;
 import io.keplerfs.cluster.autopilot.Departure;
+import io.keplerfs.cluster.autopilot.DiskReadiness;
 import io.keplerfs.cluster.autopilot.DrainOfStop;
 import io.keplerfs.cluster.autopilot.UnreadyLog;
 import io.keplerfs.cluster.identity.IdentityGuard;
@@ -138,6 +141,7 @@ public final class NodeParts {
     private final DrainOfStop drainOfStop;
     private final Departure departure;
     private final RolloutGate rollout;
+    private final DiskReadiness readiness;
 
     /** Empty until the start, because the founding needs the ports of this node. */
     private volatile Optional<ClusterEntry> founding = Optional.empty();
@@ -201,6 +205,7 @@ public final class NodeParts {
      * @param syncs whether the store survives a power cut
      * @param ownsData false if the node stays out of the views. Its store must then be a new one
      * @param compressesChunks whether the node compresses its chunks in the background
+     * @param disks empty if the kind of disks is not set. A node without data has it too
      */
     public record Policy(
             ViewPolicy views,
@@ -210,7 +215,8 @@ public final class NodeParts {
             Duration foundAfter,
             boolean syncs,
             boolean ownsData,
-            boolean compressesChunks) {}
+            boolean compressesChunks,
+            Optional<Disks> disks) {}
 
     /** Must be called before any message can arrive, and not on the loop. */
     public NodeParts(Environment environment, Policy policy) {
@@ -291,14 +297,15 @@ public final class NodeParts {
         });
         repair = buildRepair(replication, antiEntropy);
         drainOfStop = new DrainOfStop(store, viewAdmin);
-        departure = new Departure(viewAdmin, drainOfStop, this::requireRoomForOwnDrain, antiEntropy, unique);
+        departure = new Departure(viewAdmin, drainOfStop, this::requireRoomForStop, antiEntropy, unique);
         rollout = new RolloutGate(health::unfinishedWork, hasKeptItsShare(), loop::nanoTime);
+        readiness = new DiskReadiness(loop, views.candidacy().wasMember(), () -> health.health(false), rollout::obstacle, health::waitsForStoppedMembers);
         tellViewChanges();
     }
 
-    private CompletableFuture<Void> requireRoomForOwnDrain(Ownership now) {
+    private CompletableFuture<Void> requireRoomForStop(Ownership now, List<NodeId> stopping) {
         return capacity.requireRoomForDrain(
-                now, member -> !member.draining() && !member.id().equals(rpc.self()));
+                now, member -> !member.draining() && !stopping.contains(member.id()));
     }
 
     /** A node that an autopilot has drained must fetch its share again, like one with an empty disk. */
@@ -585,7 +592,7 @@ public final class NodeParts {
         ClusterFounding.Rules rules = new ClusterFounding.Rules(
                 seeds,
                 membership::seeds,
-                policy.expectedNodes(),
+                memory.filter(ClusterMemory::choosesFounder).isPresent() ? 1 : policy.expectedNodes(),
                 policy.foundAfter(),
                 local.keys().weakness(),
                 memory.map(ClusterFounding.Registry.class::cast));
@@ -639,7 +646,7 @@ public final class NodeParts {
 
     /** Says that the seeds come from a registry, and lets the health of this node say why it gets none. Call it before the start. Thread-safe. */
     public void useRegistry(SeedHistory history, Supplier<String> problem, boolean autopilot) {
-        ClusterMemory own = new ClusterMemory(loop, store, views, history, autopilot);
+        ClusterMemory own = new ClusterMemory(loop, store, views, history, autopilot, policy.disks().isPresent() && policy.expectedNodes() == 0);
         history.follow(own);
         memory = Optional.of(own);
         registryProblem = Optional.of(problem);
@@ -667,7 +674,24 @@ public final class NodeParts {
 
     /** Says why a rolling update must not go on, see {@link RolloutGate}. Thread-safe. */
     public CompletableFuture<Optional<String>> rolloutObstacle() {
-        return rollout.obstacle();
+        return policy.disks().isPresent() ? readiness.obstacle() : rollout.obstacle();
+    }
+
+    /** Whether the probes of the platform pass although this node has such a health, see {@link DiskReadiness}. Thread-safe. */
+    public CompletableFuture<Boolean> staysReady(NodeHealth own) {
+        return policy.disks().isEmpty() || !own.live() || redundancy.isStopping() || wasRemoved()
+                ? CompletableFuture.completedFuture(false)
+                : readiness.obstacle().thenApply(Optional::isEmpty);
+    }
+
+    /** Whether an operator has drained this node, which is no outage. */
+    private boolean wasRemoved() {
+        return !views.candidacy().isCandidate()
+                && views.ownership().filter(known -> known.newest().departed().contains(rpc.self())).isPresent();
+    }
+
+    boolean hasKindOfDisks() {
+        return policy.disks().isPresent();
     }
 
     /** Answers the requests of other nodes. */
@@ -680,7 +704,7 @@ public final class NodeParts {
         startup.start();
         loop.execute(cluster::countMergeConflicts);
         new OutageLog(loop, health).start();
-        new UnreadyLog(loop, () -> health.seemsReady() && rollout.lastObstacle().isEmpty(), this::reasonToBeUnready).start();
+        new UnreadyLog(loop, () -> readiness.hasBeenReady() || (health.seemsReady() && rollout.lastObstacle().isEmpty()), this::reasonToBeUnready).start();
         return cluster.with(startup);
     }
 

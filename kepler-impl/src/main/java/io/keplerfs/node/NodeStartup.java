@@ -362,7 +362,8 @@ final class NodeStartup {
                 options.foundAfter(),
                 options.fsync() || options.store().isPresent(),
                 options.ownsData(),
-                options.compress());
+                options.compress(),
+ options.disks());
         NodeParts parts = new NodeParts(environment, policy);
         built = parts;
         if (rules.reportsStart() && options.ownsData()) {

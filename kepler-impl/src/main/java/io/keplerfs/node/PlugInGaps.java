@@ -46,6 +46,18 @@ final class PlugInGaps {
                                 + ", so nodes with empty disks can found a second cluster. A wrapper must pass on all methods of SeedProvider");
     }
 
+    /** This gap is no warning, because each empty node could bootstrap a cluster of its own. */
+    static void requireFounderChoice(KeplerOptions options, SeedProvider provider) {
+        if (options.ownsData()
+                && options.disks().isPresent()
+                && options.expectedNodes() == 0
+                && (!provider.registersNodes() || defaultsIn(SeedProvider.class, provider).contains("claimBootstrap"))) {
+            throw new IllegalArgumentException("the seed provider " + provider.getClass().getName()
+                    + " cannot choose the node that bootstraps the cluster, so DISKS (disks) needs EXPECTED_NODES (expectedNodes). "
+                    + "Set it to 3, or to the number of instances if you run fewer. A wrapper must pass on all methods of SeedProvider");
+        }
+    }
+
     /** The compiler demands only abstract methods of a wrapper. Repair and the format mark are among the others. */
     static <T> Optional<String> ofWrapper(Class<T> spi, T inner, T wrapper) {
         Set<String> lost = defaultsIn(spi, wrapper);

@@ -8,6 +8,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.Member;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.admin.NodeAdmin;
+import io.keplerfs.node.HostedNode;
 import io.keplerfs.node.Provisioning;
 import java.time.Duration;
 import java.util.Map;
@@ -44,7 +45,8 @@ record HealthReport(String status, Map<String, Object> details) {
         details.put("redundant", health.redundant());
         details.put("writableShare", health.writableShare());
         if (!health.ready()) {
-            return of(health.live() ? OUT_OF_SERVICE : DOWN, health.reason(), details);
+            boolean stays = HostedNode.of(node).filter(hosted -> hosted.staysReady(health)).isPresent();
+            return of(stays ? UP : health.live() ? OUT_OF_SERVICE : DOWN, health.reason(), details);
         }
         Optional<String> obstacle = NodeAdmin.find(node).flatMap(NodeAdmin::rolloutObstacle);
         return obstacle.map(work -> of(

@@ -108,7 +108,7 @@ final class NodeConfiguration {
                 && properties.get("on-shutdown", OnShutdown.class).isEmpty()) {
             log.warn(
                     "this node keeps its share of the files when it stops, so a deploy that replaces disks or removes instances can lose files. "
-                            + "Set kepler.autopilot=true. If every instance returns with its disk, you can set kepler.on-shutdown=leave instead");
+                            + "Set kepler.disks to lasting or temporary. To keep this behaviour without a warning, set kepler.on-shutdown=leave");
         }
     }
 

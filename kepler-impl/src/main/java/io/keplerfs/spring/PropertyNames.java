@@ -85,6 +85,9 @@ final class PropertyNames {
     private static final Pattern SETTING =
             Pattern.compile("(?<![\\w/'])(?:[A-Z]+(?:_[A-Z]+)+|[a-z]+(?:[A-Z][a-z]+)+)(?![\\w/])");
 
+    /** Settings whose names are ordinary words. */
+    private static final Pattern ONE_WORD = Pattern.compile("\\b(?:DISKS|BACKUP|AUTOPILOT) \\((disks|backup|autopilot)\\)");
+
     private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("kepler");
 
     private static final ConfigurationPropertyName TARGETS = ROOT.append("targets");
@@ -116,7 +119,7 @@ final class PropertyNames {
     }
 
     static String inProperties(String message) {
-        return SETTING.matcher(message)
+        return SETTING.matcher(ONE_WORD.matcher(message).replaceAll("kepler.$1"))
                 .replaceAll(word -> propertyFor(word.group()))
                 .replaceAll("(kepler\\.[a-z.-]+)(=true)?, \\1\\b", "$1$2")
                 .replaceAll("(kepler\\.[a-z.-]+) \\((\\1|httpTls|nodeTls|seeds)\\)", "$1");

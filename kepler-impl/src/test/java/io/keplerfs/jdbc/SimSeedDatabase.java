@@ -3,6 +3,7 @@ package io.keplerfs.jdbc;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.SeedProvider;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -106,21 +107,29 @@ public final class SimSeedDatabase {
         }
 
         @Override
-        public List<Row> read(String cluster, int limit) {
+        public boolean claim(String cluster, String holder) {
+            throw new UnsupportedOperationException("SeedDatabase runs the statements of the founder");
+        }
+
+        @Override
+        public void release(String cluster, String holder) {}
+
+        @Override
+        public List<Row> read(String cluster, int limit, Duration fresh) {
             return Stream.concat(
                             rows.stream().filter(row -> row.remembers(cluster)).limit(limit),
                             rows.stream()
                                     .filter(row -> row.cluster().equals(cluster))
                                     .limit(limit))
-                    .map(row -> new Row(kindOf(row), row.address()))
+                    .map(row -> new Row(kindOf(row, fresh), row.address()))
                     .toList();
         }
 
-        private Kind kindOf(Stored row) {
+        private Kind kindOf(Stored row, Duration fresh) {
             if (row.cluster().equals(CLUSTERS)) {
                 return Kind.CLUSTER;
             }
-            return ageNanos(row) <= FRESH.toNanos() ? Kind.FRESH_NODE : Kind.OUTDATED_NODE;
+            return ageNanos(row) <= fresh.toNanos() ? Kind.FRESH_NODE : Kind.OUTDATED_NODE;
         }
 
         private long ageNanos(Stored row) {

@@ -79,7 +79,7 @@ class LayersTest {
                     "cluster.register.value",
                     "BallotWindow ChangeFunction ChangeResult HybridClock ListResult ReadResult RegisterValue SeenWrites Summary"
                             + " WriteFateResult"),
-            entry("cluster.view.policy", "Autopilot Candidacy"),
+            entry("cluster.view.policy", "Autopilot Candidacy DiskRules"),
             entry("cluster.repair.audit", "ManifestAudit PeriodicWalk Scrub VersionChunks"),
             entry("cluster.repair.compare", "AntiEntropy"),
             entry("cluster.repair.context", "RepairContext RetentionTimes UploadNeedCheck"),

@@ -142,7 +142,7 @@ class ApplicationProgressTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"enabled=true, 1", "autopilot=true, 0", "on-shutdown=leave, 0"})
+    @CsvSource({"enabled=true, 1", "autopilot=true, 0", "disks=lasting, 0", "on-shutdown=leave, 0"})
     void discoveryWarnsIfNothingSaysWhatAStopDoes(String property, int warnings, @TempDir Path directory) {
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         Logger log = (Logger) LoggerFactory.getLogger(NodeConfiguration.class);
@@ -166,7 +166,7 @@ class ApplicationProgressTest {
         }
         assertThat(lines.list)
                 .filteredOn(line ->
-                        line.getThreadName().equals(thread) && line.getMessage().contains("kepler.autopilot=true"))
+                        line.getThreadName().equals(thread) && line.getMessage().contains("Set kepler.disks"))
                 .hasSize(warnings);
     }
 

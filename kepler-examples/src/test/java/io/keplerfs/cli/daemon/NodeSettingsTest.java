@@ -87,6 +87,8 @@ class NodeSettingsTest {
         environment.put("ADVERTISE_TRANSFER_PORT", "15000");
         environment.put("OWNS_DATA", "false");
         environment.put("AUTOPILOT", "true");
+        environment.put("DISKS", "temporary");
+        environment.put("BACKUP", "none");
         environment.put("ON_SHUTDOWN", "drain");
         environment.put("DRAIN_TIMEOUT_S", "90");
         environment.put("COMPRESS", "true");
@@ -188,6 +190,8 @@ class NodeSettingsTest {
         assertThat(options.replaceSameLabel()).isFalse();
         assertThat(options.ownsData()).isFalse();
         assertThat(options.autopilot()).isTrue();
+        assertThat(options.disks()).contains(KeplerOptions.Disks.TEMPORARY);
+        assertThat(options.backup()).contains(KeplerOptions.NO_BACKUP);
         assertThat(options.onShutdown()).contains(KeplerOptions.OnShutdown.DRAIN);
         assertThat(options.drainTimeout()).contains(Duration.ofSeconds(90));
         assertThat(options.compress()).isTrue();

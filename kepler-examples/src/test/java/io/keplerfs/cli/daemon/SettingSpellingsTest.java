@@ -49,6 +49,8 @@ class SettingSpellingsTest {
             entry("AUTOPILOT", "true|yes|on|1"),
             entry("ON_SHUTDOWN", "drain"),
             entry("DRAIN_TIMEOUT_S", "90|90s"),
+            entry("DISKS", "temporary"),
+            entry("BACKUP", "none"),
             entry("REPLICATION_FACTOR", "5"),
             entry("CHUNK_SIZE_MB", "8|8MB|8 MiB|8m|8192KiB|8388608B"),
             entry("REBALANCE_BANDWIDTH_MBPS", "20|20MB|20.0 MB/s|20000kB"),

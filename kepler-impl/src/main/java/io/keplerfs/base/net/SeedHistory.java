@@ -7,6 +7,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /** Holds the {@link History} of a seed provider that registers nodes, and keeps the cluster of this node in it. Thread-safe. */
 public final class SeedHistory {
@@ -23,8 +26,12 @@ public final class SeedHistory {
 
     private final SeedProvider provider;
     private volatile Optional<Node> node = Optional.empty();
+    private volatile boolean isClaimNew;
     private volatile History last = History.NONE;
     private volatile Optional<UUID> told = Optional.empty();
+
+    /** The question for {@link SeedProvider#claimBootstrap} that the next {@link #update} passes on. */
+    private final AtomicReference<@Nullable CompletableFuture<Boolean>> claim = new AtomicReference<>();
 
     public SeedHistory(SeedProvider provider) {
         this.provider = provider;
@@ -51,6 +58,7 @@ public final class SeedHistory {
     /** Asks the provider for its seeds. Their history is known when this returns, so that no node founds a cluster without it. */
     public List<String> ask() throws IOException {
         told = node.flatMap(Node::clusterWithFiles);
+        isClaimNew = false;
         try {
             return provider.seeds();
         } finally {
@@ -60,13 +68,25 @@ public final class SeedHistory {
         }
     }
 
-    /** Whether the cluster has got its first file since the last {@link #ask}. */
-    public boolean hasNews() {
-        return !node.flatMap(Node::clusterWithFiles).equals(told);
+    /** Has the provider asked soon whether this node may bootstrap a cluster. The result never completes if a call fails. */
+    public CompletableFuture<Boolean> claimBootstrap() {
+        CompletableFuture<Boolean> answer = new CompletableFuture<>();
+        claim.set(answer);
+        isClaimNew = true;
+        return answer;
     }
 
-    /** Enters the cluster of this node if it has files and is missing, and then deletes those that have merged into it. */
+    /** Whether the cluster has got its first file since the last {@link #ask}, or the node wants to bootstrap one. */
+    public boolean hasNews() {
+        return isClaimNew || !node.flatMap(Node::clusterWithFiles).equals(told);
+    }
+
+    /** Passes a claim on. Enters the cluster of this node if it has files and is missing, and then deletes those that have merged into it. */
     public void update() throws IOException {
+        CompletableFuture<Boolean> asked = claim.getAndSet(null);
+        if (asked != null) {
+            asked.complete(provider.claimBootstrap());
+        }
         UUID own = node.flatMap(Node::clusterWithFiles).orElse(null);
         if (own == null) {
             return;

@@ -8,15 +8,19 @@ import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.repair.compare.AntiEntropy;
 import io.keplerfs.cluster.repair.redundancy.UniqueData;
 import io.keplerfs.cluster.view.Ownership;
+import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewAdmin;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,15 +28,7 @@ import org.slf4j.LoggerFactory;
  * Hands the data of a node with an autopilot over before it is closed. SIGTERM does not say whether the disk returns, so an owner drains
  * whenever enough others remain. Confined to the loop, except for {@link #begin}.
  *
- * <pre>
- * this node                                    waits until
- * is outside the view                          no view with it can be under way
- * lacks a living majority                      nothing, because all nodes are probably stopping
- * owns data, and enough owners remain          its drain is agreed
- * owns data, and new nodes would be enough     they have joined, for a minute at most
- * owns data, and too few remain                its fast writes and their chunks are delivered, for five seconds at most
- * drains                                       it has left the view, or only dead owners hold that up
- * </pre>
+ * <p>Ten times a second, it finds the {@link StopState} and acts on it, until the state is final.
  */
 public final class Departure {
     /** Platforms end the process earlier. The limit is for a drain that is stuck, in a process that nobody kills. */
@@ -41,6 +37,10 @@ public final class Departure {
     private static final Duration LOOK_EVERY = Duration.ofMillis(100);
     private static final Duration NEW_NODES_WITHIN = Duration.ofMinutes(1);
     private static final Duration DELIVERY_WITHIN = Duration.ofSeconds(5);
+
+    /** A platform signals the instances of one step at nearly the same time. */
+    private static final Duration SIGNALS_ARRIVE_WITHIN = Duration.ofMillis(200);
+
     private static final Logger log = LoggerFactory.getLogger(Departure.class);
 
     private final Loop loop;
@@ -48,7 +48,8 @@ public final class Departure {
     private final Views views;
     private final ViewAdmin admin;
     private final DrainOfStop drainOfStop;
-    private final Function<Ownership, CompletableFuture<Void>> requireRoom;
+    private final StoppingOwners stoppingOwners;
+    private final BiFunction<Ownership, List<NodeId>, CompletableFuture<Void>> requireRoom;
     private final AntiEntropy antiEntropy;
     private final UniqueData unique;
     private final AtomicBoolean hasBegun = new AtomicBoolean();
@@ -60,11 +61,11 @@ public final class Departure {
     private boolean hasDrained;
     private boolean lacksRoom;
 
-    /** @param requireRoom fails unless the other owners have room for the data of this node */
+    /** @param requireRoom fails unless the other owners have room for the data of the given ones */
     public Departure(
             ViewAdmin admin,
             DrainOfStop drainOfStop,
-            Function<Ownership, CompletableFuture<Void>> requireRoom,
+            BiFunction<Ownership, List<NodeId>, CompletableFuture<Void>> requireRoom,
             AntiEntropy antiEntropy,
             UniqueData unique) {
         this.loop = admin.loop();
@@ -72,6 +73,7 @@ public final class Departure {
         this.views = admin.views();
         this.admin = admin;
         this.drainOfStop = drainOfStop;
+        this.stoppingOwners = new StoppingOwners(admin.rpc());
         this.requireRoom = requireRoom;
         this.antiEntropy = antiEntropy;
         this.unique = unique;
@@ -99,18 +101,27 @@ public final class Departure {
         loop.when(hasUndeliveredWrites(), (hasWrites, failure) -> {
             if (hasWrites == null) {
                 log.warn("this node hands nothing over, because it cannot read its store: {}", String.valueOf(failure));
-                ended.complete(null);
-            } else if (mayStop(hasWrites)) {
-                ended.complete(null);
+                end();
+                return;
+            }
+            StopState state = state(hasWrites);
+            act(state, hasWrites);
+            if (state.isFinal) {
+                end();
             } else if (hasWaited(timeout)) {
                 log.warn(
                         "this node stops after {} s without a complete hand-over. Keep its disk if you can",
                         timeout.toSeconds());
-                ended.complete(null);
+                end();
             } else {
                 loop.schedule(LOOK_EVERY, () -> look(timeout));
             }
         });
+    }
+
+    private void end() {
+        stoppingOwners.wantDrain(false);
+        ended.complete(null);
     }
 
     private CompletableFuture<Boolean> hasUndeliveredWrites() {
@@ -121,45 +132,64 @@ public final class Departure {
         return unique.hasUndeliveredWrites(receivers);
     }
 
-    private boolean mayStop(boolean hasUndeliveredWrites) {
+    /** Finds the state without changing anything. */
+    private StopState state(boolean hasUndeliveredWrites) {
         Ownership now = views.ownership().orElse(null);
         if (now == null || !now.newest().has(self)) {
-            return !views.candidacy().mayBeJoining() && (now == null || !hasDrained || stopsAfterDrain(now));
-        } else if (!admin.hasLivingMajorities(now)) {
-            return stops("too few other owners run to take its data");
-        } else if (now.newest().isDraining(self)) {
-            hasDrained = true;
-            return !hasUndeliveredWrites
-                    && antiEntropy.hasGivenAllButTo(admin.deadAmong(now.newest().owners()))
-                    && stops("the running owners have its data");
-        } else if (hasDrained && views.isAfterCancel(now.newest())) {
-            return stops("the other owners could not take its data");
-        } else if (!lacksRoom && admin.leavesEnoughOwners(now.newest(), ownersAtStop, /* withNewNodes= */ false)) {
-            askForDrain(now);
-            return false;
+            if (views.candidacy().mayBeJoining()) {
+                return StopState.MAY_BE_JOINING;
+            } else if (now == null || !hasDrained) {
+                return StopState.OUTSIDE;
+            }
+            return now.newest().departed().contains(self) ? StopState.HANDED_OVER : StopState.EVICTED;
         }
-        boolean awaitsNewNodes = !lacksRoom
-                && admin.leavesEnoughOwners(now.newest(), ownersAtStop, /* withNewNodes= */ true)
-                && !hasWaited(NEW_NODES_WITHIN);
-        if (awaitsNewNodes || (hasUndeliveredWrites && !hasWaited(DELIVERY_WITHIN))) {
-            return false;
-        } else if (hasUndeliveredWrites) {
+        View view = now.newest();
+        if (!admin.hasLivingMajorities(now)) {
+            return StopState.NO_MAJORITY;
+        } else if (view.isDraining(self)) {
+            return !hasUndeliveredWrites && antiEntropy.hasGivenAllButTo(admin.deadAmong(view.owners()))
+                    ? StopState.HANDED_TO_LIVING
+                    : StopState.DRAINING;
+        } else if (hasDrained && views.isAfterCancel(view)) {
+            return StopState.DRAIN_CANCELLED;
+        } else if (!lacksRoom && admin.leavesEnoughOwners(view, ownersAtStop, /* withNewNodes= */ false)) {
+            return StopState.ASKING_FOR_DRAIN;
+        } else if (!lacksRoom
+                && admin.leavesEnoughOwners(view, ownersAtStop, /* withNewNodes= */ true)
+                && (admin.policy().isStopFinal(view) || !hasWaited(NEW_NODES_WITHIN))) {
+            return StopState.AWAITING_NEW_NODES;
+        }
+        return hasUndeliveredWrites && !hasWaited(DELIVERY_WITHIN) ? StopState.DELIVERING : StopState.KEEPS_PLACE;
+    }
+
+    private void act(StopState state, boolean hasUndeliveredWrites) {
+        switch (state) {
+            case MAY_BE_JOINING, AWAITING_NEW_NODES, DELIVERING, OUTSIDE -> {}
+            case ASKING_FOR_DRAIN -> askForDrain(views.ownership().orElseThrow());
+            case DRAINING -> {
+                hasDrained = true;
+            }
+            case HANDED_OVER -> logStop("it has handed its data over");
+            case HANDED_TO_LIVING -> logStop("the running owners have its data");
+            case EVICTED -> log.warn("this node was evicted before its hand-over had ended. Keep its disk until the cluster is redundant");
+            case DRAIN_CANCELLED -> logStop("the other owners could not take its data");
+            case NO_MAJORITY -> logStop("too few other owners run to take its data");
+            case KEEPS_PLACE -> logKeptPlace(views.ownership().orElseThrow(), hasUndeliveredWrites);
+        }
+    }
+
+    private void logKeptPlace(Ownership now, boolean hasUndeliveredWrites) {
+        if (hasUndeliveredWrites) {
             log.warn("this node stops with data that other owners lack, such as fast writes. Keep its disk if you can");
         }
         Set<NodeId> dead = admin.deadAmong(now.newest().owners());
         if (!dead.isEmpty() && now.lacksMajority(Sets.difference(now.allMembers(), Sets.union(dead, Set.of(self))))) {
             log.warn(
                     "this node stops while another owner is down, so files are unavailable until one of them returns. Keep its disk");
+        } else if (admin.policy().isStopFinal(now.newest()) && now.newest().owners().size() == 1) {
+            log.warn("the last owner stops, and its disk is temporary. All files end with that disk");
         }
-        return stops("it keeps its data, because the cluster needs this owner");
-    }
-
-    private boolean stopsAfterDrain(Ownership now) {
-        if (now.newest().departed().contains(self)) {
-            return stops("it has handed its data over");
-        }
-        log.warn("this node was evicted before its hand-over had ended. Keep its disk until the cluster is redundant");
-        return true;
+        logStop("it keeps its data, because the cluster needs this owner");
     }
 
     /** The next look sees the outcome, and asks again if that is still right. */
@@ -168,26 +198,47 @@ public final class Departure {
             return;
         }
         asking = true;
-        loop.when(requireRoom.apply(now), (fits, refused) -> {
+        loop.when(requireRoom.apply(now, List.of(self)), (fits, refused) -> {
             if (refused instanceof PreconditionFailedException) {
                 log.warn("this node cannot hand its data over, so keep its disk: {}", refused.getMessage());
                 lacksRoom = true;
             } else {
                 loop.when(
-                        drainOfStop
-                                .remember()
-                                .thenCompose(stored -> admin.drainForStop(ownersAtStop, () -> !ended.isDone())),
+drainOfStop.remember().thenCompose(stored -> drain(now)),
                         (agreed, failure) -> asking = false);
             }
         });
+    }
+
+    /** A final stop can leave so few owners that each counts, so it first asks how they are. */
+    private CompletableFuture<View> drain(Ownership now) {
+        BooleanSupplier isWanted = () -> !ended.isDone();
+        if (!admin.policy().isStopFinal(now.newest())) {
+            return admin.drainForStop(ownersAtStop, List.of(), Set.of(), isWanted);
+        }
+        stoppingOwners.wantDrain(isWanted.getAsBoolean());
+        return loop.elapsed(SIGNALS_ARRIVE_WITHIN)
+                .thenCompose(waited -> alsoStopping(now))
+                .thenCompose(others -> stoppingOwners
+                        .silentAmong(now.newest().owners())
+                        .thenCompose(silent -> admin.drainForStop(ownersAtStop, others, silent, isWanted)));
+    }
+
+    /** The other owners whose stop is final too. Empty if the rest has no room for the data of all. */
+    private CompletableFuture<List<NodeId>> alsoStopping(Ownership now) {
+        return stoppingOwners.among(now.newest().owners())
+                .thenCompose(others -> others.isEmpty()
+                        ? completedFuture(others)
+                        : requireRoom
+                                .apply(now, Stream.concat(Stream.of(self), others.stream()).toList())
+                                .handle((fits, refused) -> refused == null ? others : List.of()));
     }
 
     private boolean hasWaited(Duration time) {
         return Duration.ofNanos(loop.nanoTime() - beganNanos).compareTo(time) >= 0;
     }
 
-    private boolean stops(String reason) {
+    private void logStop(String reason) {
         log.info("this node stops after {} ms: {}", (loop.nanoTime() - beganNanos) / 1_000_000, reason);
-        return true;
     }
 }

@@ -9,7 +9,7 @@ import io.keplerfs.base.wire.WireWriter;
  * others use the control lane.
  *
  * <p>SYNC_VALUES, SYNC_HURRY and FIRST_KEYS need format level 3. CHUNK_CHAIN and CHUNK_RECEIPT need level 4.
- * FEED_WAKEUP, BULK_QUERY and BULK_ACCEPT need level 5. RECALL, PENDING_DELETE, GIVE_WAY, ID_SPENT, SOLE_HOLDERS and FORCE_VIEW are
+ * FEED_WAKEUP, BULK_QUERY and BULK_ACCEPT need level 5. RECALL, PENDING_DELETE, GIVE_WAY, ID_SPENT, SOLE_HOLDERS, FORCE_VIEW and STOPPING are
  * sent at any level. An older release refuses them, which does no harm.
  */
 public enum MessageKind {
@@ -55,6 +55,8 @@ public enum MessageKind {
     LEVEL_PROMISE(50),
     /** View: force a view of these survivors, of which you are one. */
     FORCE_VIEW(101),
+    /** View: return whether you are stopping, and want to be drained with me. */
+    STOPPING(102),
     /** Chunks: record references, return which bytes are missing. */
     PIN(20),
     /** Chunks: store these bytes. */

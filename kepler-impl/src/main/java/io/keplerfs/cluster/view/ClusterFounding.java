@@ -76,6 +76,16 @@ public final class ClusterFounding implements ClusterEntry {
 
         /** Why this node may only join a cluster at present, if so. */
         Optional<String> veto();
+
+        /** Whether the registry chooses the founder, so that no number of nodes is expected. */
+        default boolean choosesFounder() {
+            return false;
+        }
+
+        /** Completes with whether the registry has chosen this node. It may never complete. */
+        default CompletableFuture<Boolean> claim() {
+            return CompletableFuture.completedFuture(true);
+        }
     }
 
     /** The advice after a refusal by a node from a registry. It may be in production, and this one may use a copy of its database. */
@@ -85,6 +95,9 @@ public final class ClusterFounding implements ClusterEntry {
     private static final Duration LOOK_EVERY = Duration.ofMillis(500);
     /** Members let a new node into their view within seconds. */
     private static final Duration VIEW_WITHIN = Duration.ofSeconds(30);
+
+    /** The registry keeps a claim three times as long. */
+    private static final Duration CLAIM_COUNTS = Duration.ofSeconds(10);
 
     private static final Duration ANSWER_WITHIN = Duration.ofSeconds(2);
 
@@ -118,6 +131,11 @@ public final class ClusterFounding implements ClusterEntry {
     private long waitingSinceNanos;
     /** Since when this node has been elected without a break. */
     private OptionalLong electedSinceNanos = OptionalLong.empty();
+
+    /** The last claim at a registry that chooses the founder, and when it was made. */
+    private CompletableFuture<Boolean> claim = CompletableFuture.completedFuture(false);
+
+    private long claimedNanos;
 
     /**
      * @param cardChanged runs when the result of {@link #card} changes. Must not block
@@ -242,7 +260,7 @@ public final class ClusterFounding implements ClusterEntry {
         }
         if (awaitsOwner || !vote.isCandidate() || !isElected(seeds)) {
             electedSinceNanos = OptionalLong.empty();
-        } else if (!waitsForReleases()) {
+        } else if (!waitsForReleases() && !waitsForClaim()) {
             if (!silent.isEmpty() && !vote.hasMajorityOf(seeds) && rules.expectedNodes() == 0) {
                 log.warn(
                         "this node founds a cluster without the seeds {}, which have not answered for {} s. If they "
@@ -252,6 +270,20 @@ public final class ClusterFounding implements ClusterEntry {
             }
             found(haveAllMet(seeds) ? vote.others() : Set.of());
         }
+    }
+
+    /** Claims again if the registry has refused, or its answer is old. */
+    private boolean waitsForClaim() {
+        Registry registry = rules.registry().filter(Registry::choosesFounder).orElse(null);
+        boolean counts = loop.nanoTime() - claimedNanos < CLAIM_COUNTS.toNanos();
+        if (registry == null || (counts && claim.getNow(false))) {
+            return false;
+        } else if (!counts || claim.isDone()) {
+            claim = registry.claim();
+            claimedNanos = loop.nanoTime();
+        }
+        progress = "waiting until discovery lets this node found the cluster. The claim of another node ends after 30 s";
+        return true;
     }
 
     private boolean isOutdated(Membership.Seed seed) {

@@ -262,11 +262,12 @@ final class NextView {
             return due(id, Autopilot.waitForDraining(known, policy.evictAfter()), nowNanos);
         } else if (!policy.canSpareOwner(current, joining)) {
             return Eviction.Blocked.TOO_FEW_NODES;
-        } else if (ViewPolicy.hasLostZone(current, dead, joining)) {
-            // A platform may put the replacement into another zone, and never use the old one again.
-            return joining.isEmpty() ? Eviction.Blocked.WHOLE_ZONE : due(id, policy.evictAfter(), nowNanos);
         }
-        return due(id, Autopilot.early(policy.evictAfter()), nowNanos);
+        // A platform may put the replacement into another zone, and never use the old one again.
+        boolean hasLostZone = ViewPolicy.hasLostZone(current, dead, joining);
+        return hasLostZone && joining.isEmpty()
+                ? Eviction.Blocked.WHOLE_ZONE
+                : due(id, policy.waitForOwner(current, !joining.isEmpty(), hasLostZone), nowNanos);
     }
 
     private Eviction due(NodeId id, Duration after, long nowNanos) {

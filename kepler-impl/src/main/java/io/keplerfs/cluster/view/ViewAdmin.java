@@ -105,14 +105,44 @@ public record ViewAdmin(
     /**
      * Drains this node if the autopilot allows that, and otherwise changes nothing. The owners are counted in the edit, because nodes that
      * stop together would all find enough others before it.
+     *
+     * @param alsoStopping other owners that want to be drained in the same view, as far as enough remain
+     * @param silent owners that may be dead. Nothing changes while the next majority would depend on them
      */
-    public CompletableFuture<View> drainForStop(int ownersAtStop, BooleanSupplier isStillWanted) {
+    public CompletableFuture<View> drainForStop(int ownersAtStop, List<NodeId> alsoStopping, Set<NodeId> silent, BooleanSupplier isStillWanted) {
         return proposer.request(
                 TIMEOUT,
                 current -> isStillWanted.getAsBoolean()
                                 && leavesEnoughOwners(current, ownersAtStop, /* withNewNodes= */ false)
-                        ? current.successor(draining(current, rpc.self(), true))
+                        ? afterStop(current, ownersAtStop, alsoStopping, silent)
                         : current);
+    }
+
+    private View afterStop(View current, int ownersAtStop, List<NodeId> alsoStopping, Set<NodeId> silent) {
+        View next = withoutDeadInTheWay(current, ownersAtStop);
+        Set<NodeId> absent = Sets.union(deadAmong(next.ids()), silent);
+        if (!policy.allowsDrainForStop(rpc.self(), next, absent, 0, ownersAtStop)) {
+            return current;
+        }
+        next = current.successor(draining(next, rpc.self(), true));
+        for (NodeId other : alsoStopping) {
+            if (policy.allowsDrainForStop(other, next, absent, 0, ownersAtStop)) {
+                next = current.successor(draining(next, other, true));
+            }
+        }
+        return next;
+    }
+
+    /**
+     * A final stop evicts the dead owners if those that remain would be no majority beside them. The living owners have every
+     * acknowledged write, because they are still a majority.
+     */
+    private View withoutDeadInTheWay(View view, int ownersAtStop) {
+        if (!policy.isStopFinal(view) || policy.allowsDrainForStop(rpc.self(), view, deadAmong(view.ids()), 0, ownersAtStop)) {
+            return view;
+        }
+        Set<NodeId> evicted = evictableForShrink(view);
+        return view.successor(view.members().stream().filter(member -> !evicted.contains(member.id())).toList());
     }
 
     /** Whether the floor of the autopilot holds without this node. A new node with the label of a member adds no owner. */
@@ -124,7 +154,8 @@ public record ViewAdmin(
                         || view.members().stream()
                                 .noneMatch(member -> member.label().equals(node.label())))
                 .count();
-        return policy.allowsDrainForStop(rpc.self(), view, deadAmong(view.ids()), (int) newNodes, ownersAtStop);
+        View rest = withoutDeadInTheWay(view, ownersAtStop);
+        return policy.allowsDrainForStop(rpc.self(), rest, deadAmong(rest.ids()), (int) newNodes, ownersAtStop);
     }
 
     /** Whether every partition and the voters have a living majority. */

@@ -2,9 +2,11 @@ package io.keplerfs.cluster.view;
 
 import com.google.common.collect.Sets;
 import io.keplerfs.cluster.view.policy.Autopilot;
+import io.keplerfs.cluster.view.policy.DiskRules;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -21,6 +23,24 @@ public record ViewPolicy(
         Duration evictAfter, boolean replaceSameLabel, OptionalInt minimumOwners, Autopilot autopilot) {
     public ViewPolicy(Duration evictAfter, boolean replaceSameLabel, OptionalInt minimumOwners) {
         this(evictAfter, replaceSameLabel, minimumOwners, Autopilot.OFF);
+    }
+
+    /** Empty unless the kind of disks is set. */
+    Optional<DiskRules> diskRules(View view) {
+        return autopilot.disks().map(disks -> DiskRules.of(disks, view.replication(), autopilot.floor(), minimumOwners, evictAfter));
+    }
+
+    /** Whether the disk of a node that stops is gone. */
+    public boolean isStopFinal(View view) {
+        return diskRules(view).filter(DiskRules::stopIsFinal).isPresent();
+    }
+
+    /** How long a dead owner stays in the view of an autopilot. */
+    Duration waitForOwner(View view, boolean hasReplacement, boolean hasLostZone) {
+        // Without the kind of disks, a replacement in another zone waits for the return of the old one.
+        return diskRules(view)
+                .map(rules -> hasReplacement ? rules.evictForReplacementAfter() : rules.evictAfter())
+                .orElse(hasLostZone ? evictAfter : Autopilot.early(evictAfter));
     }
 
     /** Two owners that wait for a third may become one again. A refusal would leave the other without a majority. */
@@ -40,7 +60,7 @@ public record ViewPolicy(
      * are a majority everywhere, because a second owner that stops without a drain would end that majority.
      */
     boolean allowsDrainForStop(NodeId member, View view, Set<NodeId> dead, int joining, int ownersAtStop) {
-        int floor = floorForStop(Math.min(ownersAtStop, view.owners().size()));
+        int floor = diskRules(view).map(DiskRules::fewestOwners).orElseGet(() -> floorForStop(Math.min(ownersAtStop, view.owners().size())));
         List<NodeId> others =
                 view.owners().stream().filter(owner -> !owner.equals(member)).toList();
         long living = others.stream().filter(owner -> !dead.contains(owner)).count();
@@ -63,7 +83,7 @@ public record ViewPolicy(
 
     /** Whether the floor of the autopilot holds without one dead owner. Further dead ones count, so that each new node takes one place. */
     boolean canSpareOwner(View view, List<ViewMember> joining) {
-        return view.owners().size() - 1 + joining.size() >= autopilot.floor();
+        return view.owners().size() - 1 + joining.size() >= diskRules(view).map(DiskRules::fewestOwners).orElse(autopilot.floor());
     }
 
     /** Whether every partition and the voters have a living majority, so that the next view can settle. */

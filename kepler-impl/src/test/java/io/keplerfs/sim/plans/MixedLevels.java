@@ -51,6 +51,7 @@ final class MixedLevels {
             MessageKind.SURVEY.code(),
             MessageKind.SOLE_HOLDERS.code(),
             MessageKind.GIVE_WAY.code(),
+            MessageKind.STOPPING.code(),
             MessageKind.FORCE_VIEW.code(),
             MessageKind.ID_SPENT.code(),
             MessageKind.RECALL.code(),

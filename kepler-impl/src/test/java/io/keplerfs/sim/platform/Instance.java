@@ -74,11 +74,11 @@ final class Instance extends WholeNode {
         world = run.world;
         launchedNanos = world.loop.nowNanos();
         secret = database == run.platform.database ? "production" : "staging";
-        options = KeplerOptions.builder()
-                .label(name())
-                .seedProvider(List::of)
-                .expectedNodes(run.plan.expectedNodes)
-                .autopilot(run.plan.autopilot)
+        KeplerOptions.Builder settings = KeplerOptions.builder().label(name()).seedProvider(List::of);
+        options = run.plan
+                .disks()
+                .map(disks -> settings.disks(disks).backup(KeplerOptions.NO_BACKUP))
+                .orElseGet(() -> settings.expectedNodes(run.plan.expectedNodes).autopilot(run.plan.autopilot))
                 .build();
         JdbcSeeds provider = VirtualSeeds.of(database.newPool(), "shop", world.loop::nowNanos);
         provider.nodeStarts(options, gossipAddress());
@@ -121,7 +121,7 @@ final class Instance extends WholeNode {
                 options.minimumOwners(),
                 Autopilot.of(options, Optional.of(OnShutdown.LEAVE).filter(leave -> run.plan.onlyLeaves)));
         return new NodeParts.Policy(
-                views, Bandwidth.LEAST, retention, options.expectedNodes(), options.foundAfter(), true, true, false);
+                views, Bandwidth.LEAST, retention, options.expectedNodes(), options.foundAfter(), true, true, false, options.disks());
     }
 
     @Override
@@ -193,7 +193,7 @@ final class Instance extends WholeNode {
         CompletableFuture<Optional<String>> answer = node().health(false).thenCompose(health -> {
             isNodeReady = health.ready() && hasBucket;
             if (!health.ready()) {
-                return CompletableFuture.completedFuture(Optional.of(health.reason()));
+                return node().parts().staysReady(health).thenApply(stays -> Optional.of(health.reason()).filter(why -> !(stays && works)));
             }
             return works && hasBucket && startedNanos.isPresent()
                     ? node().parts().rolloutObstacle()

@@ -296,7 +296,9 @@ final class Judge {
 
     /** Lets time pass until the cluster is at rest, and returns false if it is beyond the limit instead. */
     boolean awaitRest() {
-        require(() -> isBeyondLimit() || isAtRest(), REST_WITHIN, "the cluster does not come to rest");
+        // A lasting disk that does not return is awaited for ten minutes.
+        Duration limit = REST_WITHIN.plusMinutes(run.plan.statesDisks && run.plan.keepsDisks ? 10L * killed.size() : 0);
+        require(() -> isBeyondLimit() || isAtRest(), limit, "the cluster does not come to rest");
         if (isMajorityKilled() && (isBeyondLimit() || run.traffic.lacksChunks(platform.running()))) {
             return false;
         } else if (isMajorityKilled()) {

@@ -248,7 +248,7 @@ final class Pipeline {
         all.forEach(instance -> instance.volume().leaveRoomFor(Volume.RESERVED_CHUNKS + 12));
         platform.limitsDisks = true;
 
-        Duration pause = Duration.ofSeconds(100);
+        Duration pause = Duration.ofSeconds(run.plan.statesDisks && run.plan.keepsDisks ? 640 : 100);
         platform.freeze(all.get(0), pause);
         world.pass(pause.minusSeconds(1));
         for (Instance other : all.subList(1, all.size())) {

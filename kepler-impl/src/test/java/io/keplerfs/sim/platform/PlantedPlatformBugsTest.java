@@ -64,6 +64,16 @@ class PlantedPlatformBugsTest {
         assertFinds("READINESS_WAITS_FOR_A_FULL_DISK", Law.CURABLE_WAIT, FullDisksAndRescueTest::largerDisk);
     }
 
+    @Test
+    void aRolloutFindsAFounderThatWaits() {
+        assertFinds("FIRST_INSTANCE_WAITS_FOR_OTHERS", Law.INTRODUCTION, DisksTest::lostFounder);
+    }
+
+    @Test
+    void twoStopsFindAnOwnerThatKeepsItsPlace() {
+        assertFinds("TEMPORARY_OWNER_KEEPS_ITS_PLACE", Law.MAJORITY_STAYS, DisksTest::twoStopTogether);
+    }
+
     /** The class that has the plan also runs it without the bug. */
     private static void assertFinds(String bug, Law law, PatchedCode.Story<PlatformPlan> plan) {
         assertThat(Patch.named(bug).plant().inPlace().call(() -> new PlatformRun(plan.get()).run()))

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Runs fresh plans of the platform, prints one line for each that fails, and counts what the others reach: {@code mvn -Psim test
  * -Dtest=PlatformFigures -Dseeds=500}. The first seed comes from the clock, unless {@code -Dseeds.from} names it. {@code
- * -Dseeds.list=3,17} runs chosen ones. The story of each failure is in {@code target/seeds}.
+ * -Dseeds.list=3,17} runs chosen ones. Even seeds state the kind of disks, and with {@code -Ddisks=true} all do. The story of each failure is in {@code target/seeds}.
  */
 class PlatformFigures {
 
@@ -30,7 +30,7 @@ class PlatformFigures {
         System.out.println(seeds.length + " seeds from " + seeds[0]);
         long beganNanos = System.nanoTime();
         for (long seed : seeds) {
-            PlatformRun run = new PlatformRun(PlatformPlan.draw(seed));
+            PlatformRun run = new PlatformRun(seed % 2 == 0 || Boolean.getBoolean("disks") ? PlatformPlan.drawWithDisks(seed) : PlatformPlan.draw(seed));
             for (String violation : run.run()) {
                 failedByLaw
                         .computeIfAbsent(violation.split(":", 2)[0], law -> new ArrayList<>())

@@ -1,9 +1,11 @@
 package io.keplerfs.sim.platform;
 
+import io.keplerfs.KeplerOptions.Disks;
 import io.keplerfs.sim.whole.World;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
@@ -58,6 +60,9 @@ final class PlatformPlan {
 
     int expectedNodes = 3;
     int instances = 3;
+    /** Whether the application states the kind of its disks, instead of the autopilot and the expected nodes. */
+    boolean statesDisks;
+
     /** Whether the first instances come with a rolling deploy, each when the one before is ready. */
     boolean isIntroduced;
 
@@ -98,6 +103,30 @@ final class PlatformPlan {
         return plan;
     }
 
+    /** Draws a plan whose application states the kind of its disks. */
+    static PlatformPlan drawWithDisks(long seed) {
+        SplittableRandom random = new SplittableRandom(~seed);
+        PlatformPlan plan = new PlatformPlan(seed);
+        plan.statesDisks = true;
+        plan.keepsDisks = random.nextBoolean();
+        plan.isSpring = random.nextInt(3) > 0;
+        plan.instances = random.nextInt(3) > 0 ? 3 : random.nextInt(4, 6);
+        plan.isIntroduced = random.nextBoolean();
+        plan.losesFounder = plan.isIntroduced && random.nextInt(4) == 0;
+        plan.keepsAddresses = random.nextInt(3) == 0;
+        plan.isHasty = random.nextBoolean();
+        plan.latencyMillis = List.of(1, 1, 5, 25).get(random.nextInt(4));
+        for (int left = random.nextInt(1, 4); left > 0; left--) {
+            plan.steps.add(plan.drawStep(random));
+        }
+        return plan;
+    }
+
+    /** Empty if the application does not state it. */
+    Optional<Disks> disks() {
+        return statesDisks ? Optional.of(keepsDisks ? Disks.LASTING : Disks.TEMPORARY) : Optional.empty();
+    }
+
     private Step drawStep(SplittableRandom random) {
         List<Scene> scenes = Stream.of(Scene.values()).filter(this::isPromised).toList();
         Scene scene = scenes.get(random.nextInt(scenes.size()));
@@ -125,7 +154,8 @@ final class PlatformPlan {
             case SHORT_JOB -> autopilot;
             case LOST_MACHINE, STOPPED_REPLACEMENT -> replacesDisks;
             case LOST_MAJORITY -> expectedNodes >= World.REPLICATION && !steps.isEmpty();
-            case PAUSE_ON_FULL_DISKS, LARGER_DISK, STOP_BESIDE_THE_DEAD, STOP_TOGETHER, SCALE_TO_ONE, RECREATE -> false;
+            case PAUSE_ON_FULL_DISKS, LARGER_DISK, STOP_TOGETHER, SCALE_TO_ONE, RECREATE -> statesDisks;
+ case STOP_BESIDE_THE_DEAD -> statesDisks && !keepsDisks;
         };
     }
 
@@ -138,7 +168,7 @@ final class PlatformPlan {
                         isSpring ? "Spring" : "plain",
                         expectedNodes,
                         autopilot ? "with" : "without",
-                        onlyLeaves ? " that only leaves" : "",
+                        onlyLeaves ? " that only leaves" : disks().map(kind -> " for " + kind + " disks").orElse(""),
                         keepsDisks ? "kept" : "new",
                         keepsAddresses ? "kept" : "new",
                         (isHasty ? ", hasty" : "") + (isIntroduced ? ", introduced" : "") + (losesFounder ? ", founder lost" : ""),

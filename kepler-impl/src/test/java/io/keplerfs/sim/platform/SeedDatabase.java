@@ -115,6 +115,11 @@ final class SeedDatabase implements AutoCloseable {
         execute(advice.substring(advice.indexOf("DELETE FROM")));
     }
 
+    /** Writes the row of the founder for a node that has no other row. */
+    void claimForAnotherNode() {
+        execute("INSERT INTO kepler_seeds VALUES ('(founders)', 'shop', 'another', ?)", world.outside().wallMillis());
+    }
+
     boolean lists(String address) {
         return !execute("SELECT * FROM public.kepler_seeds WHERE address = ?", address)
                 .isEmpty();

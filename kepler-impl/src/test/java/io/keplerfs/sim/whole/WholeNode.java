@@ -284,7 +284,8 @@ public class WholeNode {
                 Duration.ofSeconds(30),
                 true,
                 ownsData,
-                compressesChunks);
+                compressesChunks,
+ Optional.empty());
     }
 
     protected MemberInfo info(long incarnation) {

@@ -1,6 +1,7 @@
 package io.keplerfs.cluster.view.policy;
 
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.KeplerOptions.Disks;
 import io.keplerfs.KeplerOptions.OnShutdown;
 import java.time.Duration;
 import java.util.Optional;
@@ -10,11 +11,12 @@ import java.util.Optional;
  * is dead. {@code ViewPolicy} applies these limits to a view, and {@link Candidacy} delays the join. See
  * docs/internals/protocol.md#autopilot.
  *
- * @param floor the owners that must remain. 0 if the autopilot is off
+ * @param floor the expected nodes, which must remain as owners. 0 if the autopilot is off, or only the disks decide
  * @param handsOver whether an owner drains when it is closed
  * @param evictsEarly whether dead members go before the usual time
+ * @param disks if present, {@link DiskRules} replace the floor
  */
-public record Autopilot(int floor, boolean handsOver, boolean evictsEarly) {
+public record Autopilot(int floor, boolean handsOver, boolean evictsEarly, Optional<Disks> disks) {
     public static final Autopilot OFF = new Autopilot(0, false, false);
 
     /** Longer than a crash loop or a short job runs. */
@@ -32,10 +34,14 @@ public record Autopilot(int floor, boolean handsOver, boolean evictsEarly) {
         AWAITED
     }
 
+    public Autopilot(int floor, boolean handsOver, boolean evictsEarly) {
+        this(floor, handsOver, evictsEarly, Optional.empty());
+    }
+
     /** An explicit choice of what a stop does overrules the hand-over. If nodes only leave, their disks return, so none is evicted early. */
     public static Autopilot of(KeplerOptions options, Optional<OnShutdown> onShutdown) {
         return options.autopilot() && options.ownsData()
-                ? new Autopilot(options.expectedNodes(), onShutdown.isEmpty(), !onShutdown.equals(Optional.of(OnShutdown.LEAVE)))
+                ? new Autopilot(options.expectedNodes(), onShutdown.isEmpty(), !onShutdown.equals(Optional.of(OnShutdown.LEAVE)), options.disks())
                 : OFF;
     }
 
@@ -44,7 +50,7 @@ public record Autopilot(int floor, boolean handsOver, boolean evictsEarly) {
     }
 
     public boolean isOn() {
-        return floor > 0;
+        return floor > 0 || disks.isPresent();
     }
 
     /** For how long a member that has died during its drain stays in the view. */

@@ -1,0 +1,154 @@
+package io.keplerfs.sim.platform;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.keplerfs.sim.Seeds;
+import io.keplerfs.sim.platform.PlatformPlan.Step;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Proves that a cluster keeps each {@link Law} if its application only states the kind of its disks. */
+@Tag("long")
+@Tag("busy")
+class DisksTest {
+    private static PlatformPlan plan(boolean isLasting, Step... steps) {
+        PlatformPlan plan = new PlatformPlan(1, steps);
+        plan.statesDisks = true;
+        plan.keepsDisks = isLasting;
+        return plan;
+    }
+
+    static PlatformPlan lostFounder() {
+        PlatformPlan plan = plan(true);
+        plan.isIntroduced = true;
+        plan.losesFounder = true;
+        return plan;
+    }
+
+    static PlatformPlan twoStopTogether() {
+        return plan(false, Step.of(Scene.STOP_TOGETHER, 2));
+    }
+
+    @Test
+    @Tag("seeds")
+    void drawnPlansKeepTheLaws() {
+        Seeds.each(Seeds.count(15), seed -> {
+            PlatformRun run = PlatformRun.check(PlatformPlan.drawWithDisks(seed));
+            if (Seeds.isReplay()) {
+                System.out.println(run.story());
+            }
+        });
+    }
+
+    @Test
+    @Tag("gate")
+    void aRolloutIntroducesTheClusterAndTwoOfThreeInstancesStop() {
+        PlatformPlan plan = twoStopTogether();
+        plan.isIntroduced = true;
+
+        assertThat(PlatformRun.check(plan).world.counts).containsEntry("founding", 1L).doesNotContainKey("excused call");
+    }
+
+    @Test
+    void aDeadFounderBlocksNobodyForAMinute() {
+        PlatformRun.check(lostFounder());
+    }
+
+    @Test
+    void aSingleInstanceIsReadyAndSaysThatReplicasAreMissing() {
+        PlatformPlan plan = plan(true);
+        plan.instances = 1;
+
+        PlatformRun.check(plan, run -> assertThat(run.platform.wanted().get(0).askForHealth().reason())
+                .contains("files have only 1 of 3 replicas"));
+    }
+
+    @Test
+    void theRowOfTheFounderHoldsBackAnInstanceThatSeesNobody() {
+        PlatformPlan plan = plan(true);
+        plan.instances = 1;
+        PlatformRun run = new PlatformRun(plan);
+        run.platform.database.claimForAnotherNode();
+
+        assertThat(run.run()).isEmpty();
+
+        assertThat(run.story()).containsPattern("(?m)^3\\d\\.\\d+ s +founding");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"STOP_BESIDE_THE_DEAD", "SCALE_TO_ONE", "STOP_FIRST", "BLUE_GREEN"})
+    void temporaryDisksFailNoCall(Scene scene) {
+        assertThat(PlatformRun.check(plan(false, Step.of(scene, 2))).world.counts).doesNotContainKeys("excused call", "beyond the limit");
+    }
+
+    @Test
+    void oneViewDrainsAllOwnersThatStopTogether() {
+        PlatformPlan plan = plan(false);
+        plan.instances = 6;
+
+        PlatformRun.check(plan, run -> {
+            List<Instance> all = run.platform.wanted();
+            all.subList(1, 6).forEach(run.platform::stop);
+            Instance survivor = all.get(0);
+
+            run.world.loop.runUntil(() -> survivor.lastOwnership().orElseThrow().newest().owners().size() < 6, Duration.ofSeconds(5));
+
+            assertThat(survivor.lastOwnership().orElseThrow().newest().owners()).containsExactly(survivor.id());
+        });
+    }
+
+    /** The instances return one at a time, each when the one before is ready. */
+    @ParameterizedTest
+    @CsvSource({"SCALE_TO_ONE, 3", "RECREATE, 3", "RECREATE, 5"})
+    void lastingDisksKeepTheirPlacesAndTheApplicationStaysReady(Scene scene, int instances) {
+        PlatformPlan plan = plan(true, Step.of(scene, 2));
+        plan.instances = instances;
+
+        PlatformRun.check(plan);
+    }
+
+    @Test
+    void temporaryDisksBeginAgainOnlyAfterThePrintedStatement() {
+        assertThat(PlatformRun.check(plan(false, Step.of(Scene.RECREATE, 3))).story())
+                .contains("WARN the last owner stops, and its disk is temporary");
+    }
+
+    @Test
+    void aRestartedInstanceThatIsCutOffStopsTheRollout() {
+        PlatformRun.check(plan(true), run -> {
+            Instance old = run.platform.wanted().get(0);
+            run.platform.kill(old);
+            run.world.pass(Duration.ofSeconds(10));
+            Instance restarted = run.platform.start();
+            run.platform.freeze(restarted, Duration.ZERO);
+
+            assertThat(run.world.becomesTrue(restarted::isReady, Duration.ofMinutes(2))).isFalse();
+            run.world.network().heal();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void onlyALastingDiskIsAwaitedIfNoReplacementWaits(boolean isLasting) {
+        PlatformPlan plan = plan(isLasting);
+        plan.instances = 4;
+
+        PlatformRun.check(plan, run -> {
+            Instance survivor = run.platform.wanted().get(0);
+            run.platform.loseMachine(run.platform.wanted().get(1));
+
+            run.world.pass(Duration.ofSeconds(90));
+            assertThat(survivor.lastOwnership().orElseThrow().allMembers()).hasSize(isLasting ? 4 : 3);
+
+            run.traffic.pause();
+            run.world.pass(Duration.ofSeconds(isLasting ? 540 : 0));
+            assertThat(survivor.lastOwnership().orElseThrow().allMembers()).hasSize(3);
+        });
+    }
+}

@@ -1,0 +1,68 @@
+package io.keplerfs.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.keplerfs.InMemoryNetwork;
+import io.keplerfs.KeplerNode;
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.SeedProvider;
+import io.keplerfs.node.Provisioning;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Starts applications that state the kind of their disks. The platform simulation has the deploys. */
+class DisksPropertyTest {
+    @ParameterizedTest
+    @CsvSource({
+        "temporary, enabled=true, by setting kepler.backup to none",
+        "temporary, backup=offsite, only none is allowed",
+        "lasting, autopilot=false, kepler.autopilot is false",
+        "lasting, seeds=127.0.0.1:4001, kepler.disks needs kepler.expected-nodes",
+        "forever, enabled=true, kepler.disks is invalid"
+    })
+    void aCombinationThatCannotWorkFailsTheStart(String disks, String property, String message) {
+        Applications.inMemory()
+                .withPropertyValues("kepler.disks=" + disks, "kepler." + property)
+                .run(context -> assertThat(Applications.analysis(context.getStartupFailure())).contains(message));
+    }
+
+    @Test
+    void aProviderThatChoosesNoFounderNeedsExpectedNodes(@TempDir Path directory) {
+        Applications.plain()
+                .withBean(SeedProvider.class, () -> List::of)
+                .withPropertyValues("kepler.disks=lasting", "kepler.label=a", "kepler.data-directory=" + directory)
+                .run(context -> assertThat(Applications.analysis(context.getStartupFailure()))
+                        .contains("kepler.disks needs kepler.expected-nodes"));
+    }
+
+    @Test
+    @Tag("long")
+    void bothProbesPassDuringAnOutageOfFilesAndSaySo() throws Exception {
+        InMemoryNetwork network = InMemoryNetwork.create();
+        KeplerOptions options = KeplerOptions.inMemory("a", network).disks(KeplerOptions.Disks.LASTING).httpPort(0).build();
+        try (KeplerNode node = KeplerNode.start(options)) {
+            await().until(() -> HealthReport.readiness(node, new Provisioning()).status().equals(HealthReport.UP));
+            try (KeplerNode other = Applications.node("b", network)) {
+                await().until(() -> other.admin().rolloutObstacle().isEmpty());
+            }
+            await().until(() -> !node.health().ready());
+
+            HealthReport report = HealthReport.readiness(node, new Provisioning());
+            HttpRequest probe = HttpRequest.newBuilder(node.httpUri().orElseThrow().resolve("/health/ready")).build();
+
+            assertThat(report.status()).isEqualTo(HealthReport.UP);
+            assertThat(report.details()).containsEntry("writableShare", 0.0);
+            assertThat(report.details().get("reason")).asString().contains("files are unavailable");
+            assertThat(HttpClient.newHttpClient().send(probe, HttpResponse.BodyHandlers.discarding()).statusCode()).isEqualTo(200);
+        }
+    }
+}
