@@ -9,7 +9,8 @@ from traffic import Traffic
 
 
 class Cluster:
-    def __init__(self):
+    def __init__(self, disks):
+        self.disks = disks
         self.name = f"shop-{secrets.token_hex(3)}"
         self.instances = []
         self.traffic = Traffic(self.instances)
@@ -26,7 +27,8 @@ class Cluster:
             self.problems.append(problem)
 
     def start(self, *arguments, library="current", disk=None):
-        self.instances.append(Instance([f"--kepler.discovery-name={self.name}", *arguments], library, disk))
+        temporary = ["--kepler.disks=temporary", "--kepler.backup=none"] if self.disks == "temporary" else []
+        self.instances.append(Instance([f"--kepler.discovery-name={self.name}", *temporary, *arguments], library, disk))
         return self.instances[-1]
 
     def await_ready(self):
@@ -69,7 +71,8 @@ class Cluster:
                    lambda: f"{instance.name} has not joined: {instance.health}")
 
     def await_redundant(self):
-        wait_until(lambda: all(instance.is_ready and instance.health.get("redundant") for instance in self.running)
+        """A cluster of fewer than three is never redundant, and only has to be ready."""
+        wait_until(lambda: all(instance.is_ready and (instance.health.get("redundant") or len(self.running) < 3) for instance in self.running)
                    and len(self.view()["members"]) == len(self.running),
                    lambda: f"the cluster is not redundant: {[instance.health for instance in self.running]}")
 

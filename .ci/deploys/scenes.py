@@ -11,16 +11,25 @@ from instances import BUILT, Stuck, wait_until
 
 # 200 MB in 2,000 files.
 SIZES = ([2_000] * 50 + [100_000] * 49 + [5_000_000]) * 20
-Scene = namedtuple("Scene", "play is_accident instances library more_files")
+Scene = namedtuple("Scene", "play is_accident instances library more_files disks")
 SCENES = {}
 
 
-def scene(is_accident=False, instances=3, library="current", more_files=()):
+def scene(is_accident=False, instances=3, library="current", more_files=(), disks="temporary"):
     """Only an accident may fail calls and log warnings. The other arguments describe the cluster that the scene begins with."""
     def register(play):
-        SCENES[play.__name__.replace("_", "-")] = Scene(play, is_accident, instances, library, more_files)
+        SCENES[play.__name__.replace("_", "-")] = Scene(play, is_accident, instances, library, more_files, disks)
         return play
     return register
+
+
+@scene(instances=1, disks="lasting")
+def introduction(cluster):
+    """The former release has no node, so the first instance has got ready alone, and has taken all files."""
+    reason = cluster.running[0].health.get("reason", "")
+    cluster.check("only 1 of 3 replicas" in reason, f"the health of a single instance says: {reason}")
+    for _ in range(2):
+        cluster.start().await_ready()
 
 
 @scene()
@@ -66,6 +75,20 @@ def scale_in_by_one(cluster):
 
 @scene(instances=5)
 def scale_in_by_several(cluster):
+    cluster.scale_to(3)
+
+
+@scene()
+def scale_to_one(cluster):
+    cluster.stop(cluster.running[0])
+    cluster.stop(cluster.running[0])
+    time.sleep(3)
+    cluster.scale_to(3)
+
+
+@scene()
+def two_stop_together(cluster):
+    cluster.stop(*cluster.running[:2])
     cluster.scale_to(3)
 
 
@@ -121,14 +144,24 @@ def bring_back(cluster, stopped):
     cluster.await_ready()
 
 
-@scene(is_accident=True)
+@scene(is_accident=True, disks="lasting")
+def scale_to_one_on_lasting_disks(cluster):
+    last, *stopped = cluster.running
+    cluster.stop(*stopped, keep_disks=True)
+    wait_until(lambda: last.health.get("writableShare") == 0, lambda: f"{last.name} reports no outage: {last.health}")
+    cluster.check(last.is_ready, f"{last.name} has left the balancer")
+    for instance in stopped:
+        cluster.start(disk=instance.disk).await_ready()
+
+
+@scene(is_accident=True, disks="lasting")
 def full_stop(cluster):
     stopped = cluster.running
     cluster.stop(*stopped, keep_disks=True)
     bring_back(cluster, stopped)
 
 
-@scene(is_accident=True)
+@scene(is_accident=True, disks="lasting")
 def forgotten_volume(cluster):
     stopped = cluster.running
     cluster.stop(*stopped, keep_disks=True)
@@ -176,13 +209,11 @@ def change_library(cluster, library):
     for instance in cluster.running:
         if instance.library != library:
             cluster.restart(instance, library)
-            # Members of 8795f032 do not tell a node that they have seen it leave, so it must suspect a clone at its former address.
-            cluster.problems += [line for line in cluster.new_warnings() if "cannot tell whether another process has its id" not in line]
 
 
-@scene(library="released")
+@scene(library="released", disks="lasting")
 def update(cluster):
-    """A new cluster of 8795f032 gets the autopilot, and goes back."""
+    """A new cluster of the last release changes from the autopilot to lasting disks, and goes back."""
     change_library(cluster, "current")
     change_library(cluster, "released")
 
@@ -194,7 +225,7 @@ def prepare(cluster, chosen):
     cluster.problems += cluster.traffic.fill([*([] if cluster.traffic.stock else SIZES), *chosen.more_files])
     cluster.notes.clear()
     if chosen.library == "released":
-        # That release starts before Flyway, and warns that the table is missing.
+        # That release warns of the version of SQLite at each start.
         cluster.new_warnings()
 
 
@@ -218,12 +249,16 @@ def perform(cluster, chosen):
     cluster.problems += traffic.in_bulk(traffic.read, traffic.confirmed)
 
 
+def needs_new_cluster(chosen, present_disks):
+    return chosen.library == "released" or chosen.instances == 1 or chosen.disks != present_disks
+
+
 def main(names):
     failed = []
-    cluster = Cluster()
+    cluster = Cluster(SCENES[names[0]].disks)
     for name, following in zip(names, [*names[1:], None]):
         chosen = SCENES[name]
-        ends_cluster = not following or SCENES[following].library == "released" or bool(chosen.more_files)
+        ends_cluster = not following or needs_new_cluster(SCENES[following], chosen.disks) or bool(chosen.more_files)
         try:
             prepare(cluster, chosen)
             print(time.strftime("%T"), name, "begins with", *(instance.name for instance in cluster.running))
@@ -239,7 +274,7 @@ def main(names):
         if ends_cluster:
             for instance in cluster.running:
                 cluster.lose(instance)
-            cluster = Cluster()
+            cluster = Cluster(SCENES[following or name].disks)
     return f"FAILED: {' '.join(failed)}" if failed else 0
 
 

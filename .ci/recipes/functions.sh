@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Shared by the scripts that run the recipes of docs/operating/deploying.md. They source it in the root of the clone, and need root.
+# Shared by the scripts that run the recipes of docs/operating. They source it in the root of the clone, and need root.
 source .ci/host/functions.sh
 
 base=${XDG_CACHE_HOME:-$HOME/.cache}/keplerfs-ci/debian-bookworm

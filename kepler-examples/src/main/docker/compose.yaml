@@ -1,4 +1,4 @@
-# Three nodes of kepler.jar. docs/operating/deploying.md has the steps.
+# Three nodes of kepler.jar. docs/operating/server.md has the steps.
 # The containers share a network and the name kepler, which has the addresses of all of them.
 x-node: &node
   image: kepler:1
@@ -10,6 +10,8 @@ x-node: &node
 x-settings: &settings
   SEEDS: kepler:4000
   EXPECTED_NODES: 3
+  DISKS: lasting
+  ON_SHUTDOWN: leave
   CLUSTER_SECRET: ${CLUSTER_SECRET:?}
   STOP_DELAY_S: 5
 services:

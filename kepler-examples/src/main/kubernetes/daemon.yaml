@@ -1,4 +1,4 @@
-# Three nodes of kepler.jar as a storage service. docs/operating/deploying.md has the steps.
+# Three nodes of kepler.jar as a storage service. docs/operating/server.md has the steps.
 # .ci/write-daemon-manifest writes this file from the Helm chart.
 
 apiVersion: policy/v1

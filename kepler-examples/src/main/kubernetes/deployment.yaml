@@ -1,5 +1,5 @@
 # The photo album, on disks that end with their pods. docs/operating/deploying.md has the steps.
-# Files are lost if two pods are lost at the same time. Use statefulset.yaml for files that you cannot make again.
+# Files are lost if two pods are lost at the same time, or all stop. Prefer statefulset.yaml, or follow docs/operating/backup.md first.
 # Do not add an autoscaler, which removes several pods at once. Use autoscaling.yaml instead.
 apiVersion: v1
 kind: Service
@@ -68,10 +68,10 @@ spec:
             - { name: KEPLER_BIND_HOST, value: 0.0.0.0 }
             - { name: KEPLER_SEEDS, value: "album-nodes:4000" }
             - { name: KEPLER_EXPECTED_NODES, value: "3" }
-            - { name: KEPLER_AUTOPILOT, value: "true" }
+            - { name: KEPLER_DISKS, value: temporary }
+            - { name: KEPLER_BACKUP, value: none } # No setting makes a backup, so set up a mirror.
             - { name: KEPLER_CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: album, key: cluster-secret } } }
             - { name: KEPLER_DATA_DIRECTORY, value: /data/kepler }
-            - { name: KEPLER_ON_SHUTDOWN, value: drain } # A deleted pod waits for its replacement.
             - { name: KEPLER_DRAIN_TIMEOUT, value: 100s } # Within the grace period.
           ports:
             - { name: http, containerPort: 8080 }

@@ -35,7 +35,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: album-nodes
-  podManagementPolicy: Parallel # No pod is ready without a majority of the others.
+  podManagementPolicy: Parallel # A new cluster needs all three pods.
   updateStrategy: { type: RollingUpdate }
   selector: { matchLabels: { app: album } }
   template:
@@ -66,7 +66,7 @@ spec:
             - { name: KEPLER_BIND_HOST, value: 0.0.0.0 }
             - { name: KEPLER_SEEDS, value: "album-nodes:4000" }
             - { name: KEPLER_EXPECTED_NODES, value: "3" }
-            - { name: KEPLER_AUTOPILOT, value: "true" }
+            - { name: KEPLER_DISKS, value: lasting }
             - { name: KEPLER_CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: album, key: cluster-secret } } }
             - { name: KEPLER_DATA_DIRECTORY, value: /data/kepler }
           ports:

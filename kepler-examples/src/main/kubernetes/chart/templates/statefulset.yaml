@@ -91,6 +91,12 @@ spec:
             - { name: CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: {{ .Values.clusterSecret.name | default $name | quote }}, key: {{ quote .Values.clusterSecret.key }} } } }
             - { name: DATA_DIR, value: /data/kepler }
             - { name: STOP_DELAY_S, value: "5" }
+            {{- if not (or (hasKey (.Values.settings | default dict) "DISKS") (hasKey (.Values.settings | default dict) "AUTOPILOT")) }}
+            - { name: DISKS, value: lasting }
+            {{- if not (hasKey (.Values.settings | default dict) "ON_SHUTDOWN") }}
+            - { name: ON_SHUTDOWN, value: leave } # A restart moves no data.
+            {{- end }}
+            {{- end }}
             {{- if .Values.s3.enabled }}
             - { name: S3_PORT, value: "{{ .Values.s3.port }}" }
             {{- end }}

@@ -46,7 +46,7 @@ class PlatformFigures {
         System.out.println("events: " + counts);
         Figure.print("platform.seeds_per_minute", seeds.length * 60_000_000_000L / (System.nanoTime() - beganNanos));
         assertThat(failedByLaw)
-                .as("replay one with -Plong -Dtest='PlatformTest#drawnPlans*' -Dseed=N")
+                .as("replay one with -Plong -Dtest='PlatformTest#drawnPlans*' -Dseed=N, or with DisksTest if it states its disks")
                 .isEmpty();
     }
 
