@@ -249,8 +249,9 @@ final class NewFile {
             if (!stores) {
                 return Optional.of(Optional.empty());
             }
-            return next.tryStore(draft, asStalled, current, lostRaces.getAndIncrement())
-                    .map(Optional::of);
+            var stored = next.tryStore(draft, asStalled, current, lostRaces.getAndIncrement());
+            // An empty result asks for another attempt.
+            return stored.isPresent() ? Optional.of(stored) : Optional.empty();
         });
     }
 

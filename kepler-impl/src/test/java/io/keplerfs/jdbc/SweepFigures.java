@@ -185,7 +185,7 @@ class SweepFigures {
         SweepReport second = besideClients(bucket, looking, sweeper::sweep);
         besideClients(bucket, quiet, window);
 
-        long unused = (FILES + UNUSED_EVERY - 1) / UNUSED_EVERY;
+        long unused = ((long) FILES + UNUSED_EVERY - 1) / UNUSED_EVERY;
         assertThat(List.of(first, second))
                 .allMatch(report -> report.problem().isEmpty() && report.missing() == 0, "sound");
         assertThat(List.of(first.files(), first.trashed())).containsExactly((long) FILES, unused);
