@@ -107,10 +107,13 @@ public final class JdbcSeeds implements SeedProvider {
      */
     @Override
     public void nodeStarts(KeplerOptions options, String gossipAddress) {
-        if (options.ownsData() && options.expectedNodes() == 0 && options.disks().isEmpty()) {
-            throw new IllegalArgumentException("discovery through a database needs expectedNodes, the number of nodes"
-                    + " that bootstrap the cluster together. An empty table does not show that there is no cluster,"
-                    + " because the nodes with the data may just be down. Or set DISKS (disks) to lasting or temporary");
+        if (options.ownsData()
+                && options.expectedNodes() == 0
+                && options.disks().isEmpty()) {
+            throw new IllegalArgumentException(
+                    "discovery through a database needs expectedNodes, the number of nodes"
+                            + " that bootstrap the cluster together. An empty table does not show that there is no cluster,"
+                            + " because the nodes with the data may just be down. Or set DISKS (disks) to lasting or temporary");
         } else if (!inUse.compareAndSet(false, true)) {
             throw new IllegalArgumentException("another running node uses this " + this + ". Give each node its own");
         }
@@ -131,7 +134,8 @@ public final class JdbcSeeds implements SeedProvider {
             throw new IOException(this + " knows no node. A wrapper must pass on all methods of SeedProvider");
         } else if (current.registration() != null) {
             return current.registration().refresh(nanoClock.getAsLong());
-        } else if (current.node().ownsData() && (current.node().expectedNodes() == 1 || SeedRegistration.foundsAlone(current.node()))) {
+        } else if (current.node().ownsData()
+                && (current.node().expectedNodes() == 1 || SeedRegistration.foundsAlone(current.node()))) {
             return List.of(current.address());
         }
         throw new IOException("this node is on loopback, so it does not use the table kepler_seeds. Set its bind host,"

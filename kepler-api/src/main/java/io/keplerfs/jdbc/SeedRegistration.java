@@ -181,7 +181,8 @@ final class SeedRegistration {
         Set<String> others = new TreeSet<>();
         Set<UUID> clusters = new HashSet<>();
         Set<String> skipped = new HashSet<>();
-        for (Row row : table.read(cluster, MOST_ROWS, foundsAlone(node) ? SeedRows.FRESH_FOR_FOUNDER : SeedRows.FRESH)) {
+        for (Row row :
+                table.read(cluster, MOST_ROWS, foundsAlone(node) ? SeedRows.FRESH_FOR_FOUNDER : SeedRows.FRESH)) {
             Runnable skip = () -> skipped.add(row.address());
             if (row.kind() == Kind.CLUSTER) {
                 parseCluster(row.address()).ifPresentOrElse(clusters::add, skip);
@@ -229,7 +230,8 @@ final class SeedRegistration {
 
     /** An address may be longer than the column. */
     private String holder() {
-        return UUID.nameUUIDFromBytes((address + " " + node.label()).getBytes(StandardCharsets.UTF_8)).toString();
+        return UUID.nameUUIDFromBytes((address + " " + node.label()).getBytes(StandardCharsets.UTF_8))
+                .toString();
     }
 
     History history() {

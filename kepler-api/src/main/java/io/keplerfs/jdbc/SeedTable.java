@@ -126,8 +126,9 @@ final class SeedTable implements SeedRows {
 
     @Override
     public boolean claim(String cluster, String holder) throws SQLException {
-        String update = "UPDATE %s SET label = ?, written_millis = %s WHERE cluster_name = ? AND address = ? AND (label = ? OR NOT %s)"
-                .formatted(table(), now(), writtenWithin(CLAIMED));
+        String update =
+                "UPDATE %s SET label = ?, written_millis = %s WHERE cluster_name = ? AND address = ? AND (label = ? OR NOT %s)"
+                        .formatted(table(), now(), writtenWithin(CLAIMED));
         if (change(update, holder, FOUNDERS, cluster, holder) > 0) {
             return true;
         } else if (hasFounder(cluster)) {
@@ -151,16 +152,22 @@ final class SeedTable implements SeedRows {
                 return rows.next();
             }
         };
-        return run("SELECT label FROM " + table() + " WHERE cluster_name = ? AND address = ?", exists, FOUNDERS, cluster);
+        return run(
+                "SELECT label FROM " + table() + " WHERE cluster_name = ? AND address = ?", exists, FOUNDERS, cluster);
     }
 
     @Override
     public void release(String cluster, String holder) throws SQLException {
-        change("DELETE FROM " + table() + " WHERE cluster_name = ? AND address = ? AND label = ?", FOUNDERS, cluster, holder);
+        change(
+                "DELETE FROM " + table() + " WHERE cluster_name = ? AND address = ? AND label = ?",
+                FOUNDERS,
+                cluster,
+                holder);
     }
 
     private String insert() throws SQLException {
-        return "INSERT INTO %s (label, cluster_name, address, written_millis) VALUES (?, ?, ?, %s)".formatted(table(), now());
+        return "INSERT INTO %s (label, cluster_name, address, written_millis) VALUES (?, ?, ?, %s)"
+                .formatted(table(), now());
     }
 
     @Override

@@ -79,19 +79,24 @@ public record Combinations(Map<Setting<?>, Object> values) {
         if (disks == null || !Settings.OWNS_DATA.get(values)) {
             return;
         } else if (!Settings.AUTOPILOT.get(values)) {
-            throw new IllegalArgumentException("DISKS (disks) turns the autopilot on, but AUTOPILOT (autopilot) is false. Remove one of them");
+            throw new IllegalArgumentException(
+                    "DISKS (disks) turns the autopilot on, but AUTOPILOT (autopilot) is false. Remove one of them");
         } else if (disks == Disks.TEMPORARY && Settings.BACKUP.find(values).isEmpty()) {
-            throw new IllegalArgumentException("DISKS (disks) is temporary, so a stop of all instances loses all files. Use lasting disks, "
-                    + "or accept that by setting BACKUP (backup) to none. docs/operating/backup.md shows how to mirror the files");
+            throw new IllegalArgumentException(
+                    "DISKS (disks) is temporary, so a stop of all instances loses all files. Use lasting disks, "
+                            + "or accept that by setting BACKUP (backup) to none. docs/operating/backup.md shows how to mirror the files");
         } else if (!Settings.SEEDS.get(values).isEmpty() && Settings.EXPECTED_NODES.get(values) == 0) {
-            throw new IllegalArgumentException("with SEEDS (seeds), DISKS (disks) needs EXPECTED_NODES (expectedNodes), or an empty node that "
-                    + "starts first could bootstrap a second cluster. Set it to 3, or to the number of instances if you run fewer");
+            throw new IllegalArgumentException(
+                    "with SEEDS (seeds), DISKS (disks) needs EXPECTED_NODES (expectedNodes), or an empty node that "
+                            + "starts first could bootstrap a second cluster. Set it to 3, or to the number of instances if you run fewer");
         }
     }
 
     /** A node without data may share the configuration of the owners, and has no use for the setting. */
     private void checkAutopilot() {
-        if (!Settings.AUTOPILOT.get(values) || !Settings.OWNS_DATA.get(values) || Settings.DISKS.find(values).isPresent()) {
+        if (!Settings.AUTOPILOT.get(values)
+                || !Settings.OWNS_DATA.get(values)
+                || Settings.DISKS.find(values).isPresent()) {
             return;
         }
         int expected = Settings.EXPECTED_NODES.get(values);

@@ -102,10 +102,12 @@ public final class Settings {
             .means(
                     "Nodes that must meet to bootstrap a cluster, up to 1000, or 0 for a majority of the seeds. The same on every node");
     public static final Setting<Disks> DISKS = declare("disks", Kind.choice(Disks.class), null)
-            .means("`lasting` if the data directory outlives its instance, otherwise `temporary`. It turns the autopilot on, and decides how the cluster deploys. The same on every node");
+            .means(
+                    "`lasting` if the data directory outlives its instance, otherwise `temporary`. It turns the autopilot on, and decides how the cluster deploys. The same on every node");
 
     public static final Setting<String> BACKUP = declare("backup", TEXT.checkedBy(Settings::checkBackup), null)
-            .means("`none` confirms that the files have no backup, which temporary disks require. No other value is allowed");
+            .means(
+                    "`none` confirms that the files have no backup, which temporary disks require. No other value is allowed");
 
     public static final Setting<Boolean> AUTOPILOT = declare("autopilot", BOOLEAN, null)
             .byDefault("false, or true with disks", values -> DISKS.find(values).isPresent())
@@ -113,7 +115,8 @@ public final class Settings {
                     "Whether nodes join once they are stable, hand their data over when they stop, and replace dead ones. Without the kind of disks, it needs the number of expected nodes, and keeps at least so many owners");
     public static final Setting<OnShutdown> ON_SHUTDOWN = declare("on-shutdown", Kind.choice(OnShutdown.class), null)
             .byDefault("the autopilot decides, or else leave")
-            .means("What the node does before it stops. `leave` keeps its data and its place, and `drain` hands its data over");
+            .means(
+                    "What the node does before it stops. `leave` keeps its data and its place, and `drain` hands its data over");
 
     public static final Setting<Duration> DRAIN_TIMEOUT = declare("drain-timeout", POSITIVE_TIME, null)
             .byDefault("a minute for `drain`, ten minutes for the autopilot")
@@ -376,7 +379,8 @@ public final class Settings {
 
     private static String checkBackup(String option, String given) {
         if (!Words.keyword(given).equals(KeplerOptions.NO_BACKUP)) {
-            throw new IllegalArgumentException(option + " is '" + given + "', but only none is allowed. docs/operating/backup.md shows how to set up a backup");
+            throw new IllegalArgumentException(option + " is '" + given
+                    + "', but only none is allowed. docs/operating/backup.md shows how to set up a backup");
         }
         return KeplerOptions.NO_BACKUP;
     }

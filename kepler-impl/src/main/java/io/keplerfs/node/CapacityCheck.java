@@ -110,7 +110,8 @@ record CapacityCheck(Rpc rpc, Store store, ClusterRepair repair) {
                 return completedFuture(Optional.of(doesNotFit(lacking)));
             }
             return stopsPuts(proposal, doubtful)
-                    ? CompletableFuture.failedFuture(new UnavailableException("too few owners have told their free space"))
+                    ? CompletableFuture.failedFuture(
+                            new UnavailableException("too few owners have told their free space"))
                     : completedFuture(Optional.empty());
         });
     }
@@ -133,7 +134,8 @@ record CapacityCheck(Rpc rpc, Store store, ClusterRepair repair) {
     }
 
     private static String doesNotFit(Map<NodeId, String> shortages) {
-        return "the data does not fit: " + String.join("; ", shortages.values()) + ". Delete files, enlarge the disks, or add a node first";
+        return "the data does not fit: " + String.join("; ", shortages.values())
+                + ". Delete files, enlarge the disks, or add a node first";
     }
 
     /** As {@link #reasonsToStayOut}, on a member. It asks nobody in the usual cases. */

@@ -50,8 +50,8 @@ public final class DrainAtShutdown {
                     "node {} stops without a complete drain after {} ms ({}): {}. Keep its disk if you can",
                     node.label(),
                     timeout.toMillis(),
- inHostsWords.apply("DRAIN_TIMEOUT_S, drainTimeout"),
- obstacle);
+                    inHostsWords.apply("DRAIN_TIMEOUT_S, drainTimeout"),
+                    obstacle);
         } finally {
             drain.cancel(true);
         }

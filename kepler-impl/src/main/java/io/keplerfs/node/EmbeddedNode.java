@@ -93,7 +93,8 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
         this.keys = keys;
         this.health = parts.health();
         this.handOverTimeout = rules.handOverTimeout().or(options::drainTimeout);
-        this.drainsAtClose = rules.onShutdown().isEmpty() && options.onShutdown().equals(Optional.of(OnShutdown.DRAIN));
+        this.drainsAtClose =
+                rules.onShutdown().isEmpty() && options.onShutdown().equals(Optional.of(OnShutdown.DRAIN));
         this.meters = meters;
         this.backups = backups;
         this.closeStack = closeStack;

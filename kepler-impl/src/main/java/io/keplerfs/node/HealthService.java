@@ -103,14 +103,19 @@ record HealthService(
     boolean seemsReady() {
         boolean isOutside = views.ownsData()
                 && !views.candidacy().isCandidate()
-                && views.ownership().filter(known -> known.newest().has(rpc.self())).isEmpty();
+                && views.ownership()
+                        .filter(known -> known.newest().has(rpc.self()))
+                        .isEmpty();
         StartupWait.Reach reach = reach();
         return redundancy.isStopping()
                 || ((reach == StartupWait.Reach.SOME || reach == StartupWait.Reach.ALL)
                         && !isOutside
                         && !disk.isDown()
                         && !clock.isFailing()
-                        && refusal().or(views::reasonToBeBehind).or(provisioning::obstacle).isEmpty());
+                        && refusal()
+                                .or(views::reasonToBeBehind)
+                                .or(provisioning::obstacle)
+                                .isEmpty());
     }
 
     /** Whether some files lack a majority although every seed answers, so that the missing members do not run. Sends no message. */
@@ -119,7 +124,9 @@ record HealthService(
         return !seeds.isEmpty()
                 && seeds.stream().allMatch(seed -> seed.node().isPresent())
                 && refusal().isEmpty()
-                && views.ownership().filter(known -> known.lacksMajority(answering(known))).isPresent();
+                && views.ownership()
+                        .filter(known -> known.lacksMajority(answering(known)))
+                        .isPresent();
     }
 
     /** Makes this node not ready, although it goes on serving. */
@@ -142,7 +149,9 @@ record HealthService(
     @Override
     public CompletableFuture<NodeHealth> health(boolean withRedundant) {
         return calls.probe(
-                loop, () -> check(withRedundant).thenApply(own -> withKeys(withLosses(withReplicas(withRegistry(own))))), () -> {
+                loop,
+                () -> check(withRedundant).thenApply(own -> withKeys(withLosses(withReplicas(withRegistry(own))))),
+                () -> {
                     NodeHealth liveness = liveness().join();
                     return liveness.live() ? Condition.UNREADY.because(calls.whyCutOff()) : liveness;
                 });
@@ -388,7 +397,8 @@ record HealthService(
             String otherWay = views.isAfterCancel(view)
                     ? ""
                     : ", or keep all nodes with: kepler shrink --keep "
-                            + view.members().stream().map(ViewMember::label).collect(Collectors.joining(",")) + Views.withoutGateway("shrink-to", "shrinkTo");
+                            + view.members().stream().map(ViewMember::label).collect(Collectors.joining(","))
+                            + Views.withoutGateway("shrink-to", "shrinkTo");
             reasons.add("a drain cannot end while an owner has no room. Make room" + otherWay);
         }
         return reasons.isEmpty() ? "all members answer" : String.join("; ", reasons);

@@ -299,13 +299,17 @@ public final class NodeParts {
         drainOfStop = new DrainOfStop(store, viewAdmin);
         departure = new Departure(viewAdmin, drainOfStop, this::requireRoomForStop, antiEntropy, unique);
         rollout = new RolloutGate(health::unfinishedWork, hasKeptItsShare(), loop::nanoTime);
-        readiness = new DiskReadiness(loop, views.candidacy().wasMember(), () -> health.health(false), rollout::obstacle, health::waitsForStoppedMembers);
+        readiness = new DiskReadiness(
+                loop,
+                views.candidacy().wasMember(),
+                () -> health.health(false),
+                rollout::obstacle,
+                health::waitsForStoppedMembers);
         tellViewChanges();
     }
 
     private CompletableFuture<Void> requireRoomForStop(Ownership now, List<NodeId> stopping) {
-        return capacity.requireRoomForDrain(
-                now, member -> !member.draining() && !stopping.contains(member.id()));
+        return capacity.requireRoomForDrain(now, member -> !member.draining() && !stopping.contains(member.id()));
     }
 
     /** A node that an autopilot has drained must fetch its share again, like one with an empty disk. */
@@ -646,7 +650,8 @@ public final class NodeParts {
 
     /** Says that the seeds come from a registry, and lets the health of this node say why it gets none. Call it before the start. Thread-safe. */
     public void useRegistry(SeedHistory history, Supplier<String> problem, boolean autopilot) {
-        ClusterMemory own = new ClusterMemory(loop, store, views, history, autopilot, policy.disks().isPresent() && policy.expectedNodes() == 0);
+        ClusterMemory own = new ClusterMemory(
+                loop, store, views, history, autopilot, policy.disks().isPresent() && policy.expectedNodes() == 0);
         history.follow(own);
         memory = Optional.of(own);
         registryProblem = Optional.of(problem);
@@ -687,7 +692,9 @@ public final class NodeParts {
     /** Whether an operator has drained this node, which is no outage. */
     private boolean wasRemoved() {
         return !views.candidacy().isCandidate()
-                && views.ownership().filter(known -> known.newest().departed().contains(rpc.self())).isPresent();
+                && views.ownership()
+                        .filter(known -> known.newest().departed().contains(rpc.self()))
+                        .isPresent();
     }
 
     boolean hasKindOfDisks() {
@@ -704,7 +711,13 @@ public final class NodeParts {
         startup.start();
         loop.execute(cluster::countMergeConflicts);
         new OutageLog(loop, health).start();
-        new UnreadyLog(loop, () -> readiness.hasBeenReady() || (health.seemsReady() && rollout.lastObstacle().isEmpty()), this::reasonToBeUnready).start();
+        new UnreadyLog(
+                        loop,
+                        () -> readiness.hasBeenReady()
+                                || (health.seemsReady()
+                                        && rollout.lastObstacle().isEmpty()),
+                        this::reasonToBeUnready)
+                .start();
         return cluster.with(startup);
     }
 

@@ -363,7 +363,7 @@ final class NodeStartup {
                 options.fsync() || options.store().isPresent(),
                 options.ownsData(),
                 options.compress(),
- options.disks());
+                options.disks());
         NodeParts parts = new NodeParts(environment, policy);
         built = parts;
         if (rules.reportsStart() && options.ownsData()) {

@@ -184,9 +184,7 @@ final class NodeViews implements ClusterViews {
             return forceHere(named);
         }
         // The caller reads the view of this node next.
-        return new ForcedViewRelay(rpc)
-                .passOn(named)
-                .thenCompose(forced -> viewAdmin.tryToLearnFrom(named.get(0)));
+        return new ForcedViewRelay(rpc).passOn(named).thenCompose(forced -> viewAdmin.tryToLearnFrom(named.get(0)));
     }
 
     CompletableFuture<Void> forceHere(List<NodeId> named) {

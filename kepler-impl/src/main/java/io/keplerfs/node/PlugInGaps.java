@@ -51,10 +51,12 @@ final class PlugInGaps {
         if (options.ownsData()
                 && options.disks().isPresent()
                 && options.expectedNodes() == 0
-                && (!provider.registersNodes() || defaultsIn(SeedProvider.class, provider).contains("claimBootstrap"))) {
-            throw new IllegalArgumentException("the seed provider " + provider.getClass().getName()
-                    + " cannot choose the node that bootstraps the cluster, so DISKS (disks) needs EXPECTED_NODES (expectedNodes). "
-                    + "Set it to 3, or to the number of instances if you run fewer. A wrapper must pass on all methods of SeedProvider");
+                && (!provider.registersNodes()
+                        || defaultsIn(SeedProvider.class, provider).contains("claimBootstrap"))) {
+            throw new IllegalArgumentException(
+                    "the seed provider " + provider.getClass().getName()
+                            + " cannot choose the node that bootstraps the cluster, so DISKS (disks) needs EXPECTED_NODES (expectedNodes). "
+                            + "Set it to 3, or to the number of instances if you run fewer. A wrapper must pass on all methods of SeedProvider");
         }
     }
 

@@ -16,16 +16,17 @@ record ProbedHealth(NodeParts parts) implements HealthCheck {
         CompletableFuture<NodeHealth> health = parts.health().health(withRedundant);
         if (!withRedundant && parts.hasKindOfDisks()) {
             return health.thenCompose(own -> own.ready()
-                    ? parts.rolloutObstacle().thenApply(obstacle -> obstacle.map(why -> with(own, false, why)).orElse(own))
+                    ? parts.rolloutObstacle()
+                            .thenApply(obstacle ->
+                                    obstacle.map(why -> with(own, false, why)).orElse(own))
                     : parts.staysReady(own).thenApply(stays -> with(own, stays, own.reason())));
-        } else if (withRedundant || !(candidacy.isCandidate() || candidacy.autopilot().isOn())) {
+        } else if (withRedundant
+                || !(candidacy.isCandidate() || candidacy.autopilot().isOn())) {
             return health;
         }
         return health.thenCombine(
                 parts.rolloutObstacle(),
-                (own, obstacle) -> own.ready() && obstacle.isPresent()
-                        ? with(own, false, obstacle.get())
-                        : own);
+                (own, obstacle) -> own.ready() && obstacle.isPresent() ? with(own, false, obstacle.get()) : own);
     }
 
     private static NodeHealth with(NodeHealth own, boolean ready, String reason) {

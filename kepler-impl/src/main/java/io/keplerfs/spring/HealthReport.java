@@ -45,7 +45,9 @@ record HealthReport(String status, Map<String, Object> details) {
         details.put("redundant", health.redundant());
         details.put("writableShare", health.writableShare());
         if (!health.ready()) {
-            boolean stays = HostedNode.of(node).filter(hosted -> hosted.staysReady(health)).isPresent();
+            boolean stays = HostedNode.of(node)
+                    .filter(hosted -> hosted.staysReady(health))
+                    .isPresent();
             return of(stays ? UP : health.live() ? OUT_OF_SERVICE : DOWN, health.reason(), details);
         }
         Optional<String> obstacle = NodeAdmin.find(node).flatMap(NodeAdmin::rolloutObstacle);

@@ -86,7 +86,8 @@ final class PropertyNames {
             Pattern.compile("(?<![\\w/'])(?:[A-Z]+(?:_[A-Z]+)+|[a-z]+(?:[A-Z][a-z]+)+)(?![\\w/])");
 
     /** Settings whose names are ordinary words. */
-    private static final Pattern ONE_WORD = Pattern.compile("\\b(?:DISKS|BACKUP|AUTOPILOT) \\((disks|backup|autopilot)\\)");
+    private static final Pattern ONE_WORD =
+            Pattern.compile("\\b(?:DISKS|BACKUP|AUTOPILOT) \\((disks|backup|autopilot)\\)");
 
     private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("kepler");
 

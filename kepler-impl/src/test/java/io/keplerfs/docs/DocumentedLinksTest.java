@@ -47,8 +47,7 @@ class DocumentedLinksTest {
 
     /** @param section null for the whole file */
     static boolean exists(Path file, String section) {
-        return Files.exists(file)
-                && (section == null || sections(file).contains(section) || hasAnchor(file, section));
+        return Files.exists(file) && (section == null || sections(file).contains(section) || hasAnchor(file, section));
     }
 
     /** A row of a table has no heading, so it names itself. */

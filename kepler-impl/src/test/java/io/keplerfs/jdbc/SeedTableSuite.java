@@ -177,7 +177,7 @@ abstract class SeedTableSuite {
         }
 
         try (SeedRows table = SeedTable.in(pool.source()).connect()) {
-            assertThat(table.read("shop", 2))
+            assertThat(table.read("shop", 2, SeedRows.FRESH))
                     .extracting(SeedRows.Row::kind)
                     .containsExactly(SeedRows.Kind.CLUSTER, SeedRows.Kind.CLUSTER, SeedRows.Kind.FRESH_NODE);
         }

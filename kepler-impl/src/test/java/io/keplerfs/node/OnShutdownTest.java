@@ -24,7 +24,11 @@ class OnShutdownTest {
     @CsvSource({"DRAIN, false, 1", "LEAVE, true, 2"})
     @Tag("long")
     void theChoiceOverrulesTheDefault(OnShutdown choice, boolean autopilot, int remaining) throws Exception {
-        KeplerNode first = KeplerNode.start(options("first").onShutdown(choice).autopilot(autopilot).expectedNodes(1).build());
+        KeplerNode first = KeplerNode.start(options("first")
+                .onShutdown(choice)
+                .autopilot(autopilot)
+                .expectedNodes(1)
+                .build());
         try {
             assertThat(first.awaitReady(PATIENCE)).isTrue();
             first.cluster().createBucket("files").put("a", new byte[100_000]);
@@ -36,7 +40,14 @@ class OnShutdownTest {
 
                 first.close();
 
-                Awaitility.await().until(() -> second.cluster().admin().views().status().members().size() == remaining);
+                Awaitility.await()
+                        .until(() -> second.cluster()
+                                        .admin()
+                                        .views()
+                                        .status()
+                                        .members()
+                                        .size()
+                                == remaining);
                 if (choice == OnShutdown.DRAIN) {
                     assertThat(second.cluster().bucket("files").get("a")).hasSize(100_000);
                 }
@@ -48,7 +59,10 @@ class OnShutdownTest {
 
     @Test
     void anImpossibleDrainEndsWithItsTimeout() throws Exception {
-        KeplerNode only = KeplerNode.start(options("only").onShutdown(OnShutdown.DRAIN).drainTimeout(Duration.ofMillis(100)).build());
+        KeplerNode only = KeplerNode.start(options("only")
+                .onShutdown(OnShutdown.DRAIN)
+                .drainTimeout(Duration.ofMillis(100))
+                .build());
         assertThat(only.awaitReady(PATIENCE)).isTrue();
 
         only.close();

@@ -177,7 +177,7 @@ final class ViewNode implements SimHost {
                     policy,
                     (current, next) -> CompletableFuture.completedFuture(Map.of()),
                     new NoSoleHolders(),
-(current, next) -> CompletableFuture.completedFuture(Optional.empty()));
+                    (current, next) -> CompletableFuture.completedFuture(Optional.empty()));
             ViewAdmin asked = new ViewAdmin(life, rpc, own, proposer, () -> world.membersAsSeenBy(this), policy);
             viewAdmin = asked;
             viewProposer = proposer;

@@ -32,7 +32,8 @@ class DisksPropertyTest {
     void aCombinationThatCannotWorkFailsTheStart(String disks, String property, String message) {
         Applications.inMemory()
                 .withPropertyValues("kepler.disks=" + disks, "kepler." + property)
-                .run(context -> assertThat(Applications.analysis(context.getStartupFailure())).contains(message));
+                .run(context -> assertThat(Applications.analysis(context.getStartupFailure()))
+                        .contains(message));
     }
 
     @Test
@@ -48,21 +49,30 @@ class DisksPropertyTest {
     @Tag("long")
     void bothProbesPassDuringAnOutageOfFilesAndSaySo() throws Exception {
         InMemoryNetwork network = InMemoryNetwork.create();
-        KeplerOptions options = KeplerOptions.inMemory("a", network).disks(KeplerOptions.Disks.LASTING).httpPort(0).build();
+        KeplerOptions options = KeplerOptions.inMemory("a", network)
+                .disks(KeplerOptions.Disks.LASTING)
+                .httpPort(0)
+                .build();
         try (KeplerNode node = KeplerNode.start(options)) {
-            await().until(() -> HealthReport.readiness(node, new Provisioning()).status().equals(HealthReport.UP));
+            await().until(() ->
+                    HealthReport.readiness(node, new Provisioning()).status().equals(HealthReport.UP));
             try (KeplerNode other = Applications.node("b", network)) {
                 await().until(() -> other.admin().rolloutObstacle().isEmpty());
             }
             await().until(() -> !node.health().ready());
 
             HealthReport report = HealthReport.readiness(node, new Provisioning());
-            HttpRequest probe = HttpRequest.newBuilder(node.httpUri().orElseThrow().resolve("/health/ready")).build();
+            HttpRequest probe = HttpRequest.newBuilder(
+                            node.httpUri().orElseThrow().resolve("/health/ready"))
+                    .build();
 
             assertThat(report.status()).isEqualTo(HealthReport.UP);
             assertThat(report.details()).containsEntry("writableShare", 0.0);
             assertThat(report.details().get("reason")).asString().contains("files are unavailable");
-            assertThat(HttpClient.newHttpClient().send(probe, HttpResponse.BodyHandlers.discarding()).statusCode()).isEqualTo(200);
+            assertThat(HttpClient.newHttpClient()
+                            .send(probe, HttpResponse.BodyHandlers.discarding())
+                            .statusCode())
+                    .isEqualTo(200);
         }
     }
 }

@@ -171,7 +171,9 @@ public final class Departure {
             }
             case HANDED_OVER -> logStop("it has handed its data over");
             case HANDED_TO_LIVING -> logStop("the running owners have its data");
-            case EVICTED -> log.warn("this node was evicted before its hand-over had ended. Keep its disk until the cluster is redundant");
+            case EVICTED ->
+                log.warn(
+                        "this node was evicted before its hand-over had ended. Keep its disk until the cluster is redundant");
             case DRAIN_CANCELLED -> logStop("the other owners could not take its data");
             case NO_MAJORITY -> logStop("too few other owners run to take its data");
             case KEEPS_PLACE -> logKeptPlace(views.ownership().orElseThrow(), hasUndeliveredWrites);
@@ -186,7 +188,8 @@ public final class Departure {
         if (!dead.isEmpty() && now.lacksMajority(Sets.difference(now.allMembers(), Sets.union(dead, Set.of(self))))) {
             log.warn(
                     "this node stops while another owner is down, so files are unavailable until one of them returns. Keep its disk");
-        } else if (admin.policy().isStopFinal(now.newest()) && now.newest().owners().size() == 1) {
+        } else if (admin.policy().isStopFinal(now.newest())
+                && now.newest().owners().size() == 1) {
             log.warn("the last owner stops, and its disk is temporary. All files end with that disk");
         }
         logStop("it keeps its data, because the cluster needs this owner");
@@ -204,8 +207,7 @@ public final class Departure {
                 lacksRoom = true;
             } else {
                 loop.when(
-drainOfStop.remember().thenCompose(stored -> drain(now)),
-                        (agreed, failure) -> asking = false);
+                        drainOfStop.remember().thenCompose(stored -> drain(now)), (agreed, failure) -> asking = false);
             }
         });
     }
@@ -226,11 +228,15 @@ drainOfStop.remember().thenCompose(stored -> drain(now)),
 
     /** The other owners whose stop is final too. Empty if the rest has no room for the data of all. */
     private CompletableFuture<List<NodeId>> alsoStopping(Ownership now) {
-        return stoppingOwners.among(now.newest().owners())
+        return stoppingOwners
+                .among(now.newest().owners())
                 .thenCompose(others -> others.isEmpty()
                         ? completedFuture(others)
                         : requireRoom
-                                .apply(now, Stream.concat(Stream.of(self), others.stream()).toList())
+                                .apply(
+                                        now,
+                                        Stream.concat(Stream.of(self), others.stream())
+                                                .toList())
                                 .handle((fits, refused) -> refused == null ? others : List.of()));
     }
 

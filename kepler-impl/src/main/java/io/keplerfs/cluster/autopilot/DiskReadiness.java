@@ -67,7 +67,9 @@ public final class DiskReadiness {
                 && own.live()
                 && loop.nanoTime() - startNanos >= OTHERS_START_WITHIN.toNanos()
                 && waitsForStoppedMembers.getAsBoolean()) {
-            log.info("this instance reports ready without its files, so that the platform starts the others: {}", own.reason());
+            log.info(
+                    "this instance reports ready without its files, so that the platform starts the others: {}",
+                    own.reason());
             return CompletableFuture.completedFuture(Optional.empty());
         }
         return own.ready() ? rolloutObstacle.get() : CompletableFuture.completedFuture(Optional.of(own.reason()));

@@ -32,7 +32,8 @@ final class StoppingOwners {
         this.rpc = rpc;
         rpc.answer(
                 MessageKind.STOPPING,
-                (from, head, body) -> CompletableFuture.completedFuture(new WireWriter().bool(wantsDrain).toMessage()));
+                (from, head, body) -> CompletableFuture.completedFuture(
+                        new WireWriter().bool(wantsDrain).toMessage()));
     }
 
     /** Sets the answer of this node. Its {@link DrainOfStop} must be stored before another node may drain it. */
@@ -45,7 +46,9 @@ final class StoppingOwners {
         Set<NodeId> silent = ConcurrentHashMap.newKeySet();
         // Every release answers this request.
         return Futures.all(
-                        owners.stream().filter(owner -> !owner.equals(rpc.self())).toList(),
+                        owners.stream()
+                                .filter(owner -> !owner.equals(rpc.self()))
+                                .toList(),
                         owner -> rpc.ask(owner, MessageKind.STATUS.request(), TIMEOUT, in -> true)
                                 .exceptionally(failure -> silent.add(owner)))
                 .thenApply(asked -> silent);
@@ -55,7 +58,9 @@ final class StoppingOwners {
     CompletableFuture<List<NodeId>> among(List<NodeId> owners) {
         Set<NodeId> stopping = ConcurrentHashMap.newKeySet();
         return Futures.all(
-                        owners.stream().filter(owner -> !owner.equals(rpc.self()) && rpc.reachable(owner)).toList(),
+                        owners.stream()
+                                .filter(owner -> !owner.equals(rpc.self()) && rpc.reachable(owner))
+                                .toList(),
                         owner -> rpc.ask(owner, MessageKind.STOPPING.request(), TIMEOUT, WireReader::bool)
                                 .handle((stops, silent) -> Boolean.TRUE.equals(stops) && stopping.add(owner)))
                 .thenApply(asked -> owners.stream().filter(stopping::contains).toList());

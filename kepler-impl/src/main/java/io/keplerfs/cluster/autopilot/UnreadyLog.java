@@ -43,9 +43,13 @@ public final class UnreadyLog {
         unreadyFor = seemsReady.getAsBoolean() ? Duration.ZERO : unreadyFor.plus(LOOK_EVERY);
         long seconds = unreadyFor.toSeconds();
         if (unreadyFor.equals(TELL_AFTER)) {
-            var unused = reason.get().thenAccept(why -> why.ifPresent(text -> log.info("this node has not been ready for {} s: {}", seconds, text)));
+            var unused = reason.get()
+                    .thenAccept(why -> why.ifPresent(
+                            text -> log.info("this node has not been ready for {} s: {}", seconds, text)));
         } else if (seconds > 0 && seconds % WARN_EVERY.toSeconds() == 0) {
-            var unused = reason.get().thenAccept(why -> why.ifPresent(text -> log.warn("this node has not been ready for {} s: {}", seconds, text)));
+            var unused = reason.get()
+                    .thenAccept(why -> why.ifPresent(
+                            text -> log.warn("this node has not been ready for {} s: {}", seconds, text)));
         }
         start();
     }

@@ -214,7 +214,9 @@ public final class ChunkHandoff {
         Pin pin = id.pin();
         // A full disk could never finish this task, and so never its drain. A node that owns data again compares anew.
         if (task.target().equals(store.nodeId())
-                && views.ownership().filter(now -> now.next().isEmpty() && now.current().isDraining(task.target())).isPresent()) {
+                && views.ownership()
+                        .filter(now -> now.next().isEmpty() && now.current().isDraining(task.target()))
+                        .isPresent()) {
             return completedFuture(null);
         }
         // A task for this node stands for all references of its chunk, and others may be left.

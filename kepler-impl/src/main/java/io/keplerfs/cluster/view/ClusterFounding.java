@@ -282,7 +282,8 @@ public final class ClusterFounding implements ClusterEntry {
             claim = registry.claim();
             claimedNanos = loop.nanoTime();
         }
-        progress = "waiting until discovery lets this node found the cluster. The claim of another node ends after 30 s";
+        progress =
+                "waiting until discovery lets this node found the cluster. The claim of another node ends after 30 s";
         return true;
     }
 

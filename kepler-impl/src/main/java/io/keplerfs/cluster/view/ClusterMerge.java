@@ -111,7 +111,8 @@ public final class ClusterMerge {
         if (warnedOf.add(theirs.clusterId())) {
             log.warn(
                     "this cluster is at format level {} and cluster {} at level {}, so they stay apart. They merge "
-                            + "after 'kepler upgrade finish' in the one with the lower level" + Views.FINISH_WITHOUT_GATEWAY,
+                            + "after 'kepler upgrade finish' in the one with the lower level"
+                            + Views.FINISH_WITHOUT_GATEWAY,
                     ours.level().number(),
                     theirs.clusterId(),
                     theirs.level().number());

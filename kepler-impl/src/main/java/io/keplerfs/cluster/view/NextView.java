@@ -89,7 +89,9 @@ final class NextView {
     }
 
     private boolean lacksRoom(View view, List<ViewMember> joining) {
-        return shortage != null && shortage.epoch() == view.epoch() && shortage.waiting().containsAll(joining);
+        return shortage != null
+                && shortage.epoch() == view.epoch()
+                && shortage.waiting().containsAll(joining);
     }
 
     /** Whether the next view depends on {@link #noteReplicas}. */

@@ -102,7 +102,8 @@ public final class NonOwnerEntry implements ClusterEntry {
             views.gossip().exchange(at.id());
         } else if (!view.level().has(FormatLevel.THREE)) {
             obstacle = Optional.of("a node without data needs format level 3, and the cluster is at level "
-                    + view.level().number() + ". Update all its nodes, and run 'kepler upgrade finish'" + Views.FINISH_WITHOUT_GATEWAY);
+                    + view.level().number() + ". Update all its nodes, and run 'kepler upgrade finish'"
+                    + Views.FINISH_WITHOUT_GATEWAY);
         } else {
             views.changeCluster(Optional.of(view.clusterId()), done -> {
                 if (done) {

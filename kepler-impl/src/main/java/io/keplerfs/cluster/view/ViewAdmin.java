@@ -109,7 +109,8 @@ public record ViewAdmin(
      * @param alsoStopping other owners that want to be drained in the same view, as far as enough remain
      * @param silent owners that may be dead. Nothing changes while the next majority would depend on them
      */
-    public CompletableFuture<View> drainForStop(int ownersAtStop, List<NodeId> alsoStopping, Set<NodeId> silent, BooleanSupplier isStillWanted) {
+    public CompletableFuture<View> drainForStop(
+            int ownersAtStop, List<NodeId> alsoStopping, Set<NodeId> silent, BooleanSupplier isStillWanted) {
         return proposer.request(
                 TIMEOUT,
                 current -> isStillWanted.getAsBoolean()
@@ -138,11 +139,14 @@ public record ViewAdmin(
      * acknowledged write, because they are still a majority.
      */
     private View withoutDeadInTheWay(View view, int ownersAtStop) {
-        if (!policy.isStopFinal(view) || policy.allowsDrainForStop(rpc.self(), view, deadAmong(view.ids()), 0, ownersAtStop)) {
+        if (!policy.isStopFinal(view)
+                || policy.allowsDrainForStop(rpc.self(), view, deadAmong(view.ids()), 0, ownersAtStop)) {
             return view;
         }
         Set<NodeId> evicted = evictableForShrink(view);
-        return view.successor(view.members().stream().filter(member -> !evicted.contains(member.id())).toList());
+        return view.successor(view.members().stream()
+                .filter(member -> !evicted.contains(member.id()))
+                .toList());
     }
 
     /** Whether the floor of the autopilot holds without this node. A new node with the label of a member adds no owner. */
@@ -211,7 +215,8 @@ public record ViewAdmin(
                 + (shrinks
                         ? "The running shrink continues until you run 'kepler shrink --keep " + remaining + "'. "
                         : "")
-                + "To take the node back, restart it, or run 'kepler drain " + node + " --cancel'" + Views.withoutGateway("cancel-drain", "cancelDrain"));
+                + "To take the node back, restart it, or run 'kepler drain " + node + " --cancel'"
+                + Views.withoutGateway("cancel-drain", "cancelDrain"));
     }
 
     /** With an absent member, a drain would never end, or leave the files without a majority. */
@@ -351,7 +356,8 @@ public record ViewAdmin(
     private String adviceForTooFew(View current) {
         if (!Ownership.isMajority(current.ring().voters(Ring.MAX_VOTERS), id -> id.equals(rpc.self()) || !isDead(id))) {
             return "The running nodes are no majority, so no node can join either. Start the other nodes again. "
-                    + "If their disks are lost, see 'kepler force-view' in docs/operating/recovery.md" + Views.FORCE_WITHOUT_GATEWAY;
+                    + "If their disks are lost, see 'kepler force-view' in docs/operating/recovery.md"
+                    + Views.FORCE_WITHOUT_GATEWAY;
         }
         return current.owners().size() == 1
                 ? "Add a node first"
@@ -465,7 +471,8 @@ public record ViewAdmin(
         for (ViewMember member : current.members()) {
             try {
                 evicted(current, member.id());
-                return ". Or go on without " + member.label() + ": kepler evict " + member.id() + Views.withoutGateway("evict", "evict");
+                return ". Or go on without " + member.label() + ": kepler evict " + member.id()
+                        + Views.withoutGateway("evict", "evict");
             } catch (PreconditionFailedException aliveOrNeeded) {
                 // Another member may qualify.
             }

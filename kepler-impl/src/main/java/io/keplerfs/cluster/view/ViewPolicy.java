@@ -27,7 +27,9 @@ public record ViewPolicy(
 
     /** Empty unless the kind of disks is set. */
     Optional<DiskRules> diskRules(View view) {
-        return autopilot.disks().map(disks -> DiskRules.of(disks, view.replication(), autopilot.floor(), minimumOwners, evictAfter));
+        return autopilot
+                .disks()
+                .map(disks -> DiskRules.of(disks, view.replication(), autopilot.floor(), minimumOwners, evictAfter));
     }
 
     /** Whether the disk of a node that stops is gone. */
@@ -60,7 +62,10 @@ public record ViewPolicy(
      * are a majority everywhere, because a second owner that stops without a drain would end that majority.
      */
     boolean allowsDrainForStop(NodeId member, View view, Set<NodeId> dead, int joining, int ownersAtStop) {
-        int floor = diskRules(view).map(DiskRules::fewestOwners).orElseGet(() -> floorForStop(Math.min(ownersAtStop, view.owners().size())));
+        int floor = diskRules(view)
+                .map(DiskRules::fewestOwners)
+                .orElseGet(
+                        () -> floorForStop(Math.min(ownersAtStop, view.owners().size())));
         List<NodeId> others =
                 view.owners().stream().filter(owner -> !owner.equals(member)).toList();
         long living = others.stream().filter(owner -> !dead.contains(owner)).count();
@@ -83,7 +88,8 @@ public record ViewPolicy(
 
     /** Whether the floor of the autopilot holds without one dead owner. Further dead ones count, so that each new node takes one place. */
     boolean canSpareOwner(View view, List<ViewMember> joining) {
-        return view.owners().size() - 1 + joining.size() >= diskRules(view).map(DiskRules::fewestOwners).orElse(autopilot.floor());
+        return view.owners().size() - 1 + joining.size()
+                >= diskRules(view).map(DiskRules::fewestOwners).orElse(autopilot.floor());
     }
 
     /** Whether every partition and the voters have a living majority, so that the next view can settle. */

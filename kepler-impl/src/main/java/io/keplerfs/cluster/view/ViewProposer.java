@@ -379,7 +379,8 @@ public final class ViewProposer {
                 .map(ViewMember::label)
                 .toList();
         return current.members().stream()
-                .anyMatch(member -> !member.draining() && !proposal.has(member.id()) && !labels.contains(member.label()));
+                .anyMatch(
+                        member -> !member.draining() && !proposal.has(member.id()) && !labels.contains(member.label()));
     }
 
     /** Completes on the loop, with false if the disks are unknown. */

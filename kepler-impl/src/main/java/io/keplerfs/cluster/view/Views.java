@@ -696,6 +696,7 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
 
     /** Follows the advice to run a command that changes the view, and names its twins in an embedded node. */
     public static String withoutGateway(String action, String method) {
-        return " (without a gateway, use the action '" + action + "' of /actuator/kepler/view in Spring Boot, or cluster.admin().views()." + method + " in Java)";
+        return " (without a gateway, use the action '" + action
+                + "' of /actuator/kepler/view in Spring Boot, or cluster.admin().views()." + method + " in Java)";
     }
 }

@@ -52,7 +52,9 @@ class DisksTest {
         PlatformPlan plan = twoStopTogether();
         plan.isIntroduced = true;
 
-        assertThat(PlatformRun.check(plan).world.counts).containsEntry("founding", 1L).doesNotContainKey("excused call");
+        assertThat(PlatformRun.check(plan).world.counts)
+                .containsEntry("founding", 1L)
+                .doesNotContainKey("excused call");
     }
 
     @Test
@@ -65,8 +67,10 @@ class DisksTest {
         PlatformPlan plan = plan(true);
         plan.instances = 1;
 
-        PlatformRun.check(plan, run -> assertThat(run.platform.wanted().get(0).askForHealth().reason())
-                .contains("files have only 1 of 3 replicas"));
+        PlatformRun.check(
+                plan,
+                run -> assertThat(run.platform.wanted().get(0).askForHealth().reason())
+                        .contains("files have only 1 of 3 replicas"));
     }
 
     @Test
@@ -84,7 +88,8 @@ class DisksTest {
     @ParameterizedTest
     @EnumSource(names = {"STOP_BESIDE_THE_DEAD", "SCALE_TO_ONE", "STOP_FIRST", "BLUE_GREEN"})
     void temporaryDisksFailNoCall(Scene scene) {
-        assertThat(PlatformRun.check(plan(false, Step.of(scene, 2))).world.counts).doesNotContainKeys("excused call", "beyond the limit");
+        assertThat(PlatformRun.check(plan(false, Step.of(scene, 2))).world.counts)
+                .doesNotContainKeys("excused call", "beyond the limit");
     }
 
     @Test
@@ -97,7 +102,14 @@ class DisksTest {
             all.subList(1, 6).forEach(run.platform::stop);
             Instance survivor = all.get(0);
 
-            run.world.loop.runUntil(() -> survivor.lastOwnership().orElseThrow().newest().owners().size() < 6, Duration.ofSeconds(5));
+            run.world.loop.runUntil(
+                    () -> survivor.lastOwnership()
+                                    .orElseThrow()
+                                    .newest()
+                                    .owners()
+                                    .size()
+                            < 6,
+                    Duration.ofSeconds(5));
 
             assertThat(survivor.lastOwnership().orElseThrow().newest().owners()).containsExactly(survivor.id());
         });
@@ -128,7 +140,8 @@ class DisksTest {
             Instance restarted = run.platform.start();
             run.platform.freeze(restarted, Duration.ZERO);
 
-            assertThat(run.world.becomesTrue(restarted::isReady, Duration.ofMinutes(2))).isFalse();
+            assertThat(run.world.becomesTrue(restarted::isReady, Duration.ofMinutes(2)))
+                    .isFalse();
             run.world.network().heal();
         });
     }

@@ -81,7 +81,13 @@ class FullDisksAndRescueTest {
     }
 
     private static boolean isMember(PlatformRun run, Instance instance) {
-        return run.platform.wanted().get(0).lastOwnership().orElseThrow().allMembers().contains(instance.id());
+        return run.platform
+                .wanted()
+                .get(0)
+                .lastOwnership()
+                .orElseThrow()
+                .allMembers()
+                .contains(instance.id());
     }
 
     @Test
@@ -108,10 +114,15 @@ class FullDisksAndRescueTest {
             run.judge.awaitRest();
             run.platform.limitsDisks = true;
             List<Instance> tight = run.platform.wanted();
-            LongSupplier registers = () -> tight.stream().mapToLong(one -> one.onDisk(tables -> tables.registersAfter(null, 1_000).size())).sum();
+            LongSupplier registers = () -> tight.stream()
+                    .mapToLong(one -> one.onDisk(
+                            tables -> tables.registersAfter(null, 1_000).size()))
+                    .sum();
             long before = registers.getAsLong();
 
-            for (int added = 0; added < 4; added++) { run.platform.start(); }
+            for (int added = 0; added < 4; added++) {
+                run.platform.start();
+            }
             tight.forEach(one -> one.volume().fillUp());
             run.world.pass(Duration.ofSeconds(90));
             run.platform.limitsDisks = false;
@@ -134,7 +145,8 @@ class FullDisksAndRescueTest {
         run.run();
 
         assertThat(run.story())
-                .containsOnlyOnce("INFO this node has not been ready for 30 s: waiting for 2 of 3 nodes to found the cluster");
+                .containsOnlyOnce(
+                        "INFO this node has not been ready for 30 s: waiting for 2 of 3 nodes to found the cluster");
     }
 
     @Test
@@ -144,8 +156,7 @@ class FullDisksAndRescueTest {
             running.platform.start();
         });
 
-        assertThat(run.story())
-                .containsPattern("not been ready for 30 s: .* has returned or is evicted");
+        assertThat(run.story()).containsPattern("not been ready for 30 s: .* has returned or is evicted");
     }
 
     @Test
@@ -165,7 +176,10 @@ class FullDisksAndRescueTest {
             Instance replacement = run.platform.start();
             run.platform.start();
             run.world.pass(Duration.ofSeconds(30));
-            assertThat(force(run, replacement, List.of(old.get(1).id()))).get().asString().contains("not every survivor answers");
+            assertThat(force(run, replacement, List.of(old.get(1).id())))
+                    .get()
+                    .asString()
+                    .contains("not every survivor answers");
             assertThat(replacement.isReady()).isFalse();
 
             assertThat(force(run, replacement, survivors)).isEmpty();
@@ -173,7 +187,8 @@ class FullDisksAndRescueTest {
     }
 
     private static Optional<Throwable> force(PlatformRun run, Instance at, List<NodeId> survivors) {
-        CompletableFuture<Void> order = at.serve(cluster -> cluster.admin().views().forceAsync(survivors));
+        CompletableFuture<Void> order =
+                at.serve(cluster -> cluster.admin().views().forceAsync(survivors));
         return run.world.failureOf(order);
     }
 }

@@ -121,7 +121,15 @@ final class Instance extends WholeNode {
                 options.minimumOwners(),
                 Autopilot.of(options, Optional.of(OnShutdown.LEAVE).filter(leave -> run.plan.onlyLeaves)));
         return new NodeParts.Policy(
-                views, Bandwidth.LEAST, retention, options.expectedNodes(), options.foundAfter(), true, true, false, options.disks());
+                views,
+                Bandwidth.LEAST,
+                retention,
+                options.expectedNodes(),
+                options.foundAfter(),
+                true,
+                true,
+                false,
+                options.disks());
     }
 
     @Override
@@ -193,7 +201,9 @@ final class Instance extends WholeNode {
         CompletableFuture<Optional<String>> answer = node().health(false).thenCompose(health -> {
             isNodeReady = health.ready() && hasBucket;
             if (!health.ready()) {
-                return node().parts().staysReady(health).thenApply(stays -> Optional.of(health.reason()).filter(why -> !(stays && works)));
+                return node().parts()
+                        .staysReady(health)
+                        .thenApply(stays -> Optional.of(health.reason()).filter(why -> !(stays && works)));
             }
             return works && hasBucket && startedNanos.isPresent()
                     ? node().parts().rolloutObstacle()

@@ -353,11 +353,13 @@ final class Judge {
     void checkOutlastsOutage(Instance survivor) {
         NodeHealth health = survivor.askForHealth();
         long beganNanos = world.loop.nowNanos();
-        var unused = world.failureOf(survivor.serve(cluster -> cluster.bucket(World.BUCKET).getAsync("once-0")));
+        var unused = world.failureOf(
+                survivor.serve(cluster -> cluster.bucket(World.BUCKET).getAsync("once-0")));
         Duration took = Duration.ofNanos(world.loop.nowNanos() - beganNanos);
         if (!survivor.isReady()) {
             broken(Law.APPLICATION_STAYS, "the balancer has no instance left: " + survivor.describe());
-        } else if (health.writableShare() == 1 || !NAMES_LOSS.matcher(health.reason()).find()) {
+        } else if (health.writableShare() == 1
+                || !NAMES_LOSS.matcher(health.reason()).find()) {
             broken(Law.HONEST_HEALTH, "files are unavailable, but " + survivor + " says: " + health.reason());
         } else if (took.compareTo(FAILS_WITHIN) > 0) {
             broken(Law.APPLICATION_STAYS, "a call without a majority takes " + took.toMillis() + " ms");

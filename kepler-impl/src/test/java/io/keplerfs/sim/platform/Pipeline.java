@@ -309,7 +309,8 @@ final class Pipeline {
             judge.law = Law.APPLICATION_STAYS;
             judge.beginOutage();
         }
-        for (List<Instance> batch : Lists.partition(old.subList(1, old.size()), step.count() == 1 ? 1 : MOST_INSTANCES)) {
+        for (List<Instance> batch :
+                Lists.partition(old.subList(1, old.size()), step.count() == 1 ? 1 : MOST_INSTANCES)) {
             stop(batch);
             awaitExits();
         }

@@ -30,7 +30,10 @@ class PlatformFigures {
         System.out.println(seeds.length + " seeds from " + seeds[0]);
         long beganNanos = System.nanoTime();
         for (long seed : seeds) {
-            PlatformRun run = new PlatformRun(seed % 2 == 0 || Boolean.getBoolean("disks") ? PlatformPlan.drawWithDisks(seed) : PlatformPlan.draw(seed));
+            PlatformRun run = new PlatformRun(
+                    seed % 2 == 0 || Boolean.getBoolean("disks")
+                            ? PlatformPlan.drawWithDisks(seed)
+                            : PlatformPlan.draw(seed));
             for (String violation : run.run()) {
                 failedByLaw
                         .computeIfAbsent(violation.split(":", 2)[0], law -> new ArrayList<>())
@@ -46,7 +49,8 @@ class PlatformFigures {
         System.out.println("events: " + counts);
         Figure.print("platform.seeds_per_minute", seeds.length * 60_000_000_000L / (System.nanoTime() - beganNanos));
         assertThat(failedByLaw)
-                .as("replay one with -Plong -Dtest='PlatformTest#drawnPlans*' -Dseed=N, or with DisksTest if it states its disks")
+                .as(
+                        "replay one with -Plong -Dtest='PlatformTest#drawnPlans*' -Dseed=N, or with DisksTest if it states its disks")
                 .isEmpty();
     }
 

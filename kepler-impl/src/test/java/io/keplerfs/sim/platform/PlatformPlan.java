@@ -155,7 +155,7 @@ final class PlatformPlan {
             case LOST_MACHINE, STOPPED_REPLACEMENT -> replacesDisks;
             case LOST_MAJORITY -> expectedNodes >= World.REPLICATION && !steps.isEmpty();
             case PAUSE_ON_FULL_DISKS, LARGER_DISK, STOP_TOGETHER, SCALE_TO_ONE, RECREATE -> statesDisks;
- case STOP_BESIDE_THE_DEAD -> statesDisks && !keepsDisks;
+            case STOP_BESIDE_THE_DEAD -> statesDisks && !keepsDisks;
         };
     }
 
@@ -168,10 +168,14 @@ final class PlatformPlan {
                         isSpring ? "Spring" : "plain",
                         expectedNodes,
                         autopilot ? "with" : "without",
-                        onlyLeaves ? " that only leaves" : disks().map(kind -> " for " + kind + " disks").orElse(""),
+                        onlyLeaves
+                                ? " that only leaves"
+                                : disks().map(kind -> " for " + kind + " disks").orElse(""),
                         keepsDisks ? "kept" : "new",
                         keepsAddresses ? "kept" : "new",
-                        (isHasty ? ", hasty" : "") + (isIntroduced ? ", introduced" : "") + (losesFounder ? ", founder lost" : ""),
+                        (isHasty ? ", hasty" : "")
+                                + (isIntroduced ? ", introduced" : "")
+                                + (losesFounder ? ", founder lost" : ""),
                         latencyMillis,
                         steps);
     }

@@ -112,12 +112,15 @@ final class PlatformRun {
 
     /** Returns false if the step has destroyed files, as the limit allows. */
     private boolean take(Step step) {
-        if (step.database() != Database.FINE || step.scene() == Scene.FORGOTTEN_VOLUME || step.scene() == Scene.RECREATE) {
+        if (step.database() != Database.FINE
+                || step.scene() == Scene.FORGOTTEN_VOLUME
+                || step.scene() == Scene.RECREATE) {
             world.pass(ROWS_RETURN_WITHIN);
         }
         judge.law = step.scene().law;
-        judge.isEveryDiskReturning = step.scene() == Scene.FULL_STOP || step.scene() == Scene.FORGOTTEN_VOLUME
- || (step.scene() == Scene.RECREATE && plan.keepsDisks);
+        judge.isEveryDiskReturning = step.scene() == Scene.FULL_STOP
+                || step.scene() == Scene.FORGOTTEN_VOLUME
+                || (step.scene() == Scene.RECREATE && plan.keepsDisks);
         judge.demandsSilence = step.database() == Database.FINE && !step.scene().isAccident();
         disturbDatabase(step);
         world.note(step.scene().name(), "begins: " + step);

@@ -117,7 +117,9 @@ final class SeedDatabase implements AutoCloseable {
 
     /** Writes the row of the founder for a node that has no other row. */
     void claimForAnotherNode() {
-        execute("INSERT INTO kepler_seeds VALUES ('(founders)', 'shop', 'another', ?)", world.outside().wallMillis());
+        execute(
+                "INSERT INTO kepler_seeds VALUES ('(founders)', 'shop', 'another', ?)",
+                world.outside().wallMillis());
     }
 
     boolean lists(String address) {

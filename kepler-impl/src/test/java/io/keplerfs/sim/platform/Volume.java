@@ -45,7 +45,9 @@ final class Volume extends ForwardingStore {
     public Usage usage() {
         Usage real = disk.usage();
         long usedBytes = real.chunkBytes() * SCALE;
-        return platform.limitsDisks ? new Usage(real.chunks(), usedBytes, isFilledUp ? 0 : sizeBytes - usedBytes, sizeBytes) : real;
+        return platform.limitsDisks
+                ? new Usage(real.chunks(), usedBytes, isFilledUp ? 0 : sizeBytes - usedBytes, sizeBytes)
+                : real;
     }
 
     @Override

@@ -285,7 +285,7 @@ public class WholeNode {
                 true,
                 ownsData,
                 compressesChunks,
- Optional.empty());
+                Optional.empty());
     }
 
     protected MemberInfo info(long incarnation) {

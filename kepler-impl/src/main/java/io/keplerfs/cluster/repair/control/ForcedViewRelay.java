@@ -29,13 +29,18 @@ public record ForcedViewRelay(Rpc rpc) {
 
     /** Starts to take the orders of other nodes. Call it once, before any message can arrive. */
     public void serve(Function<List<NodeId>, CompletableFuture<Void>> forceHere) {
-        rpc.answer(MessageKind.FORCE_VIEW, (from, head, body) -> forceHere
-                .apply(head.list(WireReader::node))
-                .thenApply(forced -> Optional.<String>empty())
-                .exceptionallyCompose(Futures.recover(
-                        PreconditionFailedException.class,
-                        refused -> CompletableFuture.completedFuture(Optional.of(String.valueOf(refused.getMessage())))))
-                .thenApply(refusal -> new WireWriter().optional(refusal, WireWriter::text).toMessage()));
+        rpc.answer(
+                MessageKind.FORCE_VIEW,
+                (from, head, body) -> forceHere
+                        .apply(head.list(WireReader::node))
+                        .thenApply(forced -> Optional.<String>empty())
+                        .exceptionallyCompose(Futures.recover(
+                                PreconditionFailedException.class,
+                                refused -> CompletableFuture.completedFuture(
+                                        Optional.of(String.valueOf(refused.getMessage())))))
+                        .thenApply(refusal -> new WireWriter()
+                                .optional(refusal, WireWriter::text)
+                                .toMessage()));
     }
 
     /** Completes when the first of the survivors has entered the forced view. */
@@ -43,19 +48,21 @@ public record ForcedViewRelay(Rpc rpc) {
         NodeId first = survivors.get(0);
         String name = rpc.nameOf(first);
         if (!rpc.reachable(first)) {
-            return CompletableFuture.failedFuture(new PreconditionFailedException(
-                    "not every survivor answers: " + name + " does not. Name only nodes that run with their old disks"));
+            return CompletableFuture.failedFuture(new PreconditionFailedException("not every survivor answers: " + name
+                    + " does not. Name only nodes that run with their old disks"));
         }
         WireWriter request = MessageKind.FORCE_VIEW.request().list(survivors, WireWriter::node);
         return rpc.ask(first, request, TIMEOUT, in -> in.optional(WireReader::text))
-                .exceptionallyCompose(Futures.translate(
-                        Exception.class,
-                        failure -> new UnavailableException("the survivor " + name + " has not confirmed the forced view ("
-                                + failure.getMessage()
-                                + "). A repetition is safe. If that node has an older release, give the order there")))
+                .exceptionallyCompose(
+                        Futures.translate(
+                                Exception.class,
+                                failure -> new UnavailableException(
+                                        "the survivor " + name + " has not confirmed the forced view ("
+                                                + failure.getMessage()
+                                                + "). A repetition is safe. If that node has an older release, give the order there")))
                 .thenCompose(refusal -> refusal.isEmpty()
                         ? CompletableFuture.completedFuture(null)
-                        : CompletableFuture.failedFuture(
-                                new PreconditionFailedException("the survivor " + name + " refuses: " + refusal.get())));
+                        : CompletableFuture.failedFuture(new PreconditionFailedException(
+                                "the survivor " + name + " refuses: " + refusal.get())));
     }
 }

@@ -240,19 +240,24 @@ public final class RedundancyCheck {
             return moving();
         }
         List<NodeId> outside = reachableOutside(view);
-        return askAll(view, outside).thenCompose(answers -> isOnlyHeldUpByStorage(view, answers)
-                ? ownCopies(view.epoch()).thenApply(work -> Optional.of("this node " + work.text()).filter(text -> !work.isDone()))
-                : CompletableFuture.completedFuture(view.members().stream()
-                        .filter(ViewMember::draining)
-                        .findFirst()
-                        .map(member -> member.label() + " is draining")
-                        .or(() -> obstacleIn(view, outside, answers))));
+        return askAll(view, outside)
+                .thenCompose(answers -> isOnlyHeldUpByStorage(view, answers)
+                        ? ownCopies(view.epoch())
+                                .thenApply(work ->
+                                        Optional.of("this node " + work.text()).filter(text -> !work.isDone()))
+                        : CompletableFuture.completedFuture(view.members().stream()
+                                .filter(ViewMember::draining)
+                                .findFirst()
+                                .map(member -> member.label() + " is draining")
+                                .or(() -> obstacleIn(view, outside, answers))));
     }
 
     /** This node is no cure if it lacks room itself, and files that are set aside would end with the disk of their member. */
     private boolean isOnlyHeldUpByStorage(View view, Map<NodeId, Answer> answers) {
         Map<NodeId, NodeWork> work = Maps.transformValues(
-                Maps.filterEntries(answers, answer -> view.has(answer.getKey()) && answer.getValue().epoch() == view.epoch()),
+                Maps.filterEntries(
+                        answers,
+                        answer -> view.has(answer.getKey()) && answer.getValue().epoch() == view.epoch()),
                 answer -> answer.work().kind());
         return work.size() == view.members().size()
                 && !work.getOrDefault(node.self(), NodeWork.FULL_DISK).needsOperator()

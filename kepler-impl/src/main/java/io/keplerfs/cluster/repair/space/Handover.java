@@ -89,7 +89,8 @@ public final class Handover {
         }
         running = true;
         boolean waited = store.usage().isNearlyFull()
-                || loop.nanoTime() - changedNanos >= node.retention().surplusCopy().toNanos();
+                || loop.nanoTime() - changedNanos
+                        >= node.retention().surplusCopy().toNanos();
         List<Integer> ready = antiEntropy.heldForOthers().stream()
                 .filter(partition -> waited && ownersAreEqual(settled.current(), partition))
                 .boxed()

@@ -41,7 +41,11 @@ public record Autopilot(int floor, boolean handsOver, boolean evictsEarly, Optio
     /** An explicit choice of what a stop does overrules the hand-over. If nodes only leave, their disks return, so none is evicted early. */
     public static Autopilot of(KeplerOptions options, Optional<OnShutdown> onShutdown) {
         return options.autopilot() && options.ownsData()
-                ? new Autopilot(options.expectedNodes(), onShutdown.isEmpty(), !onShutdown.equals(Optional.of(OnShutdown.LEAVE)), options.disks())
+                ? new Autopilot(
+                        options.expectedNodes(),
+                        onShutdown.isEmpty(),
+                        !onShutdown.equals(Optional.of(OnShutdown.LEAVE)),
+                        options.disks())
                 : OFF;
     }
 

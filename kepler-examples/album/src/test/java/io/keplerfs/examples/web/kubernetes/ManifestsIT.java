@@ -62,8 +62,7 @@ class ManifestsIT {
         List<Manifest> hook =
                 container(pod).at("lifecycle.preStop.exec.command").items().toList();
         Manifest variables = container(pod).at("env");
-        boolean drains =
-                variables.item("name", "KEPLER_DISKS").at("value").is("temporary");
+        boolean drains = variables.item("name", "KEPLER_DISKS").at("value").is("temporary");
         String drain = drains
                 ? variables.item("name", "KEPLER_DRAIN_TIMEOUT").at("value").text()
                 : "0s";
