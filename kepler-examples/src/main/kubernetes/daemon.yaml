@@ -48,7 +48,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: kepler
-  podManagementPolicy: Parallel # No pod is ready without a majority of the others.
+  podManagementPolicy: Parallel # A new cluster needs several pods at once.
   updateStrategy: { type: RollingUpdate }
   selector: { matchLabels: { app: kepler } }
   template:
@@ -84,6 +84,8 @@ spec:
             - { name: CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: "kepler", key: "secret" } } }
             - { name: DATA_DIR, value: /data/kepler }
             - { name: STOP_DELAY_S, value: "5" }
+            - { name: DISKS, value: lasting }
+            - { name: ON_SHUTDOWN, value: leave } # A restart moves no data.
           ports:
             - { name: http, containerPort: 3000 }
             - { name: gossip-udp, containerPort: 4000, protocol: UDP }

@@ -22,6 +22,7 @@ clusterSecret:
   key: secret
 
 # Further variables of the nodes, such as INITIAL_BUCKETS: "photos,logs". "kepler node --help" lists them.
+# Unless you set DISKS or AUTOPILOT here, the nodes have DISKS=lasting and ON_SHUTDOWN=leave.
 settings: {}
 # Variables whose values are in Secrets, such as INITIAL_KEY_SECRET: { name: app, key: secret }.
 secretSettings: {}

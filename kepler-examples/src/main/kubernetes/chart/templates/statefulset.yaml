@@ -27,7 +27,7 @@ metadata:
 spec:
   replicas: {{ .Values.nodes }}
   serviceName: {{ $name }}
-  podManagementPolicy: Parallel # No pod is ready without a majority of the others.
+  podManagementPolicy: Parallel # A new cluster needs several pods at once.
   updateStrategy: { type: RollingUpdate }
   selector: { matchLabels: { app: {{ $name }} } }
   template:
