@@ -25,8 +25,9 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  *
  * <pre>{@code
- * UploadSweeper sweeper = UploadSweeper.of(cluster, "files/documents/", database, "SELECT file_key FROM document")
- *         .start(); // in each instance. Close it before the cluster
+ * String keys = "SELECT file_key FROM document";
+ * UploadSweeper sweeper = UploadSweeper.of(cluster, "files/documents/", database, keys);
+ * sweeper.start(); // in each instance. Close it before the cluster
  * }</pre>
  *
  * <p>One instance at a time <i>sweeps</i>, which means that it compares the keys with the files below the path:

@@ -34,6 +34,7 @@ import io.keplerfs.folder.Folder;
 import io.keplerfs.folder.FolderOptions;
 import io.keplerfs.folder.PastFolder;
 import io.keplerfs.jdbc.KeplerOutbox;
+import io.keplerfs.jdbc.UploadSweeper;
 import io.keplerfs.junit.KeplerTestCluster;
 import io.keplerfs.lock.Lease;
 import io.keplerfs.lock.LeaseOptions;
@@ -209,6 +210,25 @@ class JavadocExamplesIT {
 
     private static void insertInvoice(Connection connection, int number) throws SQLException {
         connection.createStatement().execute("CREATE TABLE invoices AS SELECT " + number);
+    }
+
+    @Test
+    void uploadSweeper() throws Exception {
+        SQLiteDataSource database = new SQLiteDataSource();
+        database.setUrl("jdbc:sqlite:" + directory.resolve("shop.db"));
+        KeplerCluster cluster = node.cluster();
+        cluster.createBucket("files");
+        try (Connection connection = database.getConnection()) {
+            connection.createStatement().execute("CREATE TABLE document AS SELECT 'documents/lost' AS file_key");
+        }
+
+        String keys = "SELECT file_key FROM document";
+        UploadSweeper sweeper = UploadSweeper.of(cluster, "files/documents/", database, keys);
+        sweeper.start(); // in each instance. Close it before the cluster
+
+        try (sweeper) {
+            assertThat(sweeper.dryRun().missingKeys()).containsExactly("documents/lost");
+        }
     }
 
     @Test
