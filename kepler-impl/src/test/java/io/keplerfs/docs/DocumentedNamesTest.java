@@ -37,6 +37,7 @@ class DocumentedNamesTest {
             "ChainedTransactionManager",
             "CopyObject",
             "InvalidDigest",
+            "LazyConnectionDataSourceProxy",
             "PostObject",
             "PutObject",
             "UploadPart",

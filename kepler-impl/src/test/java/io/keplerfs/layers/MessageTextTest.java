@@ -34,8 +34,7 @@ class MessageTextTest {
             Map.entry("XmlParser.java", "the JDK has no type for its limits"),
             Map.entry("ErrorReport.java", "shortens the text of a server for display"),
             Map.entry("RebuildCommand.java", "does not print the name of a file twice"),
-            Map.entry("NodeSettings.java", "spells the names of settings as variables"),
-            Map.entry("PropertyNames.java", "spells the names of settings as properties"));
+            Map.entry("NodeSettings.java", "spells the names of settings as variables"));
 
     @Test
     void noCodeSearchesTheTextOfAMessage() throws IOException {
