@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.transaction.support.ResourceHolderSupport;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
@@ -47,6 +48,19 @@ final class BoundResources {
     static boolean hasJpaTransaction(Object held) {
         return isEntityManager(held)
                 && Boolean.TRUE.equals(call(held, "getEntityManager", "getTransaction", "isActive"));
+    }
+
+    /** Whether JPA has marked its transaction as rollback-only. Hibernate does that after most of its exceptions, without telling Spring. */
+    static boolean isRollbackOnlyInJpa(Object held) {
+        return hasJpaTransaction(held)
+                && Boolean.TRUE.equals(call(held, "getEntityManager", "getTransaction", "getRollbackOnly"));
+    }
+
+    /** Whether Spring has marked its transaction as rollback-only, which the database does not know. The connection of JPA does not count. */
+    static boolean isRollbackOnlyInSpring(Object held) {
+        return held instanceof ResourceHolderSupport holder
+                && holder.isRollbackOnly()
+                && (!isConnection(held) || hasJdbcTransaction(held));
     }
 
     /** Whether it has a transaction of JDBC or JPA that is not read-only. */

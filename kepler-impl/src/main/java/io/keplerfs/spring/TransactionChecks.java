@@ -90,6 +90,8 @@ final class TransactionChecks implements TransactionSynchronization {
         List<Object> bound = BoundResources.all();
         hasOtherEnded = !bound.containsAll(databases);
         for (Object held : bound) {
+            // Hibernate answers the commit of such a transaction with a silent rollback.
+            mayBeUndone |= BoundResources.isRollbackOnlyInJpa(held);
             TransactionMark mark = marks.get(held);
             if (mark != null) {
                 State state = mark.check();
@@ -197,6 +199,9 @@ final class TransactionChecks implements TransactionSynchronization {
      * answer was lost. The callbacks cannot tell that case apart. With JPA, {@code beforeCommit} also precedes the rollback of a
      * rollback-only transaction, and a synchronization that is registered during the commit never gets it. So this method looks at who
      * reports. If Spring renames these methods, files stay, and the tests fail.
+     *
+     * <p>If a callback marks the transaction as rollback-only during the commit, {@code processCommit} commits it and reports a rollback.
+     * That report is true only for JPA and JTA, which keep the mark themselves.
      */
     private static boolean isRollbackReal() {
         String reporter = StackWalker.getInstance()
@@ -205,7 +210,9 @@ final class TransactionChecks implements TransactionSynchronization {
                         .filter(method -> !method.endsWith("AfterCompletion"))
                         .findFirst()
                         .orElse(""));
-        return reporter.equals("processRollback") || reporter.equals("processCommit");
+        return reporter.equals("processRollback")
+                || (reporter.equals("processCommit")
+                        && BoundResources.all().stream().noneMatch(BoundResources::isRollbackOnlyInSpring));
     }
 
     /**

@@ -10,7 +10,10 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.jdbc.DatabaseServer;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.PersistenceException;
 import java.io.InputStream;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.util.ArrayList;
@@ -29,7 +32,9 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.dao.DuplicateKeyException;
 import org.springframework.dao.PessimisticLockingFailureException;
@@ -41,6 +46,7 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.orm.hibernate5.HibernateTransactionManager;
 import org.springframework.orm.jpa.EntityManagerFactoryUtils;
+import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
@@ -48,7 +54,10 @@ import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionException;
 import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.UnexpectedRollbackException;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Ends transactions whose outcome Spring misreports, on three databases. Each test begins with the rows and files "a" and "b". */
@@ -106,6 +115,29 @@ class UncertainCommitsIT {
         @Override
         String waiters() {
             return "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE INFO LIKE 'UPDATE locks%'";
+        }
+    }
+
+    /** SQLite stands for the databases that have no rule of their own. It has no deadlocks, but can undo a transaction at a conflict. */
+    @ParameterizedTest
+    @CsvSource({"ROLLBACK, 1", "ABORT, 0"})
+    void aSavepointTellsWhetherAnotherDatabaseHasUndoneTheRow(String onConflict, int left, @TempDir Path directory)
+            throws Exception {
+        DataSource database = new DriverManagerDataSource("jdbc:sqlite:" + directory.resolve("rows"));
+        JdbcTemplate sql = new JdbcTemplate(database);
+        sql.execute("CREATE TABLE document (name TEXT PRIMARY KEY)");
+        sql.update("INSERT INTO document VALUES ('a')");
+        try (KeplerNode node = Applications.node("a", InMemoryNetwork.create())) {
+            Bucket files = node.cluster().createBucket("files");
+            files.put("a", new byte[1]);
+            Cases.in(new JdbcTransactionManager(database), status -> {
+                sql.update("DELETE FROM document");
+                new KeplerTemplate(node.cluster()).deleteAfterCommit(files, "a");
+                assertThatThrownBy(() -> sql.update("INSERT OR " + onConflict + " INTO document VALUES ('b'), ('b')"))
+                        .hasMessageContaining("UNIQUE");
+            });
+            assertThat(sql.queryForList("SELECT name FROM document")).hasSize(left);
+            assertThat(files.list("")).hasSize(left);
         }
     }
 
@@ -423,6 +455,41 @@ class UncertainCommitsIT {
                         .isInstanceOf(DuplicateKeyException.class);
             });
             String left = this instanceof OnPostgres ? "ab" : "b";
+            expect(left, left);
+        }
+
+        /** Hibernate answers the commit with a silent rollback, and Spring's manager for Hibernate reports a commit. */
+        @Test
+        void anErrorOfHibernateThatIsCaughtKeepsTheFile() {
+            in(use(Manager.HIBERNATE), status -> {
+                remove("a");
+                EntityManager session = Objects.requireNonNull(
+                                (EntityManagerHolder) TransactionSynchronizationManager.getResource(
+                                        factory.getNativeEntityManagerFactory().unwrap(SessionFactory.class)))
+                        .getEntityManager();
+                assertThatThrownBy(() -> session.createNativeQuery("INSERT INTO locks VALUES (1, 1)")
+                                .executeUpdate())
+                        .isInstanceOf(PersistenceException.class);
+            });
+            expect("ab", "ab");
+        }
+
+        /** Only the manager for JPA still rolls back then. The others commit, and report a rollback. */
+        @ParameterizedTest
+        @EnumSource
+        void aFailureThatACallbackCatchesBeforeTheCommitKeepsTheUploadIfItKeepsTheRow(Manager chosen) {
+            PlatformTransactionManager manager = use(chosen);
+            assertThatThrownBy(() -> in(manager, status -> {
+                        add();
+                        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                            @Override
+                            public void beforeCommit(boolean isReadOnly) {
+                                in(manager, TransactionStatus::setRollbackOnly);
+                            }
+                        });
+                    }))
+                    .isInstanceOf(UnexpectedRollbackException.class);
+            String left = manager instanceof JpaTransactionManager ? "ab" : "abn";
             expect(left, left);
         }
 
