@@ -87,14 +87,19 @@ final class Sweep {
         this.began = clock.now();
     }
 
-    /** A failure of the database or the cluster ends the sweep, and becomes the problem of its report. */
-    SweepReport run() throws InterruptedException {
+    /**
+     * A failure of the database or the cluster ends the sweep, and becomes the problem of its report.
+     *
+     * @param obstacle why the sweep must remove nothing, whatever the keys are
+     */
+    SweepReport run(Optional<String> obstacle) throws InterruptedException {
         try {
             KeysInUse keys = readKeys(key -> true);
             restore(keys);
             if (kind != Kind.RESTORE_PASS) {
                 countFiles(keys);
-                Optional<String> doubt = kind == Kind.CONFIRMED ? Optional.empty() : doubtAbout(keys);
+                Optional<String> doubt =
+                        obstacle.or(() -> kind == Kind.CONFIRMED ? Optional.empty() : doubtAbout(keys));
                 doubt.ifPresent(tally::stopBecause);
                 if (doubt.isEmpty()) {
                     trashUnused(keys);

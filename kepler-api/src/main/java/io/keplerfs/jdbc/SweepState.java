@@ -17,8 +17,8 @@ import java.util.Optional;
  * <p>A <i>restore pass</i> reads the keys and brings files back from the trash. It does nothing else, so it is cheap and harmless.
  *
  * @param claimedAt when the instance that is at work last said so
- * @param movedAt when files last went to the trash, until a later restore pass has checked them
- * @param restoredAt when the last restore pass began
+ * @param movedAt when files last went to the trash or a restore pass first failed, until a later restore pass has checked them
+ * @param restoredAt when the last restore pass began, or when it ended if it failed
  * @param failures how many sweeps in a row had a problem
  */
 record SweepState(Instant claimedAt, Instant movedAt, Instant restoredAt, int failures, Optional<SweepReport> last) {
@@ -54,9 +54,14 @@ record SweepState(Instant claimedAt, Instant movedAt, Instant restoredAt, int fa
                 .isEmpty();
     }
 
-    /** A transaction that was open during a sweep may have committed a key that the sweep did not see. */
+    /**
+     * A transaction that was open during a sweep may have committed a key that the sweep did not see. While passes fail, each doubles the
+     * delay, because their query may be what burdens the database.
+     */
     boolean isSecondLookDue(Instant now) {
-        return !movedAt.equals(NEVER) && !isRecent(movedAt, MINUTE, now);
+        Duration doubled = Duration.between(movedAt, restoredAt).multipliedBy(2);
+        return !movedAt.equals(NEVER)
+                && !isRecent(movedAt, failures > 0 && doubled.compareTo(MINUTE) > 0 ? doubled : MINUTE, now);
     }
 
     boolean allowsRestorePass(Instant now) {
@@ -87,21 +92,22 @@ record SweepState(Instant claimedAt, Instant movedAt, Instant restoredAt, int fa
     }
 
     /**
-     * A pass with a problem is repeated a minute later, and brings the next sweep forward, whose report replaces that problem. The restored
+     * A pass with a problem is repeated like a second look, and brings the next sweep forward, whose report replaces that problem. The restored
      * files count for the last sweep, so that health shows them.
      */
     private SweepState afterRestorePass(SweepReport pass) {
         boolean hasFailed = pass.problem().isPresent();
         return new SweepState(
                 NEVER,
-                hasFailed ? pass.time() : movedAfter(pass),
-                pass.time(),
+                hasFailed && movedAt.equals(NEVER) ? pass.time() : movedAfter(pass),
+                hasFailed ? pass.time().plus(pass.duration()) : pass.time(),
                 hasFailed ? Math.max(1, failures) : failures,
                 last.map(sweep -> including(pass, sweep)));
     }
 
     private Instant movedAfter(SweepReport run) {
-        return run.problem().isEmpty() && run.time().isAfter(movedAt) && isSecondLookDue(run.time()) ? NEVER : movedAt;
+        boolean isLateEnough = run.time().isAfter(movedAt) && !isRecent(movedAt, MINUTE, run.time());
+        return run.problem().isEmpty() && isLateEnough ? NEVER : movedAt;
     }
 
     private static SweepReport including(SweepReport pass, SweepReport sweep) {

@@ -57,7 +57,7 @@ final class SweepTurns {
         Instant now = byCluster.isBefore(clock.now()) ? byCluster : clock.now();
         UnaryOperator<SweepState> outcome = stillDue -> stillDue.claimed(SweepState.NEVER);
         try {
-            SweepReport report = sweepUnlessOverlapping(kind, turn, now);
+            SweepReport report = sweep(kind, turn, now);
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             }
@@ -70,20 +70,19 @@ final class SweepTurns {
 
     /** Changes nothing, and so needs no claim. */
     SweepReport dryRun() throws KeplerException, InterruptedException {
-        return sweepUnlessOverlapping(Sweep.Kind.DRY_RUN, Sweep.Claim.NONE, clock.now());
+        return sweep(Sweep.Kind.DRY_RUN, Sweep.Claim.NONE, clock.now());
     }
 
-    private SweepReport sweepUnlessOverlapping(Sweep.Kind kind, Sweep.Claim claim, Instant now)
+    private SweepReport sweep(Sweep.Kind kind, Sweep.Claim claim, Instant now)
             throws KeplerException, InterruptedException {
         Optional<UploadPath> other = kind == Sweep.Kind.RESTORE_PASS ? Optional.empty() : overlappingPath(now);
-        if (other.isEmpty()) {
-            return new Sweep(settings, clock, kind, claim, now).run();
-        }
-        return SweepReport.failed(
-                clock.now(),
-                path.describeOverlap(other.get()) + ". If no instance has the setting " + other.get()
-                        + " any more, delete the file " + path.trash() + "/"
-                        + other.get().stateKey() + ", or wait for twice its time between sweeps");
+        return new Sweep(settings, clock, kind, claim, now).run(other.map(this::describeOverlap));
+    }
+
+    private String describeOverlap(UploadPath other) {
+        return path.describeOverlap(other) + ". If no instance has the setting " + other
+                + " any more, delete the file " + path.trash() + "/" + other.stateKey()
+                + ", or wait for twice its time between sweeps";
     }
 
     /** Another application may sweep this bucket too. Its state stays fresh for as long as it runs. */

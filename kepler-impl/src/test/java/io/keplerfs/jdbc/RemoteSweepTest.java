@@ -14,6 +14,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.AccessKeyOptions;
+import io.keplerfs.admin.Quota;
 import io.keplerfs.admin.Right;
 import io.keplerfs.admin.Rights;
 import io.keplerfs.gateway.http.RealGateways;
@@ -26,8 +27,10 @@ import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -367,6 +370,44 @@ class RemoteSweepTest {
                     .contains("default");
             cluster.changeBucket(files.name(), BucketSettings::withoutEncryption);
         }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void anObjectWithTheKeyOfItsCustomerGoesAndReturns(Caller caller) throws Exception {
+        byte[] key = new byte[32];
+        String[] headers = {
+            "x-amz-server-side-encryption-customer-algorithm", "AES256",
+            "x-amz-server-side-encryption-customer-key", Base64.getEncoder().encodeToString(key),
+            "x-amz-server-side-encryption-customer-key-MD5",
+                    Base64.getEncoder()
+                            .encodeToString(MessageDigest.getInstance("MD5").digest(key))
+        };
+        cluster.changeBucket(files.name(), BucketSettings::withEncryption);
+        String object = files.name() + "/docs/object";
+        s3.put(object).headers(headers).body(TEXT).send().isOk();
+        UploadSweeper sweeper = sweeper(caller);
+
+        moveToTrash(sweeper, "docs/object");
+        bringBack(sweeper, "docs/object");
+
+        s3.get(object).headers(headers).send().hasBody("the content");
+    }
+
+    @Test
+    void aFileThatTheQuotaKeepsOutIsReportedAndDoesNotExpire() throws Exception {
+        files.put("docs/returns", TEXT);
+        UploadSweeper sweeper = sweeper(Caller.EMBEDDED).withKeep(Duration.ofSeconds(1));
+        moveToTrash(sweeper, "docs/returns");
+        await().until(() -> sweeper.dryRun().deleted() == 1);
+        cluster.admin().quotas().set(files.name(), Quota.NONE.withFiles(1));
+        cluster.admin().quotas().count(files.name());
+        rows.add("docs/returns");
+
+        assertThat(sweeper.sweep().problem()).get().asString().contains("brought back", "quota");
+
+        cluster.admin().quotas().set(files.name(), Quota.NONE);
+        bringBack(sweeper, "docs/returns");
     }
 
     @Test

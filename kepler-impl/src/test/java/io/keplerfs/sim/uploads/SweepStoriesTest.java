@@ -11,6 +11,8 @@ import io.keplerfs.BucketSettings;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Hold;
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.Notes;
+import io.keplerfs.PutOptions;
 import io.keplerfs.jdbc.SweepReport;
 import io.keplerfs.jdbc.VirtualSweeper;
 import io.keplerfs.sim.whole.SimThreads;
@@ -79,6 +81,10 @@ class SweepStoriesTest {
     }
 
     private VirtualSweeper newSweeper(String path) {
+        return newSweeper(path, AFTER);
+    }
+
+    private VirtualSweeper newSweeper(String path, Duration after) {
         return new VirtualSweeper(
                 cluster,
                 path,
@@ -90,7 +96,7 @@ class SweepStoriesTest {
                         throw new SQLException("the database is down");
                     }
                 },
-                AFTER,
+                after,
                 KEEP,
                 () -> Instant.ofEpochMilli(world.outside().wallMillis()).plus(skew),
                 world.threads::sleep);
@@ -316,6 +322,24 @@ class SweepStoriesTest {
         assertThat(sweeper.lastSweep().orElseThrow().problem()).isEmpty();
     }
 
+    /** Each instance of a rolling deploy begins with a restore pass, and the query may be one that burdens the database. */
+    @Test
+    void aFailedRestorePassIsRepeatedLessAndLessOften() {
+        oneFileLosesItsRow();
+        call(sweeper::sweep);
+        name("used", "unused");
+        isDatabaseDown = true;
+        queries = 0;
+        running(newSweeper(PATH, Duration.ofDays(1)));
+
+        world.pass(ofMinutes(30));
+        assertThat(queries).isBetween(4, 12);
+
+        isDatabaseDown = false;
+        world.pass(ofMinutes(30));
+        assertThat(in(files)).containsExactly("unused", "used");
+    }
+
     @Test
     void aSweepWithOldKeysAndOneWithNewKeysLoseNothingTogether() {
         oneFileLosesItsRow();
@@ -407,6 +431,38 @@ class SweepStoriesTest {
 
         world.pass(AFTER.plusMinutes(1));
         assertThat(call(whole::sweep).trashed()).isEqualTo(1);
+    }
+
+    /** The state of the former path looks like that of another application for a while. */
+    @Test
+    void aSweepWhosePathHasChangedStillBringsFilesBackAndReportsMissingOnes() {
+        oneFileLosesItsRow();
+        call(sweeper::sweep);
+        name("unused", "lost");
+
+        SweepReport report = call(newSweeper("files")::confirm);
+
+        assertThat(in(files)).containsExactly("unused", "used");
+        assertThat(report.problem()).get().asString().contains("overlap");
+        assertThat(report.missingKeys()).containsExactly("documents/lost");
+    }
+
+    @Test
+    void aFileWhoseRetentionHasEndedGoesAndReturns() {
+        call(() -> cluster.changeBucket(
+                "files", now -> now.withVersioning(BucketSettings.Versioning.ON).withHolds()));
+        Instant until = Instant.ofEpochMilli(world.outside().wallMillis()).plus(KEEP);
+        Notes retained = Notes.NONE.withHold(new Hold(Hold.Mode.COMPLIANCE, until, false));
+        call(() ->
+                files.put("documents/held", new byte[1], PutOptions.defaults().withNotes(retained)));
+        oneFileLosesItsRow();
+        assertThat(call(sweeper::sweep).unusedKeys()).containsExactly("documents/unused");
+
+        world.pass(AFTER);
+        assertThat(call(sweeper::sweep).trashed()).isEqualTo(1);
+        name("used", "held");
+
+        assertThat(call(sweeper::sweep).restoredKeys()).containsExactly("documents/held");
     }
 
     @Test
