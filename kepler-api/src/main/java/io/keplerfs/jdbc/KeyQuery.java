@@ -25,6 +25,15 @@ final class KeyQuery implements KeysInUse.Source {
     private static final Pattern QUERY =
             Pattern.compile("(?is)(?:[\\s(]++|--[^\\n]*+\\n|/\\*.*?\\*/)*+(?:SELECT|WITH|VALUES|TABLE)\\b.*");
 
+    private static final Pattern QUOTES_AND_COMMENTS =
+            Pattern.compile("(?s)'[^']*+'|\"[^\"]*+\"|`[^`]*+`|--[^\\n]*+|/\\*.*?\\*/");
+
+    /** Several drivers return only the rows of the first statement, and report no error. */
+    private static final Pattern SECOND_STATEMENT = Pattern.compile(";\\s*+[^\\s;]");
+
+    private static final Pattern LOCKS =
+            Pattern.compile("(?i)\\b(?:FOR\\s+(?:NO\\s+)?(?:KEY\\s+)?(?:UPDATE|SHARE)|LOCK\\s+IN\\s+SHARE\\s+MODE)\\b");
+
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
     /** The start of an application waits for the check. */
@@ -51,6 +60,15 @@ final class KeyQuery implements KeysInUse.Source {
         if (!QUERY.matcher(this.sql).matches()) {
             throw new IllegalArgumentException("'" + Excerpt.of(sql)
                     + "' is no query. Write one that returns every key in use, such as SELECT file_key FROM document");
+        }
+        String code = QUOTES_AND_COMMENTS.matcher(this.sql).replaceAll(" ");
+        if (SECOND_STATEMENT.matcher(code).find()) {
+            throw new IllegalArgumentException(
+                    "'" + Excerpt.of(sql)
+                            + "' has several statements, and the sweep would see only the keys of the first. Join them with UNION ALL");
+        } else if (LOCKS.matcher(code).find()) {
+            throw new IllegalArgumentException("'" + Excerpt.of(sql)
+                    + "' locks rows, which would hold the application up. Remove the clause that locks");
         }
     }
 

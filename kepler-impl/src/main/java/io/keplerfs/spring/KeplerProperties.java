@@ -100,6 +100,11 @@ final class KeplerProperties {
         return bind(name, Bindable.mapOf(String.class, String.class)).orElse(Map.of());
     }
 
+    /** Returns the rest of each name below a property, and reads no value. */
+    List<String> namesBelow(String name, boolean withVariables) {
+        return PropertyNames.below(environment, PREFIX + name, withVariables);
+    }
+
     List<String> buckets() {
         try {
             return Settings.BUCKETS.kind().check().apply("buckets", list(Settings.BUCKETS.name()));

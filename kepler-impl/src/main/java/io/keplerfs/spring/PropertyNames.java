@@ -10,6 +10,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.springframework.boot.context.properties.source.ConfigurationProperty;
@@ -159,6 +161,32 @@ final class PropertyNames {
                         });
             }
         }
+    }
+
+    /**
+     * Returns the rest of each name below a property, and an empty one if the property itself has a value.
+     *
+     * @param withVariables whether environment variables and system properties count
+     */
+    static List<String> below(Environment environment, String property, boolean withVariables) {
+        ConfigurationPropertyName parent = ConfigurationPropertyName.of(property);
+        return StreamSupport.stream(
+                        ConfigurationPropertySources.get(environment).spliterator(), false)
+                .filter(source -> withVariables || new UnboundElementsSourceFilter().apply(source))
+                .flatMap(source -> source instanceof IterableConfigurationPropertySource names
+                        ? names.stream()
+                                .filter(name ->
+                                        parent.isAncestorOf(name) || (parent.equals(name) && hasValue(source, name)))
+                        : Stream.empty())
+                .map(name -> IntStream.range(parent.getNumberOfElements(), name.getNumberOfElements())
+                        .mapToObj(index -> name.getElement(index, ConfigurationPropertyName.Form.ORIGINAL))
+                        .collect(Collectors.joining(".")))
+                .toList();
+    }
+
+    private static boolean hasValue(ConfigurationPropertySource source, ConfigurationPropertyName name) {
+        ConfigurationProperty property = source.getConfigurationProperty(name);
+        return property != null && property.getValue() instanceof CharSequence text && !text.isEmpty();
     }
 
     private static boolean isKnown(ConfigurationPropertyName name) {

@@ -5,11 +5,14 @@ import io.keplerfs.inner.UploadPath;
 import io.keplerfs.jdbc.UploadSweeper;
 import io.keplerfs.text.TimeText;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
 import javax.sql.DataSource;
 
@@ -27,24 +30,47 @@ record UploadSettings(
     /** Returns the entries by name. It refuses all that it can without a database. */
     static Map<String, UploadSettings> all(KeplerProperties properties) {
         Map<String, UploadSettings> entries = new TreeMap<>();
-        for (String key : new TreeMap<>(properties.map(ROOT)).keySet()) {
+        Set<String> seen = new HashSet<>();
+        for (String key : fieldsIn(properties)) {
             String[] parts = key.split("\\.", 2);
             if (parts.length < 2 || !FIELDS.contains(parts[1].toLowerCase(Locale.ROOT))) {
                 throw new SetupException(
-                        KeplerProperties.PREFIX + ROOT + "." + key + " is no property of KeplerFS",
+                        KeplerProperties.PREFIX + ROOT + (key.isEmpty() ? "" : ".") + key
+                                + " is no property of KeplerFS",
                         "Write kepler.uploads.NAME.FIELD, where FIELD is path, keys, after or keep, and has one value."
                                 + " Join several queries with UNION ALL");
             } else if (!parts[0].matches("[A-Za-z0-9][\\w-]*")) {
                 throw new SetupException(
                         "'" + parts[0] + "' is no name for an entry of kepler.uploads",
                         "Use only letters, digits and hyphens");
-            } else if (!entries.containsKey(parts[0]) && !isTurnedOff(properties, parts[0])) {
+            } else if (seen.add(entryOf(key)) && !isTurnedOff(properties, parts[0])) {
                 UploadSettings entry = read(properties, parts[0]);
                 entries.values().forEach(other -> entry.requireApartFrom(other, properties));
                 entries.put(parts[0], entry);
             }
         }
         return entries;
+    }
+
+    /**
+     * Returns each {@code NAME.FIELD} that is set, in an order that puts the spelling of a file before that of a variable. Variables and
+     * system properties may belong to others, such as a service kepler-uploads of Kubernetes. So they count only for an entry that has a
+     * path or keys.
+     */
+    private static Set<String> fieldsIn(KeplerProperties properties) {
+        Set<String> fields = new TreeSet<>(properties.namesBelow(ROOT, /* withVariables= */ false));
+        List<String> all = properties.namesBelow(ROOT, /* withVariables= */ true);
+        List<String> meant = all.stream()
+                .filter(key -> key.matches("(?i).+\\.(?:path|keys)"))
+                .map(UploadSettings::entryOf)
+                .toList();
+        all.stream().filter(key -> meant.contains(entryOf(key))).forEach(fields::add);
+        return fields;
+    }
+
+    /** Spring ignores case, hyphens and underscores when it compares names. */
+    private static String entryOf(String key) {
+        return key.split("\\.", 2)[0].toLowerCase(Locale.ROOT).replaceAll("[-_]", "");
     }
 
     /** A profile cannot remove a property, so a test without a database empties both. */

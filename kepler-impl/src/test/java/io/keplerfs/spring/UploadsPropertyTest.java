@@ -1,9 +1,12 @@
 package io.keplerfs.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.base.Splitter;
+import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
@@ -18,7 +21,9 @@ import java.io.ByteArrayInputStream;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -27,21 +32,26 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.actuate.health.Health;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.actuate.health.Status;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.http.RequestEntity;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.mock.env.MockEnvironment;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Starts applications with {@code kepler.uploads} on H2. The rules of the sweep itself are tested in virtual time. */
 class UploadsPropertyTest {
     private static final String DOCUMENTS = "kepler.uploads.documents.";
+    private static final KeplerCluster NO_CLUSTER =
+            Reflection.newProxy(KeplerCluster.class, (proxy, method, arguments) -> null);
 
     private final DataSource database =
             new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1");
@@ -201,6 +211,8 @@ class UploadsPropertyTest {
                 "documents.keys=DELETE FROM document|is no query",
                 "documents.keys=SELECT file_kye FROM document|FILE_KYE",
                 "documents.keys=SELECT file_key FORM document|rejects the query",
+                "documents.keys=SELECT file_key FROM document; SELECT 'documents/logo'|UNION ALL",
+                "documents.keys=SELECT file_key FROM document for  update|locks rows",
                 "documents.keys[0]=SELECT 1|UNION ALL",
                 "documents.after=0s|documents.after is invalid",
                 "documents.keep=1M|documents.keep is invalid",
@@ -216,6 +228,59 @@ class UploadsPropertyTest {
                         setting.startsWith("more") ? new String[] {"kepler.uploads.more.keys=SELECT 1"} : new String[0])
                 .run(context -> assertThat(Applications.analysis(context.getStartupFailure()))
                         .contains(message));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "SELECT file_key FROM document; -- all; really",
+                "SELECT file_key FROM document WHERE name <> 'a; for update' /* ; FOR SHARE */",
+                "SELECT \"a;b\", `c;d`, waits_for_update FROM document;"
+            })
+    void quotesAndCommentsDoNotCountAsStatementsOrLocks(String query) {
+        assertThatCode(() -> UploadSweeper.of(NO_CLUSTER, "files", database, query))
+                .doesNotThrowAnyException();
+    }
+
+    private static Map<String, UploadSettings> entries(String variables, String... properties) {
+        MockEnvironment environment = Applications.environment(properties);
+        Map<String, Object> values =
+                new HashMap<>(Splitter.on(' ').withKeyValueSeparator('=').split(variables));
+        environment.getPropertySources().addFirst(new SystemEnvironmentPropertySource("systemEnvironment", values));
+        return UploadSettings.all(new KeplerProperties(environment));
+    }
+
+    /** Kubernetes sets the first ones for a service with the name kepler-uploads. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "KEPLER_UPLOADS_SERVICE_HOST=10.0.0.1 KEPLER_UPLOADS_PORT_80_TCP_PORT=80",
+                "KEPLER_UPLOADS_BUCKET=files KEPLER_UPLOADS_PATH=${unset}",
+                "KEPLER_UPLOADS=true"
+            })
+    void foreignVariablesAreNoSetting(String variables) {
+        assertThat(entries(variables)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"KEPLER_UPLOADS_PETPHOTOS_KEEP=90d", "KEPLER_UPLOADS_PET_PHOTOS_KEEP=90d"})
+    void aVariableOverridesAnEntryWithAHyphen(String variable) {
+        Map<String, UploadSettings> entries =
+                entries(variable, "kepler.uploads.pet-photos.path=files", "kepler.uploads.pet-photos.keys=SELECT 1");
+
+        assertThat(entries).containsOnlyKeys("pet-photos");
+        assertThat(entries.get("pet-photos").keep()).contains(Duration.ofDays(90));
+    }
+
+    @Test
+    void variablesAloneMakeAnEntryAndItsMistakesAreRefused() {
+        String entry = "KEPLER_UPLOADS_PETS_PATH=files KEPLER_UPLOADS_PETS_KEYS=SELECT(1)";
+
+        assertThat(entries(entry)).containsOnlyKeys("pets");
+        assertThatThrownBy(() -> entries(entry + " KEPLER_UPLOADS_PETS_KEPT=90d"))
+                .hasMessageContaining("pets.kept");
+        assertThatThrownBy(() -> entries(entry.replace("PETS", "PET_PHOTOS"))).hasMessageContaining("pet.photos");
+        assertThatThrownBy(() -> entries(entry, "kepler.uploads=files/")).hasMessageContaining("NAME.FIELD");
     }
 
     @Test

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 
 /** Shows sweeps to the health indicator and the actuator, and runs them for the actuator. Each answer has one entry for each sweeper. */
 public record SweepAnswers(Map<String, UploadSweeper> sweepers) {
-    /** It has no keys of files, because anybody may be able to read it. */
+    /** It has no lists of keys, because anybody may be able to read it. */
     public Map<String, Object> lastSweeps() {
         Map<String, Object> answer = new TreeMap<>();
         sweepers.forEach((name, sweeper) -> answer.put(
