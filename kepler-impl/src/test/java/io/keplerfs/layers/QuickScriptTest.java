@@ -22,7 +22,10 @@ class QuickScriptTest {
             mkdir -p kepler-impl/target/surefire-reports
             cat > kepler-impl/target/surefire-reports/TEST-io.keplerfs.FirstTest-quick.xml << END
               <testcase name="works" time="0"/>
-              <testcase name="counts(int)[1]" time="0"/>
+              <testcase name="counts(int)[1]" time="0">
+                $OUTCOME
+                <system-out><![CDATA[<error code="1">]]></system-out>
+              </testcase>
               <testcase name="counts(int)[2]" time="0">
                 <skipped/>
               </testcase>
@@ -54,6 +57,13 @@ class QuickScriptTest {
 
         assertThat(project.run(2, "FINDS_NOTHING=true .ci/quick FirstTest")).contains("no test has the name");
         assertThat(project.run(1, "FAILS=true .ci/quick FirstTest")).doesNotContain("passed");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"failure", "error"})
+    void aFailureThatMavenIgnoresFails(String element) throws Exception {
+        assertThat(project.run(1, "OUTCOME='<" + element + "/>' .ci/quick FirstTest -Dmaven.test.failure.ignore"))
+                .contains("FirstTest: 1 passed, 1 failed, 1 skipped");
     }
 
     @ParameterizedTest
