@@ -20,6 +20,11 @@ describe_sources() {
     && git ls-files -z --others --exclude-standard | xargs -0 -r sha256sum --
 }
 
+# Prints when each Java file was written. That shows an edit which was undone meanwhile, and which a build may have compiled.
+describe_edits() {
+  git ls-files -z -- '*.java' | xargs -0 -r stat -c '%n %y' -- 2> /dev/null || true
+}
+
 # Chooses the record. The arguments describe the run.
 open_record() {
   local hash
@@ -27,6 +32,7 @@ open_record() {
     echo "This run skips and records nothing, because git cannot read all sources."
     return
   fi
+  describe_edits > "$logs/edits"
   hash=$({
     cat "$logs/sources"
     echo "$* $(id -u) CI=${CI:-}"
@@ -43,7 +49,7 @@ open_record() {
 sources_are_unchanged() {
   local changes
   [ ! -e "$logs/changed" ] || return 1
-  changes=$(describe_sources | diff "$logs/sources" -) && return 0
+  changes=$(describe_sources | diff "$logs/sources" - && describe_edits | diff "$logs/edits" -) && return 0
   echo "$changes" > "$logs/changed"
   return 1
 }

@@ -127,6 +127,15 @@ class RunScriptTest {
     }
 
     @Test
+    void anEditThatIsUndoneWithinAStageRecordsNothing() throws Exception {
+        String edit = "echo >> " + TESTS + "FirstTest.java; report SecondTest 0; git checkout -q .";
+        assertThat(project.run(1, "DURING_VERIFY='" + edit + "' .ci/run all"))
+                .contains("sources have changed", "FirstTest.java");
+
+        assertThat(project.run(0, ".ci/run all")).contains(VERIFIES).doesNotContain("excludes");
+    }
+
+    @Test
     void aRunThatAllowsShiftedSeedsDoesNotCountForARelease() throws Exception {
         assertThat(project.run(0, ".ci/run all --allow-shifted")).doesNotContain("seeds.required=true");
 
