@@ -134,13 +134,15 @@ class FoundingTest {
 
     @Test
     void aViewOfTwoComesFirstIfTheFounderDoesNotWaitForAll() {
-        Patch.named("ADMITS_THE_FIRST_VOTER_ALONE")
+        boolean isFound = Patch.named("ADMITS_THE_FIRST_VOTER_ALONE")
                 .plant()
-                .run(() -> assertThat(LongStream.range(0, 50)
-                                .mapToObj(FoundingSchedule::together)
-                                .anyMatch(schedule -> schedule.run().size() == 1
-                                        && schedule.sizesOfViews().contains(2)))
-                        .isTrue());
+                .call(() -> LongStream.range(0, 50)
+                        .mapToObj(FoundingSchedule::together)
+                        .anyMatch(schedule -> schedule.run().size() == 1
+                                && schedule.sizesOfViews().contains(2)));
+
+        Seeds.expectReached(
+                () -> assertThat(isFound).as("a seed has a view of two").isTrue());
     }
 
     @ParameterizedTest

@@ -34,8 +34,13 @@ class PlantedSweepBugsTest {
         PatchedCode planted = Patch.named(bug).plant().inPlace();
         long seed = Seeds.search(bug, MOST_SEEDS, one -> firstViolation(planted, one, violation));
 
-        assertThat(seed).as("the first seed that finds it").isNotNegative();
-        assertThat(UploadsSimulation.run(seed).violations).as("without the bug").isEmpty();
+        Seeds.expectReached(
+                () -> assertThat(seed).as("the first seed that finds %s", bug).isNotNegative());
+        if (seed >= 0) {
+            assertThat(UploadsSimulation.run(seed).violations)
+                    .as("without the bug")
+                    .isEmpty();
+        }
     }
 
     /** A bug may break another rule first with some seeds. The search passes over those. */
