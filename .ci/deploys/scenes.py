@@ -32,6 +32,18 @@ def introduction(cluster):
         cluster.start().await_ready()
 
 
+@scene(disks="lasting")
+def restart_in_turn(cluster):
+    """Each instance returns with its disk, so the owners must stay the same."""
+    def labels():
+        return {member["label"] for member in cluster.view()["members"]}
+
+    before = labels()
+    for instance in cluster.running:
+        cluster.restart(instance)
+        cluster.check(labels() == before, f"a restart has changed the owners to {labels()}")
+
+
 @scene()
 def start_first(cluster):
     for old in cluster.running:
@@ -216,6 +228,12 @@ def update(cluster):
     """A new cluster of the last release changes from the autopilot to lasting disks, and goes back."""
     change_library(cluster, "current")
     change_library(cluster, "released")
+
+
+@scene(library="released")
+def update_by_canary(cluster):
+    """The owners of the last release do not know the question whether they stop too."""
+    canary(cluster)
 
 
 def prepare(cluster, chosen):
