@@ -679,14 +679,21 @@ public final class NodeParts {
 
     /** Says why a rolling update must not go on, see {@link RolloutGate}. Thread-safe. */
     public CompletableFuture<Optional<String>> rolloutObstacle() {
-        return policy.disks().isPresent() ? readiness.obstacle() : rollout.obstacle();
+        if (policy.disks().isEmpty()) {
+            return rollout.obstacle();
+        }
+        return isLeaving() ? reasonToBeUnready() : readiness.obstacle();
     }
 
     /** Whether the probes of the platform pass although this node has such a health, see {@link DiskReadiness}. Thread-safe. */
     public CompletableFuture<Boolean> staysReady(NodeHealth own) {
-        return policy.disks().isEmpty() || !own.live() || redundancy.isStopping() || wasRemoved()
+        return policy.disks().isEmpty() || !own.live() || isLeaving()
                 ? CompletableFuture.completedFuture(false)
                 : readiness.obstacle().thenApply(Optional::isEmpty);
+    }
+
+    private boolean isLeaving() {
+        return redundancy.isStopping() || wasRemoved();
     }
 
     /** Whether an operator has drained this node, which is no outage. */
@@ -713,9 +720,7 @@ public final class NodeParts {
         new OutageLog(loop, health).start();
         new UnreadyLog(
                         loop,
-                        () -> readiness.hasBeenReady()
-                                || (health.seemsReady()
-                                        && rollout.lastObstacle().isEmpty()),
+                        () -> readiness.hasBeenReady() || (health.seemsReady() && !rollout.isAwaited()),
                         this::reasonToBeUnready)
                 .start();
         return cluster.with(startup);
@@ -728,7 +733,10 @@ public final class NodeParts {
     }
 
     private CompletableFuture<Optional<String>> reasonToBeUnready() {
-        return health.health(false).thenApply(own -> own.ready() ? rollout.lastObstacle() : Optional.of(own.reason()));
+        return health.health(false)
+                .thenCompose(own -> own.ready()
+                        ? rollout.obstacleIfAwaited()
+                        : CompletableFuture.completedFuture(Optional.of(own.reason())));
     }
 
     /** The cluster as the parts of this node use it. */

@@ -24,7 +24,7 @@ final class RolloutGate {
     private final LongSupplier nanoClock;
     private final long startNanos;
     private volatile boolean open;
-    private volatile Optional<String> lastObstacle = Optional.empty();
+    private volatile boolean wasAsked;
 
     /**
      * @param unfinished tells what the members still have to do. Empty if nothing
@@ -44,13 +44,18 @@ final class RolloutGate {
                 : unfinished.get().thenApply(this::openUnless);
     }
 
-    /** What the last caller was told to wait for. Empty if the gate is open, or nobody has asked. */
-    Optional<String> lastObstacle() {
-        return open ? Optional.empty() : lastObstacle;
+    /** Whether the last caller was told to wait. Sends no message. */
+    boolean isAwaited() {
+        return wasAsked && !open;
+    }
+
+    /** Asks again, because the last caller may never do so. Empty if nobody has been told to wait. */
+    CompletableFuture<Optional<String>> obstacleIfAwaited() {
+        return isAwaited() ? obstacle() : CompletableFuture.completedFuture(Optional.empty());
     }
 
     private Optional<String> openUnless(Optional<String> obstacle) {
-        lastObstacle = obstacle;
+        wasAsked = true;
         if (obstacle.isPresent() && !open) {
             if (!keptItsDisk || nanoClock.getAsLong() - startNanos < RESTART_WAITS.toNanos()) {
                 return obstacle;

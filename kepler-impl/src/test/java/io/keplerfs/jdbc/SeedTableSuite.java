@@ -96,6 +96,33 @@ abstract class SeedTableSuite {
     }
 
     @Test
+    void ofNodesThatClaimAtOnceOneIsTheFounderUntilItClosesOrItsClaimIsOld() throws Exception {
+        List<JdbcSeeds> nodes = List.of(node("a:1"), node("b:1"), node("c:1"), node("d:1"));
+        for (String before : List.of("DELETE FROM kepler_seeds", "UPDATE kepler_seeds SET written_millis = 0")) {
+            pool.sql(before);
+            List<FutureTask<Boolean>> claims = nodes.stream()
+                    .map(node -> new FutureTask<>(node::claimBootstrap))
+                    .toList();
+            claims.forEach(claim -> new Thread(claim).start());
+            List<Boolean> answers = new ArrayList<>();
+            for (FutureTask<Boolean> claim : claims) {
+                answers.add(claim.get());
+            }
+            assertThat(answers).containsOnlyOnce(true);
+            assertThat(nodes.get(answers.indexOf(true)).claimBootstrap()).isTrue();
+        }
+
+        JdbcSeeds late = node("e:1");
+        assertThat(late.seeds()).containsExactly("e:1");
+        assertThat(late.claimBootstrap()).isFalse();
+        for (JdbcSeeds node : nodes) {
+            node.seeds();
+            node.nodeCloses();
+        }
+        assertThat(late.claimBootstrap()).isTrue();
+    }
+
+    @Test
     void aClosingNodeDeletesOnlyItsRowAndNeverWritesItAgain() throws Exception {
         JdbcSeeds a = node("a:1");
         node("b:1").seeds();

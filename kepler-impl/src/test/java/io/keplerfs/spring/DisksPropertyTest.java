@@ -73,6 +73,13 @@ class DisksPropertyTest {
                             .send(probe, HttpResponse.BodyHandlers.discarding())
                             .statusCode())
                     .isEqualTo(200);
+            assertThat(node.admin().rolloutObstacle()).isEmpty();
+
+            node.admin().announceStop();
+
+            assertThat(HealthReport.readiness(node, new Provisioning()).status())
+                    .isEqualTo(HealthReport.OUT_OF_SERVICE);
+            assertThat(node.admin().rolloutObstacle()).isPresent();
         }
     }
 }

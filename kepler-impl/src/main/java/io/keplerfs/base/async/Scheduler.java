@@ -215,9 +215,11 @@ public final class Scheduler {
             if (inARow == 1) {
                 warnAtNanos = loop.nanoTime() + WARN_AFTER.toNanos();
             }
-            // The node logs an outage once, instead of once for each job.
-            boolean isOutage = CompletionFailures.unwrap(failure) instanceof UnavailableException;
-            if (!isOutage && inARow >= WARN_AFTER_FAILURES && loop.nanoTime() - warnAtNanos >= 0) {
+            // The node logs an outage itself. A job that finds the cluster unavailable for so long may have another
+            // cause.
+            boolean mayBeOutage = !warned && CompletionFailures.unwrap(failure) instanceof UnavailableException;
+            long patienceNanos = mayBeOutage ? WARN_EVERY.toNanos() : 0;
+            if (inARow >= WARN_AFTER_FAILURES && loop.nanoTime() - warnAtNanos >= patienceNanos) {
                 warned = true;
                 warnAtNanos = loop.nanoTime() + WARN_EVERY.toNanos();
                 log.warn(

@@ -234,7 +234,9 @@ public record ChunkFetcher(
                                 ? new CorruptFileException(
                                         "no node has a good copy of " + what + ". It is missing or damaged on "
                                                 + lacking
-                                                + ". Run 'kepler repair missing', which lists such files and says how to restore them")
+                                                + ". Run 'kepler repair missing', which lists such files and says how to restore them"
+                                                + " (without a gateway, use the action 'missing' of /actuator/kepler/repair in Spring Boot, "
+                                                + "or cluster.admin().repair().missingFiles in Java)")
                                 : new UnavailableException(
                                         what + " cannot be read now: no copy came from " + String.join(", ", failures)
                                                 + (lacking.isEmpty() ? "" : ", and it is missing on " + lacking)

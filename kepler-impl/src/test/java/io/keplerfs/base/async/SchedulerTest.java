@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimProcess;
 import io.keplerfs.values.RecurringJob;
@@ -121,6 +122,32 @@ class SchedulerTest {
                 .satisfiesExactly(
                         first -> assertThat(first).contains("failed 7 times", "no disk"),
                         second -> assertThat(second).contains("failed 367 times"));
+    }
+
+    @Test
+    void aJobThatFindsTheClusterUnavailableWarnsOnlyAfterAnHour() {
+        Logger log = (Logger) LoggerFactory.getLogger(Scheduler.class);
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.start();
+        log.addAppender(lines);
+        try {
+            jobs.withPause(
+                            "cut-off",
+                            Duration.ofSeconds(10),
+                            () -> CompletableFuture.failedFuture(new UnavailableException("no majority")))
+                    .start();
+            pass(4000);
+        } finally {
+            log.detachAppender(lines);
+        }
+
+        assertThat(List.copyOf(lines.list))
+                .filteredOn(line -> line.getLevel().equals(Level.WARN))
+                .map(ILoggingEvent::getFormattedMessage)
+                .filteredOn(line -> line.contains("cut-off"))
+                .singleElement()
+                .asString()
+                .contains("failed 367 times", "no majority");
     }
 
     @Test

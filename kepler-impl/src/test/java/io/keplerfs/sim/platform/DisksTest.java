@@ -62,6 +62,58 @@ class DisksTest {
         PlatformRun.check(lostFounder());
     }
 
+    /** The two may already follow the views of the founder, or find only its row. */
+    @ParameterizedTest
+    @CsvSource({"false, 0", "false, 12", "true, 0"})
+    void aDeadFounderBlocksNoInstancesThatWaitTogether(boolean haveMetFounder, int startAfterSeconds) {
+        PlatformPlan plan = plan(false);
+        PlatformRun run = new PlatformRun(plan);
+
+        assertThat(run.runAlone(() -> {
+                    Instance founder = run.platform.start();
+                    run.judge.require(founder::isReady, Duration.ofMinutes(1), "nobody founds the cluster");
+                    if (!haveMetFounder) {
+                        run.platform.loseMachine(founder);
+                        run.judge.forgetCluster();
+                    }
+                    run.world.pass(Duration.ofSeconds(startAfterSeconds));
+                    List<Instance> waiting = List.of(run.platform.start(), run.platform.start());
+                    if (haveMetFounder) {
+                        run.world.pass(Duration.ofSeconds(5));
+                        run.platform.loseMachine(founder);
+                        run.judge.forgetCluster();
+                    }
+                    run.judge.require(
+                            () -> waiting.stream().allMatch(Instance::isReady),
+                            Duration.ofSeconds(60 - startAfterSeconds),
+                            "the dead founder blocks the others");
+                }))
+                .as(run::story)
+                .isEmpty();
+    }
+
+    /** In https://github.com/rabbitmq/cluster-operator/issues/1725, the other of two nodes fails its probe while one is down. */
+    @Test
+    void oneOfTwoInstancesStaysReadyWhileTheOtherIsDown() {
+        PlatformPlan plan = plan(true);
+        plan.instances = 2;
+
+        PlatformRun.check(plan, run -> {
+            Instance other = run.platform.wanted().get(1);
+            run.judge.beginOutage();
+            run.platform.kill(run.platform.wanted().get(0));
+
+            assertThat(run.world.becomesTrue(() -> !other.isReady(), Duration.ofMinutes(2)))
+                    .isFalse();
+            assertThat(other.askForHealth().writableShare()).isZero();
+
+            run.platform.start();
+            run.judge.awaitRest();
+            run.judge.endOutage();
+        });
+    }
+
+    /** In https://github.com/hashicorp/consul-helm/issues/251, a server fails its probe because its cluster has no leader. */
     @Test
     void aSingleInstanceIsReadyAndSaysThatReplicasAreMissing() {
         PlatformPlan plan = plan(true);

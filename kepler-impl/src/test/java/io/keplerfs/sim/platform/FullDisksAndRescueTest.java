@@ -27,6 +27,7 @@ class FullDisksAndRescueTest {
         return new PlatformPlan(1, Step.of(Scene.LARGER_DISK, 1));
     }
 
+    /** In https://github.com/cockroachdb/cockroach/issues/21400, replicas that move in a nearly full cluster fill the other nodes too. */
     @Test
     void aPauseFillsNoDisk() {
         assertThat(PlatformRun.check(pauseOnFullDisks()).story())
@@ -157,6 +158,20 @@ class FullDisksAndRescueTest {
         });
 
         assertThat(run.story()).containsPattern("not been ready for 30 s: .* has returned or is evicted");
+    }
+
+    @Test
+    void anInstanceThatWasAskedOnlyOnceLogsNoOutdatedReason() {
+        PlatformRun run = PlatformRun.check(new PlatformPlan(1), running -> {
+            running.traffic.pause();
+            Instance added = running.platform.start();
+            running.judge.require(added::isHeldByRollout, Duration.ofMinutes(1), "the rollout does not wait");
+            added.isProbed = false;
+            running.world.pass(Duration.ofSeconds(40));
+            added.isProbed = true;
+        });
+
+        assertThat(run.story()).doesNotContain("has not been ready");
     }
 
     @Test

@@ -61,6 +61,9 @@ final class Instance extends WholeNode {
     private @Nullable KeplerCluster application;
     private boolean works;
     private boolean hasBucket;
+    /** False while the platform asks for no readiness. */
+    boolean isProbed = true;
+
     private boolean isNodeReady;
     private boolean isStopping;
     private Optional<String> obstacle = Optional.of("starting");
@@ -197,6 +200,10 @@ final class Instance extends WholeNode {
 
     /** An instance is ready if its node is, and its rollout gate is open. */
     private void probe() {
+        if (!isProbed) {
+            life().schedule(PROBE_UNREADY, this::probe);
+            return;
+        }
         boolean tookCalls = takesCalls();
         CompletableFuture<Optional<String>> answer = node().health(false).thenCompose(health -> {
             isNodeReady = health.ready() && hasBucket;
@@ -223,6 +230,11 @@ final class Instance extends WholeNode {
                 life().schedule(isReady() ? PROBE_READY : PROBE_UNREADY, this::probe);
             }
         });
+    }
+
+    /** Whether the last probe has failed only because of the rollout gate. */
+    boolean isHeldByRollout() {
+        return isNodeReady && obstacle.filter(why -> !why.equals("starting")).isPresent();
     }
 
     <T> CompletableFuture<T> serve(Function<KeplerCluster, CompletableFuture<T>> call) {

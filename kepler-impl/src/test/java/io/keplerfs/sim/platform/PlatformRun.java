@@ -36,10 +36,15 @@ final class PlatformRun {
 
     /** @param script runs after the steps of the plan, and before the last checks */
     List<String> run(Runnable script) {
+        return runAlone(() -> play(script));
+    }
+
+    /** @param script takes the place of the plan, so it finds no instance and no traffic */
+    List<String> runAlone(Runnable script) {
         RunLog log = RunLog.open(world, judge::warned);
         try (log;
                 platform.database) {
-            play(script);
+            script.run();
         } catch (AssertionError | RuntimeException failure) {
             if (world.violations.isEmpty()) {
                 world.violation("the run has failed: " + Throwables.getStackTraceAsString(failure));

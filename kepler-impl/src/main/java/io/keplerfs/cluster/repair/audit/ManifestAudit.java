@@ -142,7 +142,8 @@ public final class ManifestAudit extends PeriodicWalk<RegisterKey> {
                 if (unchecked > 0) {
                     log.warn(
                             "audit: {} chunks could not be checked on every owner, because one did not answer. "
-                                    + "When all nodes run, repeat it with 'kepler repair start audit'",
+                                    + "When all nodes run, repeat it with 'kepler repair start audit' (without a gateway, use the action "
+                                    + "'start' of /actuator/kepler/repair in Spring Boot, or cluster.admin().repair() in Java)",
                             unchecked);
                 }
             } else if (tally.bytes > 0) {

@@ -25,7 +25,7 @@ import org.springframework.util.FileSystemUtils;
 class KubernetesIT {
     private static final Path HOME = Path.of("target", "kubernetes").toAbsolutePath();
 
-    /** The promise of docs/operating/deploying.md. */
+    /** The promise of docs/internals/testing.md. */
     private static final Duration LONGEST_GAP = Duration.ofSeconds(10);
 
     /** Each test takes minutes, and Maven reports only after the last one. */
