@@ -11,8 +11,10 @@ import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
 import io.keplerfs.text.HostText;
 import io.keplerfs.text.SecretText;
+import io.keplerfs.values.Disks;
 import io.keplerfs.values.HttpAccess;
 import io.keplerfs.values.Network;
+import io.keplerfs.values.OnShutdown;
 import io.keplerfs.values.S3Options;
 import io.keplerfs.values.Secrets;
 import io.keplerfs.values.Target;
@@ -44,22 +46,6 @@ public final class KeplerOptions {
 
     private final Builder values;
     private final Map<Setting<?>, Object> settings;
-
-    /** Whether the data directory of a node outlives its instance. */
-    public enum Disks {
-        /** The disk returns with the next instance. An owner that stops keeps its place if the files would otherwise have too few replicas. */
-        LASTING,
-        /** The disk ends with its instance. An owner that stops hands its data to whoever stays. A stop of all nodes loses all files. */
-        TEMPORARY
-    }
-
-    /** What a node does before it is closed. */
-    public enum OnShutdown {
-        /** It keeps its data and its place, and the others wait for it. An autopilot then evicts no node early. */
-        LEAVE,
-        /** It hands its data over. While too few nodes would remain, it waits for a new one, until {@link Builder#drainTimeout}. */
-        DRAIN
-    }
 
     private KeplerOptions(Builder values) {
         this.values = values;

@@ -1,9 +1,9 @@
 package io.keplerfs.settings;
 
-import io.keplerfs.KeplerOptions.Disks;
 import io.keplerfs.text.HostText;
 import io.keplerfs.text.Placeholders;
 import io.keplerfs.text.Words;
+import io.keplerfs.values.Disks;
 import io.keplerfs.values.HttpAccess;
 import java.time.Duration;
 import java.util.List;

@@ -2,10 +2,10 @@ package io.keplerfs.node;
 
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
-import io.keplerfs.KeplerOptions.OnShutdown;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.node.host.RequiredLibraries;
+import io.keplerfs.values.OnShutdown;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,7 +1,6 @@
 package io.keplerfs.node;
 
 import io.keplerfs.KeplerEvent;
-import io.keplerfs.KeplerOptions.Disks;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.access.SignedLink;
 import io.keplerfs.backend.tcp.TcpTransport;
@@ -85,6 +84,7 @@ import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
+import io.keplerfs.values.Disks;
 import io.keplerfs.values.Measure;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Target;

@@ -8,6 +8,7 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.SeedProvider;
 import io.keplerfs.node.Provisioning;
+import io.keplerfs.values.Disks;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -50,7 +51,7 @@ class DisksPropertyTest {
     void bothProbesPassDuringAnOutageOfFilesAndSaySo() throws Exception {
         InMemoryNetwork network = InMemoryNetwork.create();
         KeplerOptions options = KeplerOptions.inMemory("a", network)
-                .disks(KeplerOptions.Disks.LASTING)
+                .disks(Disks.LASTING)
                 .httpPort(0)
                 .build();
         try (KeplerNode node = KeplerNode.start(options)) {

@@ -1,7 +1,7 @@
 package io.keplerfs.sim.platform;
 
-import io.keplerfs.KeplerOptions.Disks;
 import io.keplerfs.sim.whole.World;
+import io.keplerfs.values.Disks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

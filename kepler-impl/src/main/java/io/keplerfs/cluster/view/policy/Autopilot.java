@@ -1,8 +1,8 @@
 package io.keplerfs.cluster.view.policy;
 
 import io.keplerfs.KeplerOptions;
-import io.keplerfs.KeplerOptions.Disks;
-import io.keplerfs.KeplerOptions.OnShutdown;
+import io.keplerfs.values.Disks;
+import io.keplerfs.values.OnShutdown;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -1,6 +1,6 @@
 package io.keplerfs.cluster.view.policy;
 
-import io.keplerfs.KeplerOptions.Disks;
+import io.keplerfs.values.Disks;
 import java.time.Duration;
 import java.util.OptionalInt;
 
