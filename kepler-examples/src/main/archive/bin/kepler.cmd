@@ -22,6 +22,7 @@ if not defined kepler_command set "kepler_command=help"
 rem After an option, any command may follow.
 if "%kepler_command:~0,1%"=="-" set "kepler_command=node"
 for %%c in (node demo bench rebuild put get sync cat import) do if "%kepler_command%"=="%%c" set kepler_options="@%kepler_root%\conf\kepler.options"
+for %%c in (mirror config) do if "%kepler_command%"=="%%c" set kepler_options="@%kepler_root%\conf\kepler.options"
 
 rem The JVM refuses two collectors.
 set | findstr /r /c:"JAVA.*=.*+UseG1GC" /c:"JAVA.*=.*+UseParallelGC" /c:"JAVA.*=.*+UseZGC" /c:"JAVA.*=.*+UseShenandoahGC" >nul

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -110,8 +111,14 @@ public interface ConfigBackup {
         private final Optional<Function<String, Target>> targets;
         private final boolean needsFiles;
         private final boolean bringsBack;
+        private final Consumer<BackupProgress> progress;
 
-        private ApplyOptions(Optional<Function<String, Target>> targets, boolean needsFiles, boolean bringsBack) {
+        private ApplyOptions(
+                Optional<Function<String, Target>> targets,
+                boolean needsFiles,
+                boolean bringsBack,
+                Consumer<BackupProgress> progress) {
+            this.progress = progress;
             this.targets = targets;
             this.needsFiles = needsFiles;
             this.bringsBack = bringsBack;
@@ -119,7 +126,7 @@ public interface ConfigBackup {
 
         /** Restores no files, and leaves out each bucket that had a mirror and is not restored yet. */
         public static ApplyOptions defaults() {
-            return new ApplyOptions(Optional.empty(), true, false);
+            return new ApplyOptions(Optional.empty(), true, false, unheard -> {});
         }
 
         /**
@@ -132,17 +139,27 @@ public interface ConfigBackup {
 
         /** As {@link #withRestore(Path)}, with a function that finds a target by its name. */
         public ApplyOptions withRestore(Function<String, Target> byName) {
-            return new ApplyOptions(Optional.of(byName), true, bringsBack);
+            return new ApplyOptions(Optional.of(byName), true, bringsBack, progress);
         }
 
         /** Sets up each bucket at once, and restores nothing. A mirror stays stopped while its target has the copy of another bucket. */
         public ApplyOptions withoutFiles() {
-            return new ApplyOptions(Optional.empty(), false, bringsBack);
+            return new ApplyOptions(Optional.empty(), false, bringsBack, progress);
         }
 
         /** Replaces {@link #bringsBack()}. */
         public ApplyOptions withBringBack(boolean value) {
-            return new ApplyOptions(targets, needsFiles, value);
+            return new ApplyOptions(targets, needsFiles, value, progress);
+        }
+
+        /** Replaces {@link #progress()}. */
+        public ApplyOptions withProgress(Consumer<BackupProgress> listener) {
+            return new ApplyOptions(targets, needsFiles, bringsBack, Objects.requireNonNull(listener, "listener"));
+        }
+
+        /** Hears how far the restore and the comparison of each bucket are, as for {@link MirrorCopy#withProgress}. */
+        public Consumer<BackupProgress> progress() {
+            return progress;
         }
 
         /** Finds the targets to restore from. Empty if nothing is restored. */

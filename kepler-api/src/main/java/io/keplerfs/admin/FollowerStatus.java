@@ -86,7 +86,7 @@ public record FollowerStatus(
         STARTING,
         /** It sends changes as they come. */
         FOLLOWING,
-        /** The target or the source has failed. It tries again by itself, and loses nothing. */
+        /** The target, the source or the sending node has failed. It tries again by itself, and loses nothing. */
         RETRYING,
         /** An operator has paused it. */
         PAUSED,

@@ -55,12 +55,21 @@ public interface MirrorCopy extends AutoCloseable {
      * <p>Each file counts as {@link Outcome#EQUAL}. If the report is not clean and the call was not forced, repeat it to complete it.
      *
      * @param cluster the second site, embedded or remote
-     * @param force whether to go on if copies are missing or outdated, or if the cluster cannot decrypt them
+     * @param force whether to go on if copies are missing, outdated or changed by a client, or if the cluster cannot decrypt them
      * @throws io.keplerfs.PreconditionFailedException if there are such copies, or if no mirror has written to the bucket. Nothing was changed
      */
     static Report promote(KeplerCluster cluster, String bucket, boolean force, Consumer<Finding> listener)
             throws IOException {
         return SalvageProvider.find().promote(cluster, bucket, force, listener);
+    }
+
+    /**
+     * Returns a view whose restores and adoptions tell their progress: when they begin, after each file and each megabyte, and at their
+     * end. The total comes from the index of the backup. The listener runs on one thread at a time, and holds the work up while it
+     * runs. Closing either object closes both. The default returns this object.
+     */
+    default MirrorCopy withProgress(Consumer<BackupProgress> listener) {
+        return this;
     }
 
     /**
@@ -95,7 +104,7 @@ public interface MirrorCopy extends AutoCloseable {
      * {@linkplain RestoreOptions#withApplySettings applies the settings}. The finding of a file that a client may have deleted has a remark.
      *
      * @throws io.keplerfs.NotFoundException if the bucket at the target is missing or empty, or if the backup has no file with the
-     *     selected key or prefix. Nothing was changed
+     *     selected key or prefix, or {@linkplain RestoreOptions#requiresFiles only deleted ones}. Nothing was changed
      * @throws io.keplerfs.PreconditionFailedException if the copy is of a bucket with another name, and this bucket has files, unless
      *     the call overwrites or repeats an earlier restore. The note {@code kepler.restored-from} of the bucket records that one
      */
@@ -235,6 +244,7 @@ public interface MirrorCopy extends AutoCloseable {
         private final Optional<String> key;
         private final String prefix;
         private final boolean isDryRun;
+        private final boolean requiresFiles;
 
         private RestoreOptions(
                 Optional<Instant> time,
@@ -244,7 +254,9 @@ public interface MirrorCopy extends AutoCloseable {
                 boolean requiresMac,
                 Optional<String> key,
                 String prefix,
-                boolean isDryRun) {
+                boolean isDryRun,
+                boolean requiresFiles) {
+            this.requiresFiles = requiresFiles;
             this.key = key;
             this.prefix = prefix;
             this.isDryRun = isDryRun;
@@ -258,13 +270,21 @@ public interface MirrorCopy extends AutoCloseable {
         /** Restores the current copies. A file of the bucket is replaced only if it is older than the original of its copy. */
         public static RestoreOptions defaults() {
             return new RestoreOptions(
-                    Optional.empty(), false, Optional.empty(), false, false, Optional.empty(), "", false);
+                    Optional.empty(), false, Optional.empty(), false, false, Optional.empty(), "", false, false);
         }
 
         /** Sets {@link #time()}. The target must keep versions. */
         public RestoreOptions withTime(Instant value) {
             return new RestoreOptions(
-                    Optional.of(value), overwrites, maxAge, appliesSettings, requiresMac, key, prefix, isDryRun);
+                    Optional.of(value),
+                    overwrites,
+                    maxAge,
+                    appliesSettings,
+                    requiresMac,
+                    key,
+                    prefix,
+                    isDryRun,
+                    requiresFiles);
         }
 
         /**
@@ -282,7 +302,8 @@ public interface MirrorCopy extends AutoCloseable {
                     requiresMac,
                     Optional.of(selecting(value)),
                     "",
-                    isDryRun);
+                    isDryRun,
+                    requiresFiles);
         }
 
         /**
@@ -299,7 +320,8 @@ public interface MirrorCopy extends AutoCloseable {
                     requiresMac,
                     Optional.empty(),
                     selecting(value),
-                    isDryRun);
+                    isDryRun,
+                    requiresFiles);
         }
 
         private static String selecting(String value) {
@@ -312,7 +334,8 @@ public interface MirrorCopy extends AutoCloseable {
 
         /** Replaces {@link #isDryRun()}. */
         public RestoreOptions withDryRun(boolean value) {
-            return new RestoreOptions(time, overwrites, maxAge, appliesSettings, requiresMac, key, prefix, value);
+            return new RestoreOptions(
+                    time, overwrites, maxAge, appliesSettings, requiresMac, key, prefix, value, requiresFiles);
         }
 
         /** The only file to restore, if one is selected. */
@@ -333,19 +356,37 @@ public interface MirrorCopy extends AutoCloseable {
             return isDryRun;
         }
 
+        /** Replaces {@link #requiresFiles()}. */
+        public RestoreOptions withRequireFiles(boolean value) {
+            return new RestoreOptions(
+                    time, overwrites, maxAge, appliesSettings, requiresMac, key, prefix, isDryRun, value);
+        }
+
+        /**
+         * Whether a restore of a whole bucket fails before any change if it finds no file, and the backup has deleted ones. The message
+         * names a {@linkplain #withTime time} that brings them back. Otherwise the restore only logs that as a warning, because a bucket
+         * may be meant to be empty. Such a restore also warns of the last deletes if this cluster has deleted the bucket.
+         */
+        public boolean requiresFiles() {
+            return requiresFiles;
+        }
+
         /** Replaces {@link #overwrites()}. */
         public RestoreOptions withOverwrite(boolean value) {
-            return new RestoreOptions(time, value, maxAge, appliesSettings, requiresMac, key, prefix, isDryRun);
+            return new RestoreOptions(
+                    time, value, maxAge, appliesSettings, requiresMac, key, prefix, isDryRun, requiresFiles);
         }
 
         /** Replaces {@link #appliesSettings()}. */
         public RestoreOptions withApplySettings(boolean value) {
-            return new RestoreOptions(time, overwrites, maxAge, value, requiresMac, key, prefix, isDryRun);
+            return new RestoreOptions(
+                    time, overwrites, maxAge, value, requiresMac, key, prefix, isDryRun, requiresFiles);
         }
 
         /** Replaces {@link #requiresMac()}. */
         public RestoreOptions withRequireMac(boolean value) {
-            return new RestoreOptions(time, overwrites, maxAge, appliesSettings, value, key, prefix, isDryRun);
+            return new RestoreOptions(
+                    time, overwrites, maxAge, appliesSettings, value, key, prefix, isDryRun, requiresFiles);
         }
 
         /**
@@ -374,7 +415,15 @@ public interface MirrorCopy extends AutoCloseable {
                 throw new IllegalArgumentException("the greatest age of a backup must be positive, and is " + value);
             }
             return new RestoreOptions(
-                    time, overwrites, Optional.of(value), appliesSettings, requiresMac, key, prefix, isDryRun);
+                    time,
+                    overwrites,
+                    Optional.of(value),
+                    appliesSettings,
+                    requiresMac,
+                    key,
+                    prefix,
+                    isDryRun,
+                    requiresFiles);
         }
 
         /**
@@ -406,6 +455,7 @@ public interface MirrorCopy extends AutoCloseable {
                     .with("key", key)
                     .with("prefix", prefix)
                     .with("dryRun", isDryRun)
+                    .with("requiresFiles", requiresFiles)
                     .toString();
         }
     }

@@ -2,6 +2,7 @@ package io.keplerfs.restore;
 
 import io.keplerfs.BucketInfo;
 import io.keplerfs.BucketSettings;
+import io.keplerfs.admin.BackupProgress;
 import io.keplerfs.admin.MirrorCopy;
 import java.io.IOException;
 import java.time.Instant;
@@ -15,8 +16,22 @@ public interface InnerCopy extends MirrorCopy {
      * The end of a restore.
      *
      * @param canApplySettings whether {@link RestoreOptions#withApplySettings} would remove one of the differences in the report
+     * @param role what the bucket is to the backup
      */
-    record Restored(Report report, boolean canApplySettings) {}
+    record Restored(Report report, boolean canApplySettings, Role role) {}
+
+    /** What a restored bucket is to its backup. */
+    enum Role {
+        /** The backup is its own. */
+        OWNER,
+        /** It has the name of the owner, and may replace it. */
+        SUCCESSOR,
+        /** It tests the backup. */
+        DRILL
+    }
+
+    @Override
+    InnerCopy withProgress(Consumer<BackupProgress> listener);
 
     /** Logs its warnings. */
     Restored restoreWithAdvice(RestoreOptions options, Consumer<Finding> listener) throws IOException;

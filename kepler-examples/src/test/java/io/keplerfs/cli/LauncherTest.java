@@ -74,6 +74,15 @@ class LauncherTest {
     }
 
     @Test
+    void aRestoreGetsTheCompilerThatHashesQuickly() throws Exception {
+        String firstCompilerOnly = "-XX:TieredStopAtLevel=1";
+
+        assertThat(launch(0, "mirror", "restore", "offsite", "photos")).doesNotContain(firstCompilerOnly);
+        assertThat(launch(0, "config", "apply", "site.config", "--restore")).doesNotContain(firstCompilerOnly);
+        assertThat(launch(0, "mirror", "list")).contains(firstCompilerOnly);
+    }
+
+    @Test
     void theStubOfMacOsLeadsToItsJdk() throws Exception {
         write(directory.resolve("usr/bin/java"), "#!/bin/sh\necho stub\n");
         write(directory.resolve("usr/libexec/java_home"), "#!/bin/sh\necho '" + variables.remove("JAVA_HOME") + "'\n");

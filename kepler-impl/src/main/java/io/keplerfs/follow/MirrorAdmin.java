@@ -425,7 +425,7 @@ public record MirrorAdmin(
     }
 
     private StatusReader reader() {
-        return new StatusReader(cluster, clusterMillis);
+        return new StatusReader(cluster, clusterMillis, targets.keySet());
     }
 
     private Bucket system() {

@@ -51,6 +51,9 @@ public final class Sites {
 
     /** The result closes the link. */
     public static MirrorCopy copyOf(KeplerCluster cluster, String bucket, TargetLink link) throws IOException {
-        return new SiteCopy(cluster, bucket, open(link, bucket), link);
+        Site site = link.target().kind() == Target.Kind.S3
+                ? S3Site.forReading(link, link.target().bucket().orElse(bucket))
+                : open(link, bucket);
+        return new SiteCopy(cluster, bucket, site, link);
     }
 }

@@ -17,6 +17,7 @@ import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.base.wire.BucketNames;
+import io.keplerfs.follow.MirrorAdmin.Problem;
 import io.keplerfs.follow.feed.BucketFollower;
 import io.keplerfs.follow.feed.FollowerState;
 import io.keplerfs.follow.feed.SystemBucket;
@@ -49,11 +50,14 @@ final class StatusReader {
     private final KeplerCluster cluster;
     private final Bucket system;
     private final LongSupplier clusterMillis;
+    private final Set<String> ownTargets;
 
     /** When the lease of each target was last written. */
     private final Map<String, CompletableFuture<Long>> renewed = new ConcurrentHashMap<>();
 
-    StatusReader(KeplerCluster cluster, LongSupplier clusterMillis) {
+    /** @param ownTargets the names of the targets that this node has */
+    StatusReader(KeplerCluster cluster, LongSupplier clusterMillis, Set<String> ownTargets) {
+        this.ownTargets = ownTargets;
         this.cluster = cluster;
         this.system = cluster.bucket(SystemBucket.NAME);
         this.clusterMillis = clusterMillis;
@@ -151,20 +155,29 @@ final class StatusReader {
                         .orElse(0L));
     }
 
-    /** Says why no node works for the target. */
-    private Optional<String> obstacle(FollowRule rule, long renewedMillis, boolean isOurs) {
+    /** Says why no node works for the target. After a restart, a node first waits until the old lease must have ended. */
+    private Optional<Problem> obstacle(FollowRule rule, long renewedMillis, boolean isOurs) {
         if (!isOurs) {
-            return Optional.of(SystemBucket.TAKEN);
+            return Optional.of(new Problem(State.UNATTENDED, SystemBucket.TAKEN));
         }
         long signOfLife = renewedMillis > 0 ? renewedMillis : rule.startMillis();
-        return Math.abs(clusterMillis.getAsLong() - signOfLife) > UNATTENDED_AFTER.toMillis()
-                ? Optional.of("no running node has the target '" + rule.target()
-                        + "'. Name it in TARGETS_FILE (targetsFile) of every node")
-                : Optional.empty();
+        if (Math.abs(clusterMillis.getAsLong() - signOfLife) <= UNATTENDED_AFTER.toMillis()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                ownTargets.contains(rule.target())
+                        ? new Problem(
+                                State.RETRYING,
+                                "no node has taken over yet. This node has the target, and does so within 20 s of a start or an"
+                                        + " outage. If it takes longer, see its log")
+                        : new Problem(
+                                State.UNATTENDED,
+                                "no running node has the target '" + rule.target()
+                                        + "', unless one has just started. Name it in TARGETS_FILE (targetsFile) of every node"));
     }
 
     private FollowerStatus status(
-            String bucket, FollowRule rule, Optional<FollowerState> stored, Optional<String> obstacle) {
+            String bucket, FollowRule rule, Optional<FollowerState> stored, Optional<Problem> obstacle) {
         Optional<Long> complete = stored.isPresent()
                 ? stored.get().completeMillis()
                 : rule.from().flatMap(cursor -> BucketFollower.completeMillis(bucket, cursor));
@@ -173,9 +186,9 @@ final class StatusReader {
         if (rule.paused()) {
             state = State.PAUSED;
             problem = "";
-        } else if (obstacle.isPresent()) {
-            state = State.UNATTENDED;
-            problem = obstacle.get();
+        } else if (obstacle.isPresent() && (obstacle.get().state() == State.UNATTENDED || problem.isEmpty())) {
+            state = obstacle.get().state();
+            problem = obstacle.get().text();
         } else if (!problem.isEmpty()) {
             state = stored.orElseThrow().isStopped() ? State.STOPPED : State.RETRYING;
         } else {
@@ -203,7 +216,9 @@ final class StatusReader {
         }
         String problem = (namesake.isPresent()
                         ? "the bucket was made anew, and the new one has no mirror. Add one, or run"
-                        : "the bucket was deleted, and its copy stays at the target. Run")
+                        : "the bucket was deleted. Its copy stays at the target, without the files whose deletes were sent."
+                                + " 'kepler mirror restore " + target + " " + bucket
+                                + " --to TIME' brings those back too, if the target keeps versions. To end this warning, run")
                 + " 'kepler mirror remove " + bucket + " " + target + "'";
         return Optional.of(new FollowerStatus(
                 bucket,

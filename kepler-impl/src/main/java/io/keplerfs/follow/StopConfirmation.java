@@ -17,6 +17,7 @@ import io.keplerfs.follow.feed.SystemBucket;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -83,7 +84,7 @@ final class StopConfirmation {
                 return completedFuture(true);
             }
             return unlessMissing(cluster.bucketInfoAsync(bucket))
-                    .thenCompose(source -> new StatusReader(cluster, loop.time()::millis)
+                    .thenCompose(source -> new StatusReader(cluster, loop.time()::millis, Set.of())
                             .state(bucket, target)
                             .thenCompose(state -> isSettled(source, state, lease.token())
                                     ? completedFuture(true)

@@ -2,9 +2,11 @@ package io.keplerfs.cli.admin;
 
 import com.google.gson.JsonObject;
 import io.keplerfs.InvalidRequestException;
+import io.keplerfs.KeplerCluster;
 import io.keplerfs.admin.ConfigBackup;
 import io.keplerfs.admin.ConfigBackup.Action;
 import io.keplerfs.admin.ConfigBackup.Difference;
+import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.cli.commands.BucketsCommand;
 import io.keplerfs.cli.commands.ClusterCommand;
 import io.keplerfs.cli.commands.ConfirmationFlag;
@@ -21,6 +23,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -147,63 +150,107 @@ public final class ConfigCommand extends ClusterCommand {
     int apply(@Mixin SealedFile file, @Mixin ApplyFlags flags, @Mixin MirrorCopyActions.TargetsFlag targets)
             throws IOException {
         ConfigBackup.ApplyOptions options = flags.options(name -> targets.find(name, environment()));
-        ConfigBackup backup = file.read();
+        InnerConfig backup = (InnerConfig) file.read();
         output().note("The file is as of " + backup.createdAt() + ", and has " + contentOf(backup));
         return exitCodeOf(cluster -> {
-            if (flags.dryRun) {
-                List<Difference> checked = backup.compare(cluster, options);
-                checked.forEach(this::print);
-                return summarize(checked, true);
-            }
             // Only the question needs a preview, which reads the files of a live bucket once more.
-            boolean asks = !flags.yes && environment().terminal();
-            List<Difference> planned = asks ? ((InnerConfig) backup).preview(cluster, options) : List.of();
-            planned.forEach(this::print);
+            boolean asks = !flags.dryRun && !flags.yes && environment().terminal();
+            List<Difference> planned = asks ? preview(backup, cluster, options) : List.of();
             if (count(planned, Action.ADD) > 0 && !ConfirmationFlag.ask("Apply these changes?", environment())) {
                 output().note("Nothing was changed.");
                 return ExitCode.FAILED.code();
             }
-            Set<Difference> shown = Set.copyOf(planned);
-            return summarize(
-                    backup.apply(cluster, options, difference -> {
-                        if (difference.action() == Action.ADD) {
-                            output().changes().add("added " + difference.subject());
-                        }
-                        if (!shown.contains(difference)) {
-                            print(difference);
-                        }
-                    }),
-                    false);
+            return summarize(run(backup, cluster, options, flags.dryRun, Set.copyOf(planned)), flags.dryRun);
         });
     }
 
-    private void print(Difference difference) {
+    private List<Difference> preview(InnerConfig backup, KeplerCluster cluster, ConfigBackup.ApplyOptions options)
+            throws IOException {
+        try (BackupOutput shown = new BackupOutput(output())) {
+            List<Difference> planned = backup.preview(cluster, options.withProgress(shown::advance));
+            shown.endProgress();
+            planned.forEach(difference -> print(difference, shown));
+            shown.repeatFailures();
+            return planned;
+        }
+    }
+
+    /** @param printed the differences that the preview has shown */
+    private InnerConfig.Applied run(
+            InnerConfig backup,
+            KeplerCluster cluster,
+            ConfigBackup.ApplyOptions options,
+            boolean isDryRun,
+            Set<Difference> printed)
+            throws IOException {
+        try (BackupOutput shown = new BackupOutput(output())) {
+            InnerConfig.Applied applied =
+                    backup.run(cluster, options.withProgress(shown::advance), isDryRun, difference -> {
+                        if (difference.action() == Action.ADD && !isDryRun) {
+                            output().changes().add("added " + difference.subject());
+                        }
+                        if (!printed.contains(difference)) {
+                            print(difference, shown);
+                        }
+                    });
+            shown.repeatFailures();
+            return applied;
+        }
+    }
+
+    private void print(Difference difference, BackupOutput shown) {
         String action = JsonShapes.word(difference.action());
+        String line = action + " " + Visible.name(difference.subject() + ": " + difference.detail());
+        if (difference.needsALook()) {
+            shown.beforeFailure(line);
+        } else {
+            shown.beforeRoutineLine();
+        }
         JsonObject json = BucketsCommand.named("action", action);
         json.addProperty("subject", difference.subject());
         json.addProperty("detail", difference.detail());
-        output().result(
-                        () -> action + " " + Visible.name(difference.subject() + ": " + difference.detail()),
-                        () -> json);
+        output().result(() -> line, () -> json);
     }
 
-    /** Returns the exit code. */
-    private int summarize(List<Difference> all, boolean isDryRun) {
+    /** Returns the exit code. The counts at the top of the JSON are those of the lines, whatever they are about. */
+    private int summarize(InnerConfig.Applied applied, boolean isDryRun) {
+        List<Difference> settings = applied.ofSettings();
         JsonObject json = new JsonObject();
+        JsonObject ofSettings = new JsonObject();
         json.addProperty("dryRun", isDryRun);
         for (Action action : Action.values()) {
-            json.addProperty(JsonShapes.word(action), count(all, action));
+            json.addProperty(JsonShapes.word(action), count(applied.differences(), action));
+            ofSettings.addProperty(JsonShapes.word(action), count(settings, action));
         }
+        json.add("settings", ofSettings);
+        applied.files().ifPresent(files -> json.add("files", summarizeFiles(files, isDryRun)));
         output().result(
-                        () -> count(all, Action.ADD) + (isDryRun ? " to add, " : " added, ") + count(all, Action.KEEP)
-                                + " kept, " + count(all, Action.WAIT) + " waiting, " + count(all, Action.FAIL)
-                                + " failed",
+                        () -> count(settings, Action.ADD) + (isDryRun ? " to add, " : " added, ")
+                                + count(settings, Action.KEEP) + " kept, " + count(settings, Action.WAIT) + " waiting, "
+                                + count(settings, Action.FAIL) + " failed",
                         () -> json);
-        if (all.stream().noneMatch(Difference::needsALook)) {
+        if (applied.differences().stream().noneMatch(Difference::needsALook)) {
             return ExitCode.OK.code();
         }
         output().note("Do what the lines with 'wait' and 'fail' say, and run this command again, which is safe.");
         return ExitCode.FAILED.code();
+    }
+
+    /** Prints the line of the files, and returns the same for programs. */
+    private JsonObject summarizeFiles(MirrorCopy.Report restored, boolean isDryRun) {
+        JsonObject json = new JsonObject();
+        StringJoiner text = new StringJoiner(", ", "files: ", "");
+        for (MirrorCopy.Outcome outcome : MirrorCopy.Outcome.values()) {
+            long files = restored.count(outcome);
+            boolean isRestored = outcome == MirrorCopy.Outcome.RESTORED;
+            json.addProperty(JsonShapes.word(outcome), files);
+            if (files > 0 || isRestored) {
+                text.add(files + " " + (isRestored && isDryRun ? "to restore" : JsonShapes.word(outcome)));
+            }
+        }
+        json.addProperty("bytes", restored.bytes());
+        output().line(text + " (" + Amounts.bytes(restored.bytes()) + ")");
+        return json;
     }
 
     private static long count(List<Difference> all, Action action) {

@@ -65,6 +65,7 @@ abstract class FollowerCommand extends ClusterCommand implements ErrorReport.Wit
                 listFailedKeys(mirrors, followers, output());
             } else {
                 output().result(() -> text(followers), () -> MirrorText.json(followers));
+                MirrorText.noteFirstPasses(ClusterAdmin.of(cluster), followers, output());
             }
         });
     }

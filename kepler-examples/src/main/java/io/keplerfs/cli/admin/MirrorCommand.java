@@ -2,6 +2,7 @@ package io.keplerfs.cli.admin;
 
 import com.google.gson.JsonObject;
 import io.keplerfs.KeplerException;
+import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.FollowerStatus.State;
 import io.keplerfs.admin.MirrorOptions;
@@ -60,7 +61,7 @@ public final class MirrorCommand extends FollowerCommand {
             throws IOException {
         MirrorOptions options = MirrorOptions.defaults().withDeletes(!noDeletes).withHistory(!noHistory);
         return exitCodeOf(cluster ->
-                addAndWatch(toChange(cluster, names), names, options, output()).code());
+                addAndWatch(ClusterAdmin.of(cluster), names, options, output()).code());
     }
 
     @Command(name = "verify", description = "Compares each file with its copy.")
@@ -117,7 +118,7 @@ public final class MirrorCommand extends FollowerCommand {
                     String bucket,
             @Option(
                             names = "--force",
-                            description = "Go on even if copies are missing, outdated or cannot be decrypted.")
+                            description = "Go on even if copies are missing, outdated, changed or cannot be decrypted.")
                     boolean force)
             throws IOException {
         return exitCodeOf(cluster -> copies.promote(cluster, bucket, force, output()));
@@ -129,8 +130,9 @@ public final class MirrorCommand extends FollowerCommand {
     }
 
     /** It also watches the first attempt, because the node that sends may be another one than the one that has tried the target. */
-    private ExitCode addAndWatch(Mirrors mirrors, Names names, MirrorOptions options, Output output)
+    private ExitCode addAndWatch(ClusterAdmin admin, Names names, MirrorOptions options, Output output)
             throws IOException {
+        Mirrors mirrors = admin.mirrors();
         FollowerStatus status = mirrors.add(names.bucket, names.target, options);
         output.changes().add("added the mirror");
         for (int i = 0; i < SECONDS_TO_WATCH && status.state() == State.STARTING && status.changes() == 0; i++) {
@@ -140,6 +142,7 @@ public final class MirrorCommand extends FollowerCommand {
                     .orElse(status);
         }
         show(status);
+        MirrorText.noteFirstPasses(admin, List.of(status), output);
         if (status.state() == State.STOPPED) {
             output.note("The mirror is added, and begins when the cause is removed.");
             return ExitCode.FAILED;

@@ -33,6 +33,8 @@ import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.EnumMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -56,10 +58,8 @@ final class MirrorCopyActions {
 
     private boolean isDryRun;
 
-    private long lines;
-
-    /** Harmless findings are counted apart, so that they hide no lost file. */
-    private long laterLines;
+    /** Each outcome is counted apart, so that harmless findings hide no lost file. */
+    private final Map<MirrorCopy.Outcome, Long> lines = new EnumMap<>(MirrorCopy.Outcome.class);
 
     /** The findings that are of the whole backup, and of no file. */
     private long gaps;
@@ -138,10 +138,14 @@ final class MirrorCopyActions {
         @Option(names = "--dry-run", description = "List what would be restored, and change nothing.")
         private boolean dryRun;
 
+        @Option(names = "--allow-empty", description = "Restore an empty bucket even if the backup has deleted files.")
+        private boolean allowEmpty;
+
         private MirrorCopy.RestoreOptions restoreOptions(Output output) {
             MirrorCopy.RestoreOptions plain = MirrorCopy.RestoreOptions.defaults()
                     .withOverwrite(overwrite)
                     .withDryRun(dryRun)
+                    .withRequireFiles(!allowEmpty)
                     .withApplySettings(applySettings)
                     .withRequireMac(requireMac);
             MirrorCopy.RestoreOptions options = maxAge.map(
@@ -156,7 +160,8 @@ final class MirrorCopyActions {
     }
 
     void adopt(KeplerCluster cluster, String bucket, Target target, boolean force, Output output) throws IOException {
-        try (InnerCopy copy = (InnerCopy) open(cluster, bucket, target)) {
+        try (BackupOutput shown = new BackupOutput(output);
+                InnerCopy copy = ((InnerCopy) open(cluster, bucket, target)).withProgress(shown::advance)) {
             JsonObject json = names(bucket, target.name());
             copy.adopt(
                     force ? InnerCopy.Adoption.FORCED : InnerCopy.Adoption.CHECKED,
@@ -168,10 +173,11 @@ final class MirrorCopyActions {
                             // A program reads the result of an adoption as one object.
                             output.jsonNote(asJson(finding));
                         } else {
-                            print(finding, output);
+                            print(finding, output, shown);
                         }
                     },
                     report -> {
+                        shown.repeatFailures();
                         addComparison(report, json);
                         showComparison(report, output);
                     });
@@ -205,7 +211,13 @@ final class MirrorCopyActions {
     }
 
     int promote(KeplerCluster cluster, String bucket, boolean force, Output output) throws IOException {
-        MirrorCopy.Report report = MirrorCopy.promote(cluster, bucket, force, finding -> print(finding, output));
+        BackupOutput shown = new BackupOutput(output);
+        MirrorCopy.Report report;
+        try {
+            report = MirrorCopy.promote(cluster, bucket, force, finding -> print(finding, output, shown));
+        } finally {
+            shown.repeatFailures();
+        }
         boolean isLive = force || report.isClean();
         JsonObject json = new JsonObject();
         json.addProperty("bucket", bucket);
@@ -223,7 +235,10 @@ final class MirrorCopyActions {
 
     int verify(KeplerCluster cluster, String bucket, Target target, boolean bytes, Output output) throws IOException {
         try (MirrorCopy copy = open(cluster, bucket, target)) {
-            int exitCode = show(copy.verify(bytes, finding -> print(finding, output)), bucket, target, output);
+            BackupOutput shown = new BackupOutput(output);
+            MirrorCopy.Report report = copy.verify(bytes, finding -> print(finding, output, shown));
+            shown.repeatFailures();
+            int exitCode = show(report, bucket, target, output);
             warnWithoutMirror(cluster, bucket, NOT_RUNNING, output);
             return exitCode;
         }
@@ -235,8 +250,10 @@ final class MirrorCopyActions {
         String bucket = path.bucket();
         isDryRun = flags.dryRun;
         Target target = flags.targetBucket.map(named::withBucket).orElse(named);
-        try (InnerCopy copy = (InnerCopy) open(cluster, bucket, target)) {
-            InnerCopy.Restored restored = restorePath(copy, path.key(), flags.restoreOptions(output), output);
+        try (BackupOutput shown = new BackupOutput(output);
+                InnerCopy copy = ((InnerCopy) open(cluster, bucket, target)).withProgress(shown::advance)) {
+            InnerCopy.Restored restored = restorePath(copy, path.key(), flags.restoreOptions(output), output, shown);
+            shown.repeatFailures();
             MirrorCopy.Report report = restored.report();
             int exitCode = show(report, bucket, target, output);
             if (restored.canApplySettings() && !flags.applySettings) {
@@ -252,7 +269,7 @@ final class MirrorCopyActions {
                 output.note(
                         "A mirror also copies deletes and overwrites. To undo one, add --to with a time before it.");
             }
-            advise(report, path, target.name(), targets, output);
+            advise(restored, path, target.name(), targets, output);
             if (!isDryRun && !path.key().isEmpty()) {
                 warnWithoutMirror(cluster, bucket, NOT_RUNNING, output);
             }
@@ -262,9 +279,11 @@ final class MirrorCopyActions {
 
     /** A path without a slash at its end names a file, or else a folder. */
     private InnerCopy.Restored restorePath(
-            InnerCopy copy, String path, MirrorCopy.RestoreOptions options, Output output) throws IOException {
-        Consumer<MirrorCopy.Finding> printer = finding -> print(finding, output);
+            InnerCopy copy, String path, MirrorCopy.RestoreOptions options, Output output, BackupOutput shown)
+            throws IOException {
+        Consumer<MirrorCopy.Finding> printer = finding -> print(finding, output, shown);
         Consumer<String> warnings = text -> {
+            shown.beforeRoutineLine();
             JsonObject json = new JsonObject();
             json.addProperty("warning", text);
             output.warning(output.json() ? json.toString() : "Warning: " + text);
@@ -286,7 +305,8 @@ final class MirrorCopyActions {
     }
 
     /** Says what is at risk after a restore, and what to do next. */
-    private void advise(MirrorCopy.Report report, FilePath path, String target, TargetsFlag targets, Output output) {
+    private void advise(InnerCopy.Restored restored, FilePath path, String target, TargetsFlag targets, Output output) {
+        MirrorCopy.Report report = restored.report();
         String bucket = path.bucket();
         if (report.count(MirrorCopy.Outcome.KEPT) > 0) {
             output.note("The files that are listed as 'kept' differ from their copies, and were left alone."
@@ -296,13 +316,7 @@ final class MirrorCopyActions {
             output.note(
                     "This was a dry run, so nothing was changed. It has not read the content of the copies that it would restore.");
         } else if (report.isClean() && path.key().isEmpty()) {
-            output.note(
-                    "The restore has finished. If " + bucket
-                            + " replaces a lost bucket, new writes are not backed up"
-                            + " until you run 'kepler mirror adopt " + bucket + " " + target + targets.repeated()
-                            + "' and 'kepler mirror add " + bucket
-                            + " " + target
-                            + "'. A backup has no access keys, quotas or webhooks, so create those again, or run 'kepler config apply'.");
+            output.note("The restore has finished." + nextSteps(restored.role(), bucket, target, targets));
         } else if (report.counts().keySet().stream()
                 .anyMatch(outcome ->
                         outcome.needsALook() && outcome != MirrorCopy.Outcome.KEPT && report.count(outcome) > 0)) {
@@ -312,6 +326,19 @@ final class MirrorCopyActions {
                             + " If a copy is lost or damaged, add --to TIME to try an earlier one."
                             + " Until then, do not run 'kepler mirror adopt --force', which deletes the copies that the bucket lacks.");
         }
+    }
+
+    private static String nextSteps(InnerCopy.Role role, String bucket, String target, TargetsFlag targets) {
+        return switch (role) {
+            case OWNER -> "";
+            case DRILL -> " The backup stays that of its original bucket, and gets no writes to this one.";
+            case SUCCESSOR ->
+                " If " + bucket + " replaces a lost bucket, new writes are not backed up"
+                        + " until you run 'kepler mirror adopt " + bucket + " " + target + targets.repeated()
+                        + "' and 'kepler mirror add " + bucket + " " + target
+                        + "'. Run neither for a test or for staging, because the mirror of the original would stop."
+                        + " A backup has no access keys, quotas or webhooks, so create those again, or run 'kepler config apply'.";
+        };
     }
 
     /** Every action ends its findings with these lines. */
@@ -365,7 +392,7 @@ final class MirrorCopyActions {
         return failure instanceof NotFoundException ? called.map(target -> "") : Optional.empty();
     }
 
-    private void print(MirrorCopy.Finding finding, Output output) {
+    private void print(MirrorCopy.Finding finding, Output output, BackupOutput shown) {
         boolean isPlanned = isDryRun && finding.outcome() == MirrorCopy.Outcome.RESTORED;
         if (finding.outcome() == MirrorCopy.Outcome.RESTORED && !isDryRun) {
             output.changes().add("restored " + finding.key());
@@ -378,17 +405,24 @@ final class MirrorCopyActions {
             if (hasRemark && output.json()) {
                 output.jsonNote(asJson(finding));
             } else if (hasRemark && (Remark.UNDONE_DELETE.isIn(finding.detail()) || ++remarks <= MOST_REMARKS)) {
+                shown.beforeRoutineLine();
                 output.note(Visible.name(finding.key() + ": " + finding.detail()));
             }
         } else if (!output.json() && finding.ofBackup()) {
             gaps++;
+            shown.beforeFailure(finding.detail());
             output.line(finding.detail());
-        } else if (output.json() || isPlanned || (isLater ? ++laterLines : ++lines) <= MOST_LINES) {
-            output.result(
-                    () -> (isPlanned ? "would restore" : JsonShapes.word(finding.outcome())) + " "
-                            + Visible.name(finding.key() + (finding.detail().isEmpty() ? "" : ": ") + finding.detail()),
-                    () -> asJson(finding));
-        } else if ((isLater ? laterLines : lines) == MOST_LINES + 1) {
+        } else if (output.json() || isPlanned || lines.merge(finding.outcome(), 1L, Long::sum) <= MOST_LINES) {
+            String line = (isPlanned ? "would restore" : JsonShapes.word(finding.outcome())) + " "
+                    + Visible.name(finding.key() + (finding.detail().isEmpty() ? "" : ": ") + finding.detail());
+            if (isPlanned || isLater || finding.outcome() == MirrorCopy.Outcome.KEPT) {
+                shown.beforeRoutineLine();
+            } else {
+                shown.beforeFailure(line);
+            }
+            output.result(() -> line, () -> asJson(finding));
+        } else if (lines.getOrDefault(finding.outcome(), 0L) == MOST_LINES + 1) {
+            shown.beforeRoutineLine();
             output.line("and more. --json lists all");
         }
     }

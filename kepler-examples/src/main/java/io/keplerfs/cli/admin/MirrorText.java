@@ -2,11 +2,14 @@ package io.keplerfs.cli.admin;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
+import io.keplerfs.admin.BackupProgress;
+import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.EventFilter;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.cli.console.Amounts;
 import io.keplerfs.cli.console.JsonShapes;
+import io.keplerfs.cli.console.Output;
 import io.keplerfs.cli.console.Table;
 import io.keplerfs.cli.console.Visible;
 import java.time.Duration;
@@ -15,6 +18,9 @@ import java.util.stream.Collectors;
 
 /** Shows mirrors and webhooks, for {@code kepler mirror} and {@code kepler status}. */
 final class MirrorText {
+    /** The total of each pass can take a second. A target works on eight buckets at once. */
+    private static final int MOST_PASSES = 8;
+
     private MirrorText() {}
 
     /** A table, and below it a line for each warning. */
@@ -35,6 +41,20 @@ final class MirrorText {
                         .flatMap(one -> one.warning().stream())
                         .map(warning -> "\nwarning: " + Visible.name(warning))
                         .collect(Collectors.joining());
+    }
+
+    /** Prints a note for each mirror that has not ended its first pass. */
+    static void noteFirstPasses(ClusterAdmin admin, List<FollowerStatus> followers, Output output) {
+        if (!output.json() && !output.quiet()) {
+            followers.stream()
+                    .filter(one -> one.state() == FollowerStatus.State.STARTING
+                            || one.state() == FollowerStatus.State.RETRYING)
+                    .filter(one -> one.options().isPresent() && one.lag().isEmpty())
+                    .limit(MOST_PASSES)
+                    .forEach(one -> BackupProgress.ofFirstPass(admin, one)
+                            .ifPresent(pass -> output.note(pass.task() + " to " + one.target() + ": " + pass.files()
+                                    + ", " + Amounts.bytes(pass.movedBytes()))));
+        }
     }
 
     private static String flags(MirrorOptions options) {

@@ -1,9 +1,13 @@
 package io.keplerfs.cli.admin;
 
 import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
+import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketPage;
 import io.keplerfs.ClusterStatus;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
+import io.keplerfs.ListOptions;
 import io.keplerfs.Member;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.UnavailableException;
@@ -23,10 +27,12 @@ import io.keplerfs.values.Contact;
 import io.keplerfs.values.NodeAddress;
 import io.keplerfs.values.NodeId;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -50,6 +56,9 @@ import picocli.CommandLine.Option;
 public final class StatusCommand extends ClientCommand {
     private static final int SHORT_ID = 8;
 
+    /** So many names of buckets fit into a line or two. */
+    private static final int MOST_UNSAVED = 10;
+
     @Option(
             names = "--await-redundant",
             paramLabel = "NODES",
@@ -66,9 +75,11 @@ public final class StatusCommand extends ClientCommand {
         ClusterStatus status = cluster.status();
         RepairReport report = admin.repair().status();
         Optional<UpgradeStatus> upgrade = upgrade(admin, output);
-        List<FollowerStatus> followers =
-                upgrade.isPresent() && status.health().ready() ? followers(admin, output) : List.of();
+        Optional<List<FollowerStatus>> listed =
+                upgrade.isPresent() && status.health().ready() ? followers(admin, output) : Optional.empty();
+        List<FollowerStatus> followers = listed.orElse(List.of());
         String sending = followers.isEmpty() ? "" : "\n\n" + MirrorText.table(followers);
+        List<String> unsaved = listed.isPresent() ? withoutBackup(cluster, followers, output) : List.of();
         long missing = MissingFileList.count(admin, view);
         output.result(
                 () -> MissingFileList.warning(missing)
@@ -80,7 +91,8 @@ public final class StatusCommand extends ClientCommand {
                                                         status.members(),
                                                         status.health().writableShare())
                                 : "")
-                        + sending,
+                        + sending
+                        + lineOfUnsaved(unsaved),
                 () -> {
                     JsonObject shape = JsonShapes.status(status);
                     shape.add("view", JsonShapes.view(view));
@@ -89,8 +101,12 @@ public final class StatusCommand extends ClientCommand {
                     if (!followers.isEmpty()) {
                         shape.add("followers", MirrorText.json(followers));
                     }
+                    if (!unsaved.isEmpty()) {
+                        shape.add("bucketsWithoutBackup", JsonShapes.array(unsaved, JsonPrimitive::new));
+                    }
                     return MissingFileList.withCount(shape, missing);
                 });
+        MirrorText.noteFirstPasses(admin, followers, output);
         return ExitCode.OK;
     }
 
@@ -108,13 +124,45 @@ public final class StatusCommand extends ClientCommand {
         }
     }
 
-    private static List<FollowerStatus> followers(ClusterAdmin admin, Output output) throws KeplerException {
+    private static Optional<List<FollowerStatus>> followers(ClusterAdmin admin, Output output) throws KeplerException {
         try {
-            return admin.mirrors().list();
+            return Optional.of(admin.mirrors().list());
         } catch (UnavailableException unknown) {
             output.note("mirrors and webhooks are unknown: " + unknown.getMessage());
-            return List.of();
+            return Optional.empty();
         }
+    }
+
+    /** For people, it reads only the pages of buckets that it names. What is left of the mirror of a deleted namesake has no options. */
+    private static List<String> withoutBackup(KeplerCluster cluster, List<FollowerStatus> followers, Output output) {
+        Set<String> mirrored = followers.stream()
+                .filter(one -> one.options().isPresent())
+                .map(FollowerStatus::bucket)
+                .collect(Collectors.toSet());
+        List<String> names = new ArrayList<>();
+        try {
+            Optional<ListOptions> next = Optional.of(ListOptions.prefix(""));
+            while (next.isPresent() && (output.json() || names.size() <= MOST_UNSAVED)) {
+                BucketPage page = cluster.bucketPage(next.get());
+                page.buckets().stream()
+                        .map(BucketInfo::name)
+                        .filter(name -> !mirrored.contains(name))
+                        .forEach(names::add);
+                next = page.next().map(next.get()::withAfter);
+            }
+        } catch (KeplerException unknown) {
+            output.note("the buckets without a backup are unknown: " + unknown.getMessage());
+        }
+        return names;
+    }
+
+    private static String lineOfUnsaved(List<String> buckets) {
+        return buckets.isEmpty()
+                ? ""
+                : "\n\nbuckets without a backup: "
+                        + buckets.stream().limit(MOST_UNSAVED).collect(Collectors.joining(", "))
+                        + (buckets.size() > MOST_UNSAVED ? " and more" : "")
+                        + ". 'kepler mirror add BUCKET TARGET' adds one";
     }
 
     private ViewStatus awaitRedundant(KeplerCluster cluster) throws IOException {

@@ -141,6 +141,46 @@ class MirrorCopyActionsTest {
     }
 
     @Test
+    void aDeletedBucketIsNoSuccessAndTheNamedTimeBringsItBack(@TempDir Path folder) throws IOException {
+        try (KeplerNode offsite = KeplerNode.start(options("offsite").build())) {
+            Bucket copies = versionedPhotos(offsite);
+            Path file = targetsFile(folder, offsite.httpUri().orElseThrow().toString());
+            String targets = "--targets=" + file;
+            try (KeplerNode node =
+                    KeplerNode.start(options("a").targetsFile(file).build())) {
+                Terminal terminal = new Terminal().calling(node);
+                node.cluster().createBucket("photos").put("a", new byte[1]);
+                assertThat(terminal.run("status").out()).contains("buckets without a backup: photos.");
+                assertThat(terminal.run("status", "--json").out()).contains("\"bucketsWithoutBackup\":[\"photos\"]");
+                node.cluster().admin().mirrors().add("photos", "offsite", MirrorOptions.defaults());
+                assertThat(terminal.run("status").out()).doesNotContain("without a backup");
+                await().atMost(Duration.ofMinutes(1))
+                        .until(() -> copies.exists("a")
+                                && new String(copies.get(".kepler/claim"), UTF_8).contains("\"complete\":true"));
+                node.cluster().bucket("photos").delete("a");
+                await().atMost(Duration.ofMinutes(1)).until(() -> !copies.exists("a"));
+                node.cluster().deleteBucket("photos");
+                assertThat(terminal.run("mirror", "list").out()).contains("restore offsite photos --to TIME");
+
+                var empty = terminal.run("mirror", "restore", "offsite", "photos", targets);
+                assertThat(empty.exitCode()).isEqualTo(ExitCode.NOT_FOUND.code());
+                assertThat(terminal.run("mirror", "restore", "offsite", "photos", "--allow-empty", "--dry-run", targets)
+                                .exitCode())
+                        .isZero();
+                assertThat(node.cluster().buckets()).isEmpty();
+
+                String to = empty.err().replaceFirst("(?s).*--to (\\S+) brings back 1 file.*", "--to=$1");
+                var restored = terminal.run("mirror", "restore", "offsite", "photos", to, targets);
+                assertThat(restored.out()).contains("1 restored");
+                assertThat(restored.err())
+                        .contains(
+                                "kepler mirror adopt photos offsite --targets \"" + file + "\"",
+                                "kepler mirror add photos offsite");
+            }
+        }
+    }
+
+    @Test
     void manyLaterFilesDoNotHideALostOne(@TempDir Path folder) throws IOException {
         try (KeplerNode offsite = KeplerNode.start(options("offsite").build())) {
             Bucket copies = versionedPhotos(offsite);
@@ -177,6 +217,7 @@ class MirrorCopyActionsTest {
                         .contains("missing lost: beyond retention", "110 later, 1 missing", "never changes rules");
                 assertThat(restored.err())
                         .contains("The restore is incomplete", "run this command again")
+                        .containsPattern("1 line above needs a look:\\s+missing lost")
                         .doesNotContain("has finished", "--apply-settings");
                 assertThat(restored.exitCode()).isEqualTo(ExitCode.FAILED.code());
             }
@@ -245,7 +286,7 @@ class MirrorCopyActionsTest {
     }
 
     @Test
-    void aNodeChecksTheMacForTheCommandWhichThenNamesTheNextSteps(@TempDir Path folder) throws IOException {
+    void aNodeChecksTheMacForTheCommandAndADrillAdvisesNoAdoption(@TempDir Path folder) throws IOException {
         try (KeplerNode offsite = KeplerNode.start(options("offsite").build())) {
             versionedPhotos(offsite);
             Path file = targetsFile(folder, offsite.httpUri().orElseThrow().toString());
@@ -272,10 +313,7 @@ class MirrorCopyActionsTest {
                                 "--targets=" + file);
 
                 assertThat(restored.out()).contains("1 restored");
-                assertThat(restored.err())
-                        .contains(
-                                "kepler mirror adopt again offsite --targets \"" + file + "\"",
-                                "kepler mirror add again offsite");
+                assertThat(restored.err()).contains("has finished").doesNotContain("adopt");
                 assertThat(restored.exitCode()).isZero();
             }
         }

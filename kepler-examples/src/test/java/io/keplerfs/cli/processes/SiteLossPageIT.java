@@ -105,7 +105,8 @@ class SiteLossPageIT {
         try (Daemons fresh = start("new", 3);
                 KeplerCluster client = KeplerCluster.connect(fresh.b().url(), oldKey)) {
             run(fresh, "kepler status");
-            assertThat(run(fresh, "kepler config apply")).contains("6 added, 0 kept, 0 waiting, 0 failed");
+            assertThat(run(fresh, "kepler config apply"))
+                    .contains("files: 1 restored", "6 added, 0 kept, 0 waiting, 0 failed");
             assertThat(run(fresh, "kepler config export")).contains("1 bucket and 1 access key");
             assertThat(client.bucket("photos").get("before.jpg")).containsExactly(7);
             assertThat(client.admin().quotas().usage("photos").quota()).isEqualTo(QUOTA);

@@ -6,12 +6,17 @@ import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.ConfigBackup.Action;
 import io.keplerfs.admin.ConfigBackup.Difference;
+import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.restore.InnerConfig;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Runs and records the steps of one apply. Every write passes here, so a dry run shares all other code. One thread uses it. */
+/** Runs and records the steps of one apply. Every write passes here, so a dry run shares all other code. One thread at a time uses it. */
 final class ApplySteps {
     enum Mode {
         /** Assumes that each write succeeds. */
@@ -24,6 +29,10 @@ final class ApplySteps {
     private final Mode mode;
     private final Consumer<Difference> listener;
     private final List<Difference> differences = new ArrayList<>();
+    private final List<Difference> ofSettings = new ArrayList<>();
+    private final Map<MirrorCopy.Outcome, Long> files = new EnumMap<>(MirrorCopy.Outcome.class);
+    private long bytes;
+    private boolean hasRestored;
 
     interface Write {
         void run() throws IOException;
@@ -83,11 +92,35 @@ final class ApplySteps {
 
     void report(Action action, String subject, String detail) {
         Difference difference = new Difference(action, subject, detail);
+        ofSettings.add(difference);
+        tell(difference);
+    }
+
+    /** For a line that names one file, or counts the files that are not named. */
+    void reportFiles(Action action, String subject, String detail) {
+        tell(new Difference(action, subject, detail));
+    }
+
+    /** Returns a listener for the findings of one restore, which the summary counts. */
+    Consumer<MirrorCopy.Finding> counterOfFiles() {
+        hasRestored = true;
+        return finding -> {
+            if (!finding.ofBackup()) {
+                files.merge(finding.outcome(), 1L, Long::sum);
+                bytes += finding.sizeBytes();
+            }
+        };
+    }
+
+    private void tell(Difference difference) {
         differences.add(difference);
         listener.accept(difference);
     }
 
-    List<Difference> differences() {
-        return List.copyOf(differences);
+    InnerConfig.Applied result() {
+        return new InnerConfig.Applied(
+                List.copyOf(differences),
+                List.copyOf(ofSettings),
+                Optional.of(new MirrorCopy.Report(files, bytes)).filter(any -> hasRestored));
     }
 }

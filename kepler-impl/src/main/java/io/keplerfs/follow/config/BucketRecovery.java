@@ -296,7 +296,8 @@ record BucketRecovery(
         MirrorCopy.Report report = naming(
                 bucket,
                 BucketRecovery::actionOfRestored,
-                listener -> copy.restoreWithAdvice(options, listener, warnings).report());
+                listener -> copy.restoreWithAdvice(options, listener.andThen(steps.counterOfFiles()), warnings)
+                        .report());
         boolean hasFailed =
                 report.counts().keySet().stream().anyMatch(outcome -> outcome.needsALook() && outcome != Outcome.KEPT);
         if (report.count(Outcome.KEPT) > 0) {
@@ -384,15 +385,18 @@ record BucketRecovery(
                 }
             }));
         } finally {
-            named.forEach(one -> steps.report(judge.apply(one).orElseThrow(), subjectOf(bucket, one), one.detail()));
+            for (Finding one : named) {
+                Action action = judge.apply(one).orElseThrow();
+                if (one.ofBackup()) {
+                    steps.report(action, "backup of " + bucket, one.detail());
+                } else {
+                    steps.reportFiles(action, "file " + bucket + "/" + one.key(), one.detail());
+                }
+            }
             counts.values().removeIf(count -> count <= MAX_NAMED_FILES);
-            counts.forEach(
-                    (action, count) -> steps.report(action, "files of " + bucket, (count - MAX_NAMED_FILES) + " more"));
+            counts.forEach((action, count) ->
+                    steps.reportFiles(action, "files of " + bucket, (count - MAX_NAMED_FILES) + " more"));
         }
-    }
-
-    private static String subjectOf(String bucket, Finding one) {
-        return one.ofBackup() ? "backup of " + bucket : "file " + bucket + "/" + one.key();
     }
 
     /** The command without its closing quote, so that options can follow. */

@@ -11,7 +11,6 @@ import io.keplerfs.admin.BucketUsage;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ConfigBackup;
 import io.keplerfs.admin.ConfigBackup.Action;
-import io.keplerfs.admin.ConfigBackup.Difference;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.admin.Quota;
@@ -24,6 +23,7 @@ import io.keplerfs.follow.recovery.RecoveryMarks.Mark;
 import io.keplerfs.follow.recovery.RecoveryMarks.Stage;
 import io.keplerfs.json.UsageJson;
 import io.keplerfs.restore.ComparisonText;
+import io.keplerfs.restore.InnerConfig;
 import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.values.Target;
@@ -53,14 +53,15 @@ record ConfigApply(
         NodeTargets nodeTargets,
         ApplySteps steps) {
 
-    static List<Difference> run(
+    static InnerConfig.Applied run(
             SavedConfig file, KeplerCluster cluster, ConfigBackup.ApplyOptions options, ApplySteps steps)
             throws IOException {
         ClusterConfig config = file.config();
         // An unknown target and a caller with too few rights fail here, before any change.
         BucketRecovery recovery = new BucketRecovery(
                 cluster,
-                file.copies(),
+                (into, bucket, target) ->
+                        file.copies().open(into, bucket, target).withProgress(options.progress()),
                 targetsOf(config, options),
                 config.createdAt(),
                 steps,
@@ -97,7 +98,7 @@ record ConfigApply(
             apply.key(key, Optional.ofNullable(unmatched.remove(key.key().id())), unready);
         }
         unmatched.values().forEach(other -> apply.reportUnsaved(other.key()));
-        return steps.differences();
+        return steps.result();
     }
 
     private static Map<String, Target> targetsOf(ClusterConfig config, ConfigBackup.ApplyOptions options) {

@@ -123,18 +123,25 @@ public record SavedConfig(ClusterConfig config, CopyOpener copies, FollowClock c
 
     @Override
     public List<Difference> preview(KeplerCluster cluster, ApplyOptions options) throws IOException {
-        return ConfigApply.run(this, cluster, options, new ApplySteps(Mode.PREVIEW, unheard -> {}));
+        return ConfigApply.run(this, cluster, options, new ApplySteps(Mode.PREVIEW, unheard -> {}))
+                .differences();
     }
 
     @Override
     public List<Difference> compare(KeplerCluster cluster, ApplyOptions options) throws IOException {
-        return ConfigApply.run(this, cluster, options, new ApplySteps(Mode.DRY_RUN, unheard -> {}));
+        return run(cluster, options, true, unheard -> {}).differences();
     }
 
     @Override
     public List<Difference> apply(KeplerCluster cluster, ApplyOptions options, Consumer<Difference> listener)
             throws IOException {
-        return ConfigApply.run(this, cluster, options, new ApplySteps(Mode.APPLY, listener));
+        return run(cluster, options, false, listener).differences();
+    }
+
+    @Override
+    public Applied run(KeplerCluster cluster, ApplyOptions options, boolean isDryRun, Consumer<Difference> listener)
+            throws IOException {
+        return ConfigApply.run(this, cluster, options, new ApplySteps(isDryRun ? Mode.DRY_RUN : Mode.APPLY, listener));
     }
 
     @Override

@@ -54,6 +54,7 @@ public final class BucketFollower implements AutoCloseable {
     private static final Duration SAVE_EVERY = Duration.ofSeconds(8);
 
     private static final Duration TICK_EVERY = Duration.ofSeconds(10);
+    private static final Duration LOG_PASS_EVERY = Duration.ofSeconds(30);
     private static final Duration SHORTEST_PAUSE = Duration.ofMillis(100);
     private static final Duration QUIET_PAUSE = Duration.ofSeconds(1);
     private static final Duration STOPPED_RETRY = Duration.ofSeconds(30);
@@ -263,6 +264,7 @@ public final class BucketFollower implements AutoCloseable {
         private long tickAtNanos = workAtNanos;
         private long compareAtNanos = workAtNanos;
         private long saveAtNanos = workAtNanos;
+        private long logAtNanos = clock.after(LOG_PASS_EVERY);
 
         Run(FollowerState state, FailedChanges failed, FollowRule rule) {
             this.state = state;
@@ -412,6 +414,7 @@ public final class BucketFollower implements AutoCloseable {
                 if (state.complete.isEmpty() && !page.more()) {
                     saveSoon();
                 }
+                logFirstPass(page);
                 DelayedChanges.Place delivered = delayed.advance(new DelayedChanges.Place(
                         Optional.of(page.cursor()),
                         state.complete.isPresent() || !page.more()
@@ -421,6 +424,20 @@ public final class BucketFollower implements AutoCloseable {
                 state.complete = delivered.complete();
                 pause = pauseAfter(page);
             });
+        }
+
+        /** A short pass logs nothing. */
+        private void logFirstPass(ChangePage page) {
+            if (state.complete.isEmpty() && clock.isDue(logAtNanos)) {
+                logAtNanos = clock.after(LOG_PASS_EVERY);
+                log.info(
+                        "the first pass of {} to {} {} {} files with {} bytes",
+                        feed.name(),
+                        target,
+                        page.more() ? "has so far sent" : "has ended after",
+                        state.changes,
+                        state.bytes);
+            }
         }
 
         /** Delays the changes of a page that should wait. Returns the others, and those whose wait is over. */

@@ -14,6 +14,7 @@ import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorCopy.Finding;
 import io.keplerfs.admin.MirrorCopy.Outcome;
 import io.keplerfs.follow.mirror.FileComparison.Age;
+import io.keplerfs.follow.recovery.ProgressMeter;
 import io.keplerfs.follow.recovery.SettingsRisk;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.restore.StateDate;
@@ -38,6 +39,8 @@ import java.util.function.Consumer;
  */
 record BackupComparison(
         Bucket files, BucketInfo bucket, Optional<MirrorClaim> claim, Site site, FileWalk walk, BackupProof proof) {
+    private static final String HOW_TO_REPAIR =
+            ". To get the copy back, remove the client's versions with 'kepler rm --version'. --force keeps them";
 
     /**
      * How files are judged.
@@ -53,20 +56,32 @@ record BackupComparison(
     }
 
     /** For a bucket that is to become the source of the backup. */
-    MirrorCopy.Report ofFiles(Terms terms) throws IOException {
+    MirrorCopy.Report ofFiles(Terms terms, ProgressMeter meter) throws IOException {
+        loadProof();
+        meter.begin(proof.expectedFiles());
         eachCopy((key, copy, arrivedAt) -> ofFile(key, copy, arrivedAt, terms));
         if (!terms.hasLastWord) {
             eachLeftover(terms.rebuiltBefore, walk::record);
         }
-        return result();
+        MirrorCopy.Report report = result();
+        meter.end();
+        return report;
     }
 
     /** For a bucket that is the backup, and is to be promoted. */
     MirrorCopy.Report ofCopies() throws IOException {
+        loadProof();
         eachCopy((key, copy, arrivedAt) -> {
-            Optional<String> obstacle = copy.origin().isEmpty()
-                    ? Optional.empty()
-                    : CopySeal.check(files, key, copy, site.open(copy)).obstacle();
+            if (copy.origin().isEmpty()) {
+                return proof.expects(key)
+                        ? found(key, Outcome.DIFFERENT, "a client of this site has replaced the copy" + HOW_TO_REPAIR)
+                        : found(
+                                key,
+                                Outcome.EQUAL,
+                                "no mirror has written it, so it may not be a file of the first site");
+            }
+            Optional<String> obstacle =
+                    CopySeal.check(files, key, copy, site.open(copy)).obstacle();
             if (obstacle.isEmpty() && proof.wasDeletedWhilePrivate(key, copy) && promotionPublishes(key, copy)) {
                 return found(
                         key,
@@ -75,7 +90,40 @@ record BackupComparison(
             }
             return obstacle.isPresent() ? found(key, Outcome.FAILED, obstacle.get()) : doubt(key, copy);
         });
+        findAppendedCopies();
         return result();
+    }
+
+    /** The append of a client keeps the origin of a copy, so only the version before it shows that the bytes have changed. */
+    private void findAppendedCopies() throws IOException {
+        Site.forEach(next -> walk.insist(() -> site.listVersions(next)), new Site.Visitor() {
+            private Optional<Site.Listed> current = Optional.empty();
+            private String key = "";
+
+            @Override
+            public void visit(Site.Listed version) throws IOException {
+                if (!version.key().equals(key)) {
+                    key = version.key();
+                    current = Optional.of(version).filter(newest -> !newest.marker());
+                } else if (current.isPresent()
+                        && version.sizeBytes() != current.get().sizeBytes()) {
+                    Site.Listed newest = current.get();
+                    current = Optional.empty();
+                    if (!version.marker() && version.sizeBytes() < newest.sizeBytes()) {
+                        walk.submit(newest, (file, listed) -> () -> ofGrown(file, newest, version));
+                    }
+                }
+            }
+        });
+    }
+
+    private Optional<Finding> ofGrown(String key, Site.Listed newest, Site.Listed shorter) throws IOException {
+        Optional<Origin> origin = site.stat(newest.key(), newest.version()).flatMap(Site.Entry::origin);
+        return origin.isPresent()
+                        && origin.equals(
+                                site.stat(shorter.key(), shorter.version()).flatMap(Site.Entry::origin))
+                ? found(key, Outcome.DIFFERENT, "a client of this site has appended to the copy" + HOW_TO_REPAIR)
+                : Optional.empty();
     }
 
     private boolean promotionPublishes(String key, Site.Entry copy) throws IOException {
@@ -93,10 +141,13 @@ record BackupComparison(
         return new MirrorCopy.Report(found.counts(), found.bytes(), found.completeAt(), settings, List.of());
     }
 
-    private void eachCopy(Check check) throws IOException {
+    private void loadProof() throws IOException {
         if (claim.isPresent()) {
             proof.load(claim.map(MirrorClaim::coverage));
         }
+    }
+
+    private void eachCopy(Check check) throws IOException {
         walk.eachCopy(site, (key, listed) -> () -> {
             proof.see(key);
             Optional<Site.Entry> copy = site.stat(listed.key(), Optional.empty());

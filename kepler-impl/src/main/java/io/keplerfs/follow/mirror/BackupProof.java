@@ -16,8 +16,9 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -144,11 +145,11 @@ final class BackupProof implements AutoCloseable {
                 && index.get().find(key).filter(line -> !line.isLeaving()).isPresent();
     }
 
-    /** Whether the index has a file that {@link #see} was not called for. */
-    boolean expectsAny() throws IOException {
-        AtomicBoolean any = new AtomicBoolean();
-        eachUnseen(line -> any.set(true));
-        return any.get();
+    /** Counts the files of the index that {@link #see} was not called for. Empty without an index. */
+    OptionalLong expectedFiles() throws IOException {
+        AtomicLong files = new AtomicLong();
+        eachUnseen(line -> files.incrementAndGet());
+        return hasIndex() ? OptionalLong.of(files.get()) : OptionalLong.empty();
     }
 
     /** Takes a key out of {@link #eachUnseen}. */

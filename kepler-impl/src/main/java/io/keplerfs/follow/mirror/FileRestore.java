@@ -14,6 +14,8 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.base.encryption.KeyProof;
 import io.keplerfs.base.encryption.WrappedKey;
+import io.keplerfs.follow.recovery.ClientDeletes;
+import io.keplerfs.follow.recovery.ProgressMeter;
 import io.keplerfs.follow.recovery.RecoveryMarks.Stage;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.inner.Remark;
@@ -45,6 +47,8 @@ record FileRestore(
         RestorePlan plan,
         RestoredGrants grants,
         Stage stage,
+        ClientDeletes deletes,
+        ProgressMeter meter,
         FollowClock clock,
         boolean isBackup,
         boolean isDrill,
@@ -108,7 +112,7 @@ record FileRestore(
             MirrorCopy.Finding planned = inOrder(key, MirrorCopy.Outcome.RESTORED, content, notes, remark, ofDelete);
             return doubt.map(found -> with(found, "which would be restored")).orElse(planned);
         }
-        try (InputStream bytes = CopyCheck.open(copy, content)) {
+        try (InputStream bytes = meter.counting(CopyCheck.open(copy, content))) {
             StoredContent.write(
                     bucket,
                     key,
@@ -162,7 +166,11 @@ record FileRestore(
             return "";
         }
         String doubt = "it was not restored before, or a client has deleted it since";
-        return plan.followsAFullPass() ? Remark.UNDONE_DELETE.addTo(doubt) : doubt;
+        return switch (deletes.of(key)) {
+            case DELETED -> Remark.UNDONE_DELETE.addTo("a client has deleted it");
+            case NEVER_DELETED -> "";
+            case UNKNOWN -> plan.followsAFullPass() ? Remark.UNDONE_DELETE.addTo(doubt) : doubt;
+        };
     }
 
     /** Replacing a later state is a decision of the user. The file gets the present date, so that no other restore undoes it. */

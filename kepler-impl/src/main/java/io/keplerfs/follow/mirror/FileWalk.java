@@ -6,8 +6,10 @@ import io.keplerfs.ForbiddenException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.admin.BackupProgress;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.base.async.Times;
+import io.keplerfs.follow.recovery.ProgressMeter;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.restore.UserFiles;
@@ -41,6 +43,8 @@ public final class FileWalk extends BulkRun {
     private volatile Retry.Call<?> probe = () -> true;
 
     private volatile Predicate<IOException> isProbed = failure -> false;
+
+    private volatile Optional<ProgressMeter> meter = Optional.empty();
 
     @GuardedBy("this")
     private final Map<MirrorCopy.Outcome, Long> counts = new EnumMap<>(MirrorCopy.Outcome.class);
@@ -85,6 +89,13 @@ public final class FileWalk extends BulkRun {
         return Optional.of(new MirrorCopy.Finding(key, outcome, 0, detail));
     }
 
+    /** From now on, each job but that of a delete marker counts as one file of this step. */
+    ProgressMeter measure(String bucket, BackupProgress.Step step, Consumer<BackupProgress> progress) {
+        ProgressMeter begun = new ProgressMeter(bucket, step, progress, this);
+        meter = Optional.of(begun);
+        return begun;
+    }
+
     /** Submits a job for each current copy at the site. */
     void eachCopy(Site site, BiFunction<String, Site.Listed, Job> jobs) throws IOException {
         Site.forEach(next -> insist(() -> site.list(next)), copy -> submit(copy, jobs));
@@ -94,14 +105,19 @@ public final class FileWalk extends BulkRun {
     void submit(Site.Listed copy, BiFunction<String, Site.Listed, Job> jobs) throws IOException {
         Optional<String> key = SiteKeys.ofFile(copy.key());
         if (key.isPresent() && UserFiles.includes(key.get(), copy.sizeBytes())) {
-            submit(key.get(), jobs.apply(key.get(), copy));
+            submit(key.get(), jobs.apply(key.get(), copy), !copy.marker());
         }
     }
 
     public void submit(String key, Job job) {
+        submit(key, job, true);
+    }
+
+    private void submit(String key, Job job, boolean isFile) {
         start(() -> {
             try {
                 perform(key, job);
+                meter.filter(any -> isFile).ifPresent(ProgressMeter::addFile);
             } catch (IOException ofTheCall) {
                 stop(ofTheCall);
             }

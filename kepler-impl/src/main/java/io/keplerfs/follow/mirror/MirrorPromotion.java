@@ -153,7 +153,7 @@ public final class MirrorPromotion {
         if (!report.isClean() && !force) {
             throw new PreconditionFailedException(
                     bucket.name()
-                            + " was not promoted, because copies are missing, outdated or unreadable, or would become public. If they are encrypted, give the nodes the key file of the first site. Delete those that must stay private, because --force would publish them. To continue without the other files, add --force");
+                            + " was not promoted, because copies are missing, outdated, changed or unreadable, or would become public. If they are encrypted, give the nodes the key file of the first site. Delete those that must stay private, because --force would publish them. To continue without the other files, add --force");
         }
         return report.completeAt();
     }

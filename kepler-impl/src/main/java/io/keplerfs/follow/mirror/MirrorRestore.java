@@ -10,6 +10,8 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.base.rules.CopyGrants;
 import io.keplerfs.follow.mirror.index.KeySelection;
+import io.keplerfs.follow.recovery.ClientDeletes;
+import io.keplerfs.follow.recovery.ProgressMeter;
 import io.keplerfs.follow.recovery.RecoveryMarks;
 import io.keplerfs.follow.recovery.RecoveryMarks.Mark;
 import io.keplerfs.follow.recovery.RecoveryMarks.Stage;
@@ -26,6 +28,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
@@ -38,7 +41,9 @@ record MirrorRestore(
         MirrorCopy.RestoreOptions options,
         FollowClock clock,
         Consumer<String> warnings,
-        Optional<BucketSettings> settingsOfApply) {
+        Optional<BucketSettings> settingsOfApply,
+        ProgressMeter meter,
+        MirrorRuns.Stored runs) {
     InnerCopy.Restored run() throws IOException {
         if (options.time().isPresent() && !walk.insist(site::keepsVersions)) {
             throw new InvalidRequestException(site.whyNoVersions() + ", so no earlier state can be restored");
@@ -204,8 +209,11 @@ record MirrorRestore(
         }
         proof.load(claim.map(MirrorClaim::coverage));
         SelectedCopies selected = new SelectedCopies(site, walk, selection());
-        if (!selection().isAll() && !proof.expectsAny()) {
+        OptionalLong expected = proof.expectedFiles();
+        if (expected.orElse(0) == 0 && !selection().isAll()) {
             selected.requireAny(options.time());
+        } else if (expected.orElse(0) == 0 && options.requiresFiles()) {
+            refuseIfAllAreDeleted(selected);
         }
         options.maxAge()
                 .ifPresent(age -> proof.requireCompleteSince(
@@ -214,6 +222,9 @@ record MirrorRestore(
                 claim.isPresent() && found.filter(claim.get()::isOf).isPresent();
         boolean replacesOriginal = claim.isPresent() && original.equals(name) && !ownsBackup;
         Stage stage = ownsBackup ? Stage.LIVE : stageOf(found);
+        if (options.requiresFiles() && replacesOriginal && stage == Stage.NEW) {
+            warnIfDeletedHere(claim.orElseThrow(), selected);
+        }
         boolean hasOriginal = original.equals(name) ? stage == Stage.LIVE : walk.insist(() -> mayExist(original));
         boolean leavesMarks = replacesOriginal && stage != Stage.LIVE && !options.isDryRun();
         RestorePlan.Backup latest = new RestorePlan.Backup(
@@ -248,8 +259,8 @@ record MirrorRestore(
                 ? Stage.RESTORING
                 : stage;
         boolean isBackup = claim.isPresent() || refusal.isPresent() || proof.hasIndex();
-        boolean isDrill = !options.isDryRun()
-                && (!original.equals(name) || options.maxAge().isPresent());
+        boolean isTest = !original.equals(name) || options.maxAge().isPresent();
+        boolean isDrill = isTest && !options.isDryRun();
         Instant rebuiltBefore = found.isEmpty()
                 ? Instant.EPOCH
                 : walk.insist(() -> FileComparison.rebuiltBefore(cluster, found.get(), claim, clock));
@@ -260,18 +271,30 @@ record MirrorRestore(
                 plan,
                 grants,
                 ofGaps,
+                new ClientDeletes(
+                        cluster.bucket(name), found.map(BucketInfo::createdAt).orElse(Instant.EPOCH), clock.wall()),
+                meter,
                 clock,
                 isBackup,
                 isDrill,
                 rebuiltBefore,
                 options);
         CopyChoice copies = new CopyChoice(site, walk, selected, proof, files);
+        meter.begin(expected);
         if (options.time().isPresent()) {
             copies.restoreAt(options.time().get());
         } else {
             copies.restoreCurrent();
         }
         MirrorCopy.Report report = walk.report(proof.completeAt());
+        meter.end();
+        if (selection().isAll()
+                && !options.requiresFiles()
+                && report.isClean()
+                && report.count(MirrorCopy.Outcome.RESTORED) + report.count(MirrorCopy.Outcome.EQUAL) == 0) {
+            selected.adviceIfAllAreDeleted(options.time())
+                    .ifPresent(how -> warnings.accept(onlyDeletedFiles() + ". With 'kepler mirror restore', " + how));
+        }
         // In an apply, the adoption names these files.
         if (replacesOriginal
                 && settingsOfApply.isEmpty()
@@ -281,8 +304,43 @@ record MirrorRestore(
             new BackupComparison(cluster.bucket(name), found.orElseThrow(), claim, site, walk, proof)
                     .eachLeftover(rebuiltBefore, left -> warnings.accept(left.key() + ": " + left.detail()));
         }
+        InnerCopy.Role ofOthers = isTest ? InnerCopy.Role.DRILL : InnerCopy.Role.SUCCESSOR;
         return describe(
-                report, latest, !backup.equals(latest), plan, finish(destination, plan, report, leavesMarks), grants);
+                report,
+                latest,
+                !backup.equals(latest),
+                plan,
+                finish(destination, plan, report, leavesMarks),
+                grants,
+                ownsBackup ? InnerCopy.Role.OWNER : ofOthers);
+    }
+
+    private void refuseIfAllAreDeleted(SelectedCopies selected) throws IOException {
+        Optional<String> advice = selected.adviceIfAllAreDeleted(options.time());
+        if (advice.isPresent()) {
+            throw new NotFoundException(onlyDeletedFiles() + ", so nothing was changed. " + advice.get()
+                    + ". If the bucket is meant to be empty, add --allow-empty");
+        }
+    }
+
+    private String onlyDeletedFiles() {
+        return "the backup has no file"
+                + options.time().map(then -> " as of " + then).orElse("") + ", but it has deleted ones";
+    }
+
+    /** The removal of a bucket first deletes its files, and the mirror sends as many of these deletes as it has time for. */
+    private void warnIfDeletedHere(MirrorClaim claim, SelectedCopies selected) throws IOException {
+        try {
+            if (selection().isAll()
+                    && options.time().isEmpty()
+                    && walk.insist(runs::read).has(claim.mark())) {
+                selected.adviceOnLastDeletes()
+                        .ifPresent(how -> warnings.accept("this cluster has deleted " + name
+                                + ", and the backup lacks the files whose deletes the mirror has sent before. " + how));
+            }
+        } catch (ForbiddenException noOperator) {
+            // The files do not need the warning.
+        }
     }
 
     /** Adds the settings and the ACLs that differ to the report. */
@@ -292,7 +350,8 @@ record MirrorRestore(
             boolean lacksLaterGrants,
             RestorePlan plan,
             BucketSettings after,
-            RestoredGrants grants) {
+            RestoredGrants grants,
+            InnerCopy.Role role) {
         RestorePlan whole = new RestorePlan(latest, name, after, true, false);
         Map<String, String> differing = whole.differences(after);
         if (lacksLaterGrants) {
@@ -307,7 +366,8 @@ record MirrorRestore(
         return new InnerCopy.Restored(
                 new MirrorCopy.Report(
                         report.counts(), report.bytes(), report.completeAt(), differing, plan.applied(after)),
-                whole.canApply(after) || grants.difference().isPresent());
+                whole.canApply(after) || grants.difference().isPresent(),
+                role);
     }
 
     /** Returns the settings at the end. After a selection, a new bucket still counts as new, so that a full restore can complete it. */

@@ -4,6 +4,7 @@ import io.keplerfs.ForbiddenException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.base.async.Times;
 import io.keplerfs.follow.mirror.index.KeySelection;
+import io.keplerfs.follow.recovery.LastDeletes;
 import io.keplerfs.restore.UserFiles;
 import io.keplerfs.text.Excerpt;
 import java.io.IOException;
@@ -44,6 +45,45 @@ record SelectedCopies(Site site, FileWalk walk, KeySelection selection) {
         return SiteKeys.ofFile(copy.key()).filter(selection::includes).isPresent();
     }
 
+    private static boolean isOfAFile(Site.Listed version) {
+        return SiteKeys.ofFile(version.key())
+                .filter(key -> UserFiles.includes(key, version.sizeBytes()))
+                .isPresent();
+    }
+
+    /** Says how to get the deleted files back. Empty if the site had a selected copy at that time, or keeps none of a deleted file. */
+    Optional<String> adviceIfAllAreDeleted(Optional<Instant> time) throws IOException {
+        if (historyAt(time).hasCopy) {
+            return Optional.empty();
+        }
+        Optional<String> ofThatTime = howToUndo(time.orElse(Instant.MAX), false);
+        return ofThatTime.isEmpty() && time.isPresent() ? howToUndo(Instant.MAX, false) : ofThatTime;
+    }
+
+    /** Says how to undo the deletes that have followed the last write. Empty if there are none. */
+    Optional<String> adviceOnLastDeletes() throws IOException {
+        return howToUndo(Instant.MAX, true);
+    }
+
+    private Optional<String> howToUndo(Instant until, boolean onlyAfterLastWrite) throws IOException {
+        LastDeletes.Versions versions = visitor -> {
+            for (Site.Listing listing : listings(true)) {
+                Site.forEach(listing, version -> {
+                    if (isOfAFile(version)) {
+                        visitor.visit(new LastDeletes.Version(version.key(), version.arrivedAt(), version.marker()));
+                    }
+                });
+            }
+        };
+        try {
+            return walk.insist(site::keepsVersions)
+                    ? LastDeletes.howToUndo(versions, until, onlyAfterLastWrite)
+                    : Optional.empty();
+        } catch (ForbiddenException mayNotListVersions) {
+            return Optional.empty();
+        }
+    }
+
     /**
      * Fails unless the site had a selected copy. The message tells which time would find one.
      *
@@ -54,17 +94,23 @@ record SelectedCopies(Site site, FileWalk walk, KeySelection selection) {
         if (history.hasCopy) {
             return;
         }
-        String advice = history.advice();
+        String advice = advice(history, time);
         if (selection.isOneKey() && !history.hasTimes()) {
-            History ofFolder = new SelectedCopies(site, walk, new KeySelection(selection.prefix() + "/", false))
-                    .fullHistoryAt(time);
+            SelectedCopies folder = new SelectedCopies(site, walk, new KeySelection(selection.prefix() + "/", false));
+            History ofFolder = folder.fullHistoryAt(time);
             if (!ofFolder.hasCopy && ofFolder.hasTimes()) {
-                advice = "A folder had this name. " + ofFolder.advice();
+                advice = "A folder had this name. " + folder.advice(ofFolder, time);
             }
         }
         throw new NotFoundException("the backup has no file " + (selection.isOneKey() ? "'" : "that begins with '")
                 + Excerpt.of(selection.prefix()) + "'"
                 + time.map(then -> " as of " + then).orElse("") + ", so nothing was changed. " + advice);
+    }
+
+    private String advice(History history, Optional<Instant> time) throws IOException {
+        Optional<String> undo =
+                history.lastDelete.isAfter(Instant.MIN) ? howToUndo(time.orElse(Instant.MAX), false) : Optional.empty();
+        return history.advice() + undo.map(how -> ". For example, " + how).orElse("");
     }
 
     /** If there is no current copy, it also looks for deletes. */
@@ -104,7 +150,7 @@ record SelectedCopies(Site site, FileWalk walk, KeySelection selection) {
 
         @Override
         public void visit(Site.Listed version) {
-            if (!UserFiles.includes(version.key(), version.sizeBytes())) {
+            if (!isOfAFile(version)) {
                 return;
             }
             if (version.arrivedAt().isAfter(time)) {

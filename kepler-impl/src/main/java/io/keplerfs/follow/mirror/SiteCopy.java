@@ -7,6 +7,7 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.admin.BackupProgress;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.MirrorCopy;
 import io.keplerfs.admin.MirrorOptions;
@@ -24,6 +25,7 @@ import io.keplerfs.restore.RestorePlan;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -43,9 +45,11 @@ public final class SiteCopy implements InnerCopy {
     /** See {@link #withSettings}. */
     private final Optional<BucketSettings> settingsOfApply;
 
+    private final Consumer<BackupProgress> progress;
+
     /** It closes site and link. */
     public SiteCopy(KeplerCluster cluster, String bucket, Site site, TargetLink link) {
-        this(cluster, bucket, site, link, Optional.empty());
+        this(cluster, bucket, site, link, Optional.empty(), unheard -> {});
     }
 
     private SiteCopy(
@@ -53,7 +57,9 @@ public final class SiteCopy implements InnerCopy {
             String bucket,
             Site site,
             TargetLink link,
-            Optional<BucketSettings> settingsOfApply) {
+            Optional<BucketSettings> settingsOfApply,
+            Consumer<BackupProgress> progress) {
+        this.progress = progress;
         this.settingsOfApply = settingsOfApply;
         this.cluster = cluster;
         this.bucket = bucket;
@@ -87,7 +93,17 @@ public final class SiteCopy implements InnerCopy {
             throws IOException {
         return walk(
                 listener,
-                walk -> new MirrorRestore(cluster, bucket, site, walk, options, link.clock(), warnings, settingsOfApply)
+                walk -> new MirrorRestore(
+                                cluster,
+                                bucket,
+                                site,
+                                walk,
+                                options,
+                                link.clock(),
+                                warnings,
+                                settingsOfApply,
+                                walk.measure(bucket, BackupProgress.Step.RESTORE, progress),
+                                storedRuns())
                         .run());
     }
 
@@ -103,7 +119,12 @@ public final class SiteCopy implements InnerCopy {
 
     @Override
     public InnerCopy withSettings(BucketSettings settings) {
-        return new SiteCopy(cluster, bucket, site, link, Optional.of(settings));
+        return new SiteCopy(cluster, bucket, site, link, Optional.of(settings), progress);
+    }
+
+    @Override
+    public InnerCopy withProgress(Consumer<BackupProgress> listener) {
+        return new SiteCopy(cluster, bucket, site, link, settingsOfApply, Objects.requireNonNull(listener, "listener"));
     }
 
     private MirrorClaim amend(MirrorClaim claim) {
@@ -126,7 +147,9 @@ public final class SiteCopy implements InnerCopy {
         return walk(listener, walk -> {
             try (BackupProof proof = new BackupProof(site, walk, Optional.empty())) {
                 return new BackupComparison(cluster.bucket(bucket), source, claim, site, walk, proof)
-                        .ofFiles(new BackupComparison.Terms(rebuiltBefore, hasLastWord, readsNewer));
+                        .ofFiles(
+                                new BackupComparison.Terms(rebuiltBefore, hasLastWord, readsNewer),
+                                walk.measure(bucket, BackupProgress.Step.COMPARISON, progress));
             }
         });
     }

@@ -1,4 +1,7 @@
-/** Has the rules that restores, adoptions and {@code config apply} share: the stage of a bucket, and which settings a step puts at risk. */
+/**
+ * Has what restores, adoptions and {@code config apply} share: the stage of a bucket, which settings a step puts at risk, what is known of
+ * deleted files, and the progress.
+ */
 @NullMarked
 package io.keplerfs.follow.recovery;
 

@@ -1,6 +1,7 @@
 package io.keplerfs.follow.s3;
 
 import com.google.common.cache.CacheBuilder;
+import com.google.common.collect.MapMaker;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PreconditionFailedException;
@@ -71,6 +72,9 @@ public final class S3Site implements Site {
             .<String, String>build()
             .asMap();
 
+    /** The answer behind each entry of {@link #stat} that its caller still holds. Empty unless the site is {@link #forReading}. */
+    private final Optional<Map<Entry, ObjectHead>> heads;
+
     /** False once the server has shown that it cannot copy a range. */
     private volatile boolean copiesParts = true;
 
@@ -81,15 +85,31 @@ public final class S3Site implements Site {
 
     /** @param hasLevelSix whether the source has format level 6, which brings tables that name their object */
     public S3Site(TargetLink link, String bucket, BooleanSupplier hasLevelSix) {
-        this(link, bucket, PART_BYTES, PAGE_KEYS, STALL, hasLevelSix);
+        this(link, bucket, PART_BYTES, PAGE_KEYS, STALL, hasLevelSix, false);
+    }
+
+    /**
+     * For a restore or a comparison. The first {@link #open} of an entry sends no second HEAD, so only a stream of its content notices
+     * that the object has changed since {@link #stat}.
+     */
+    public static S3Site forReading(TargetLink link, String bucket) {
+        return new S3Site(link, bucket, PART_BYTES, PAGE_KEYS, STALL, () -> false, true);
     }
 
     S3Site(TargetLink link, String bucket, long partBytes, int pageKeys, Duration stall) {
-        this(link, bucket, partBytes, pageKeys, stall, () -> true);
+        this(link, bucket, partBytes, pageKeys, stall, () -> true, false);
     }
 
     private S3Site(
-            TargetLink link, String bucket, long partBytes, int pageKeys, Duration stall, BooleanSupplier hasLevelSix) {
+            TargetLink link,
+            String bucket,
+            long partBytes,
+            int pageKeys,
+            Duration stall,
+            BooleanSupplier hasLevelSix,
+            boolean keepsHeads) {
+        // Weak keys are compared by identity.
+        this.heads = keepsHeads ? Optional.of(new MapMaker().weakKeys().makeMap()) : Optional.empty();
         S3Address address = S3Address.of(link.target().url(), bucket);
         this.site = "bucket " + bucket + " of target " + link.target();
         this.isAws = address.isAws();
@@ -232,9 +252,12 @@ public final class S3Site implements Site {
                     .ifPresentOrElse(hash -> tables.put(key, hash), () -> tables.remove(key));
         }
         String etag = (isEscaped ? ESCAPED : "") + head.etag();
-        return head.exists() && (isEscaped || version.isPresent() || !names.isOfOtherKey(key))
-                ? Optional.of(new Entry(key, head.sizeBytes(), etag, version, head.origin()))
-                : Optional.empty();
+        if (!head.exists() || (!isEscaped && version.isEmpty() && names.isOfOtherKey(key))) {
+            return Optional.empty();
+        }
+        Entry entry = new Entry(key, head.sizeBytes(), etag, version, head.origin());
+        heads.ifPresent(known -> known.put(entry, head));
+        return Optional.of(entry);
     }
 
     @Override
@@ -242,7 +265,8 @@ public final class S3Site implements Site {
         String name = name(entry.key(), entry.etag());
         Optional<String> version = entry.version().map(S3Site::bare);
         return ofFile(entry.key(), () -> {
-            ObjectHead head = ObjectHead.of(sender, name, version);
+            Optional<ObjectHead> seen = heads.map(known -> known.remove(entry));
+            ObjectHead head = seen.isPresent() ? seen.get() : ObjectHead.of(sender, name, version);
             if (!head.exists()
                     || !head.etag().equals(bare(entry.etag()))
                     || !head.origin().equals(entry.origin())) {

@@ -9,6 +9,7 @@ import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.admin.BackupProgress;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.FollowerStatus.FailedKey;
@@ -232,6 +233,41 @@ class BucketFollowerTest {
 
         assertThat(status.state()).isEqualTo(State.UNATTENDED);
         assertThat(status.warning()).get().asString().contains("10 min behind", "no running node has the target");
+    }
+
+    @Test
+    void aNodeThatHasTheTargetDoesNotBlameTheTargetsFileAfterAnOutage() throws Exception {
+        runFor(2);
+        clock.pause(Duration.ofSeconds(35));
+        Mirrors restarted = new MirrorAdmin(
+                cluster,
+                () -> CompletableFuture.completedFuture(Set.of("box")),
+                cluster::bucketInfoAsync,
+                Map.of("offsite", TARGET),
+                MirrorAdmin.Trials.NONE,
+                clock::clusterMillis,
+                new SimProcess(new SimLoop(0), 0));
+
+        FollowerStatus status = restarted.list().get(0);
+
+        assertThat(status.state()).isEqualTo(State.RETRYING);
+        assertThat(status.problem()).contains("no node has taken over yet").doesNotContain("TARGETS_FILE");
+    }
+
+    @Test
+    void aFirstPassTellsHowFarItIsUntilItEnds() throws Exception {
+        put("a", "b", "c");
+        cluster.admin().quotas().count("box");
+        receiver.isDown = "c"::equals;
+        runFor(20);
+        assertThat(BackupProgress.ofFirstPass(cluster.admin(), mirrors.list().get(0)))
+                .hasValueSatisfying(pass -> assertThat(pass.totalFiles()).hasValue(3))
+                .hasValueSatisfying(pass -> assertThat(pass.doneFiles()).isEqualTo(2));
+
+        receiver.isDown = key -> false;
+        runFor(120);
+        assertThat(BackupProgress.ofFirstPass(cluster.admin(), mirrors.list().get(0)))
+                .isEmpty();
     }
 
     @Test

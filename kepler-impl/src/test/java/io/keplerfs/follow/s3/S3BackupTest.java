@@ -113,6 +113,23 @@ class S3BackupTest {
                 .isBetween(200, 204);
     }
 
+    @Test
+    void aRestoredFileCostsOneHeadAndOneGet() throws IOException {
+        start(Cloud.GOOGLE);
+        docs.put("file", new byte[1]);
+        mirror();
+        mirrors().remove("docs", "offsite");
+        server.requests.clear();
+
+        assertThat(restore(RestoreOptions.defaults()).count(MirrorCopy.Outcome.RESTORED))
+                .isOne();
+
+        assertThat(server.requests)
+                .filteredOn(request -> request.name().equals("file"))
+                .extracting(ProviderMock.Arrived::method)
+                .containsExactly("HEAD", "GET");
+    }
+
     @ParameterizedTest
     @EnumSource
     void aNewFileCostsItsPutAndAShareOfItsPage(Cloud provider) throws IOException {

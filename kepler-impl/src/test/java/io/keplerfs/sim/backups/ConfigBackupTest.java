@@ -17,6 +17,7 @@ import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.AccessKeyOptions;
+import io.keplerfs.admin.BackupProgress;
 import io.keplerfs.admin.ConfigBackup.Action;
 import io.keplerfs.admin.ConfigBackup.ApplyOptions;
 import io.keplerfs.admin.ConfigBackup.Difference;
@@ -41,6 +42,7 @@ import io.keplerfs.follow.mirror.SiteCopy;
 import io.keplerfs.follow.recovery.RecoveryMarks;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.inner.Remark;
+import io.keplerfs.restore.InnerConfig;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.plans.SeedRuns;
@@ -53,6 +55,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -682,6 +685,55 @@ class ConfigBackupTest {
     }
 
     @Test
+    void aRepeatedApplyCountsItsFilesAndNamesOnlyTheOneThatAClientHasDeleted() {
+        tell(35, Optional.of(BucketSettings.DEFAULTS), story -> {
+            assertThatThrownBy(() -> story.copy(story.fresh).restore(MirrorCopy.RestoreOptions.defaults(), first -> {
+                        throw new IllegalStateException("killed");
+                    }))
+                    .hasMessage("killed");
+            story.fresh.bucket("photos").delete("a");
+            List<Difference> lines = new ArrayList<>();
+
+            InnerConfig.Applied applied = story.export(story.old).run(story.fresh, RESTORE, false, lines::add);
+
+            assertThat(applied.files().orElseThrow().counts()).isEqualTo(Map.of(MirrorCopy.Outcome.RESTORED, 3L));
+            lines.removeAll(applied.ofSettings());
+            assertThat(lines).extracting(Difference::subject).containsExactly("file photos/a");
+        });
+    }
+
+    @Test
+    void anApplyTellsTheProgressOfItsRestoreAndOfItsAdoption() {
+        tell(36, story -> {
+            List<BackupProgress> heard = new ArrayList<>();
+            story.apply(story.export(story.old), PLAIN.withProgress(heard::add).withRestore(name -> OFFSITE));
+            assertThat(heard)
+                    .map(BackupProgress::toString)
+                    .containsSubsequence(
+                            "restore of photos: 0 of 3 files",
+                            "restore of photos: 1 of 3 files",
+                            "restore of photos: 3 of 3 files",
+                            "comparison of photos: 0 of 3 files",
+                            "comparison of photos: 3 of 3 files");
+        });
+    }
+
+    @Test
+    void anEmptiedBucketHoldsNoApplyUpAndGetsTheTimeOfItsFiles() {
+        tell(37, story -> {
+            story.clusters.pause(Duration.ofSeconds(1));
+            for (String key : FILES) {
+                story.old.bucket("photos").delete(key);
+            }
+            story.mirror.send(FILES);
+            SavedConfig saved = story.export(story.old);
+            assertThat(story.apply(saved, RESTORE))
+                    .noneMatch(Difference::needsALook)
+                    .anyMatch(one -> one.detail().matches(".*--to \\S+ brings back 3 files.*"));
+        });
+    }
+
+    @Test
     void aRestoredBucketWhoseMirrorIsPausedGetsAWarning() {
         tell(30, story -> {
             story.old.changeBucket(
@@ -792,12 +844,17 @@ class ConfigBackupTest {
     }
 
     private static void tell(long seed, Script script) {
+        tell(seed, Optional.empty(), script);
+    }
+
+    /** @param ofPhotos replaces the drawn settings of the mirrored bucket */
+    private static void tell(long seed, Optional<BucketSettings> ofPhotos, Script script) {
         World world = new World(seed);
         SeedRuns.quietly(() -> {
             try (world.threads) {
                 CompletableFuture<Boolean> told = world.threads.start(world.outside(), () -> {
                     try (BackupClusters clusters = new BackupClusters(world, Duration.ZERO)) {
-                        script.run(new Story(world, clusters));
+                        script.run(new Story(world, clusters, ofPhotos));
                     }
                     return true;
                 });
@@ -819,7 +876,7 @@ class ConfigBackupTest {
         final KeplerCluster fresh;
         final ManualMirror mirror;
 
-        Story(World world, BackupClusters clusters) throws IOException {
+        Story(World world, BackupClusters clusters, Optional<BucketSettings> ofPhotos) throws IOException {
             this.world = world;
             this.clusters = clusters;
             oldNodes = clusters.newCluster(1, true);
@@ -830,7 +887,7 @@ class ConfigBackupTest {
             giveTargets(old);
             giveTargets(fresh);
             offsite.createBucket("photos", BucketSettings.DEFAULTS.withVersioning(Versioning.ON));
-            configure();
+            configure(ofPhotos);
             mirror = ManualMirror.start(
                     old,
                     "photos",
@@ -847,9 +904,9 @@ class ConfigBackupTest {
             }
         }
 
-        private void configure() throws IOException {
+        private void configure(Optional<BucketSettings> ofPhotos) throws IOException {
             old.createBucket("plain", drawSettings("plain"));
-            old.createBucket("photos", drawSettings("photos"));
+            old.createBucket("photos", ofPhotos.orElseGet(() -> drawSettings("photos")));
             for (String key : FILES) {
                 old.bucket("photos").put(key, key.getBytes(UTF_8));
             }

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.Maps;
 import com.google.common.util.concurrent.MoreExecutors;
+import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
+import io.keplerfs.DeleteOptions;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
@@ -155,6 +157,46 @@ class SecondSiteTest {
         });
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"put", "append", "append to a plain copy"})
+    void aCopyThatAClientHasChangedStopsThePromotionUntilItsVersionsAreRemoved(String call) {
+        simulate(1, NAME, true, () -> {
+            if (call.endsWith("plain copy")) {
+                first.changeBucket(NAME, now -> now.withoutNote(S3Notes.ENCRYPTION));
+                first.bucket(NAME).put("stays", new byte[1]);
+                mirror.send(List.of("stays"));
+            }
+            Bucket copies = second.bucket(NAME);
+            List<FileInfo> stray = new ArrayList<>();
+            for (int i = 0; i < 2; i++) {
+                stray.add(call.equals("put") ? copies.put("stays", new byte[9]) : copies.append("stays", new byte[9]));
+            }
+            List<MirrorCopy.Finding> findings = new ArrayList<>();
+            assertThatThrownBy(() -> promote(NAME, false, findings::add))
+                    .isInstanceOf(PreconditionFailedException.class);
+            assertThat(findings).isNotEmpty().allMatch(one -> one.key().equals("stays"));
+
+            for (FileInfo version : stray) {
+                copies.versions().delete("stays", version.version(), DeleteOptions.defaults());
+            }
+            assertThat(promote(NAME, false, finding -> {}).isClean()).isTrue();
+            assertThat(files(second)).isEqualTo(files(first));
+        });
+    }
+
+    @Test
+    void aPromotionNamesAFileThatAClientHasAddedAndGoesOn() {
+        simulate(1, NAME, true, () -> {
+            second.bucket(NAME).put("stray", new byte[1]);
+            List<MirrorCopy.Finding> findings = new ArrayList<>();
+            assertThat(promote(NAME, false, findings::add).isClean()).isTrue();
+            assertThat(findings)
+                    .filteredOn(MirrorCopy.Finding::hasRemark)
+                    .extracting(MirrorCopy.Finding::key)
+                    .containsExactly("stray");
+        });
+    }
+
     @Test
     void theOldMirrorAddsNoLoneFileToAPromotedBucket() {
         simulate(1, NAME, true, () -> {
@@ -244,7 +286,7 @@ class SecondSiteTest {
             clusters.pause(Duration.ofSeconds(1));
             RestoreOptions ofForeign = options.withTime(clusters.wall());
             clusters.pause(Duration.ofSeconds(1));
-            promote(NAME, false, finding -> {});
+            promote(NAME, true, finding -> {});
             new SiteCopy(first, NAME, site, link).adopt(true, finding -> {});
             startMirror.tell();
             change();
