@@ -38,6 +38,7 @@ import io.keplerfs.folder.PastFolder;
 import io.keplerfs.folder.PrefixWatch;
 import io.keplerfs.jdbc.JdbcSeeds;
 import io.keplerfs.jdbc.KeplerOutbox;
+import io.keplerfs.jdbc.UploadSweeper;
 import io.keplerfs.junit.KeplerTestCluster;
 import io.keplerfs.junit.S3Access;
 import io.keplerfs.lock.Lease;
@@ -209,6 +210,8 @@ class ToStringTest {
         database.setURL("jdbc:h2:" + home.resolve("outbox"));
         KeplerOutbox.createTable(database);
         add(open(KeplerOutbox.start(database, cluster)), JdbcSeeds.of(database, "shop"));
+        UploadSweeper sweeper = UploadSweeper.of(cluster, "plain/uploads/", database, "SELECT 'uploads/a'");
+        add(sweeper, sweeper.dryRun());
         add(open(MirrorCopy.open(cluster, "plain", Target.kepler("site", url, "root", SECRET))));
         add(ConfigBackup.of(cluster), ConfigBackup.ApplyOptions.defaults());
     }
