@@ -33,10 +33,14 @@ record UploadSettings(
         Set<String> seen = new HashSet<>();
         for (String key : fieldsIn(properties)) {
             String[] parts = key.split("\\.", 2);
-            if (parts.length < 2 || !FIELDS.contains(parts[1].toLowerCase(Locale.ROOT))) {
+            if (key.isEmpty()) {
+                // YAML gives an empty value to a property whose entries are all commented out.
+                if (properties.get(ROOT, Function.identity()).isPresent()) {
+                    throw properties.invalid(ROOT, "it takes entries of the form kepler.uploads.NAME.FIELD");
+                }
+            } else if (parts.length < 2 || !FIELDS.contains(parts[1].toLowerCase(Locale.ROOT))) {
                 throw new SetupException(
-                        KeplerProperties.PREFIX + ROOT + (key.isEmpty() ? "" : ".") + key
-                                + " is no property of KeplerFS",
+                        KeplerProperties.PREFIX + ROOT + "." + key + " is no property of KeplerFS",
                         "Write kepler.uploads.NAME.FIELD, where FIELD is path, keys, after or keep, and has one value."
                                 + " Join several queries with UNION ALL");
             } else if (!parts[0].matches("[A-Za-z0-9][\\w-]*")) {

@@ -281,6 +281,7 @@ class UploadsPropertyTest {
                 .hasMessageContaining("pets.kept");
         assertThatThrownBy(() -> entries(entry.replace("PETS", "PET_PHOTOS"))).hasMessageContaining("pet.photos");
         assertThatThrownBy(() -> entries(entry, "kepler.uploads=files/")).hasMessageContaining("NAME.FIELD");
+        assertThat(entries(entry, "kepler.uploads=")).isEqualTo(entries(entry));
     }
 
     @Test
