@@ -169,6 +169,8 @@ class RecoveryStoriesTest {
         handler.setLevel(Level.WARNING);
         Logger log = Logger.getLogger("io.keplerfs.admin.MirrorCopy");
         log.addHandler(handler);
+        // A simulation turns the log of the parent off.
+        log.setLevel(Level.WARNING);
         try {
             simulate(() -> {
                 RestoreOptions good = save("good").withOverwrite(true);
@@ -176,6 +178,7 @@ class RecoveryStoriesTest {
                 restore(scene.source, good);
             });
         } finally {
+            log.setLevel(null);
             log.removeHandler(handler);
             handler.close();
         }
