@@ -272,7 +272,7 @@ record MirrorRestore(
                 grants,
                 ofGaps,
                 new ClientDeletes(
-                        cluster.bucket(name), found.map(BucketInfo::createdAt).orElse(Instant.EPOCH), clock.wall()),
+                        cluster.bucket(name), found.map(BucketInfo::createdAt).orElse(Instant.EPOCH), clock),
                 meter,
                 clock,
                 isBackup,

@@ -5,22 +5,25 @@ import io.keplerfs.Change;
 import io.keplerfs.ChangePage;
 import io.keplerfs.KeplerException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.follow.targets.FollowClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tells a file that a client has deleted from one that an interrupted restore has not reached. It reads the change feed of the bucket
- * once, when it is first asked. Thread-safe.
+ * when it is asked, and goes on from there later, because clients also delete while a restore runs. Thread-safe.
  */
 @NullMarked
 public final class ClientDeletes {
     /** The feed has each delete for seven days. The rest is a margin for clocks that differ. */
     private static final Duration REMEMBERED = Duration.ofDays(5);
+
+    /** A request for each file would slow a resumed restore down. */
+    private static final Duration READ_EVERY = Duration.ofSeconds(1);
 
     /** Limits the memory. */
     private static final int MOST_KEYS = 10_000;
@@ -32,44 +35,49 @@ public final class ClientDeletes {
         UNKNOWN
     }
 
-    private record Found(Set<String> keys, boolean areAll) {}
-
     private final Bucket bucket;
-    private final boolean isYoung;
-    private @Nullable Found found;
+    private final FollowClock clock;
+    private final Set<String> keys = new HashSet<>();
+    private Optional<String> cursor = Optional.empty();
+    private boolean isReadable;
+    private boolean hasAllKeys;
+    private long readAtNanos;
 
-    public ClientDeletes(Bucket bucket, Instant createdAt, Instant now) {
+    public ClientDeletes(Bucket bucket, Instant createdAt, FollowClock clock) {
         this.bucket = bucket;
-        this.isYoung = createdAt.plus(REMEMBERED).isAfter(now);
+        this.clock = clock;
+        this.isReadable = createdAt.plus(REMEMBERED).isAfter(clock.wall());
+        this.readAtNanos = clock.nanoTime();
     }
 
     public synchronized Answer of(String key) throws UnavailableException {
-        if (found == null) {
-            found = isYoung ? read() : new Found(Set.of(), false);
+        if (isReadable && clock.isDue(readAtNanos)) {
+            hasAllKeys = catchUp();
+            readAtNanos = clock.after(READ_EVERY);
         }
-        if (found.keys().contains(key)) {
+        if (keys.contains(key)) {
             return Answer.DELETED;
         }
-        return found.areAll() ? Answer.NEVER_DELETED : Answer.UNKNOWN;
+        return hasAllKeys ? Answer.NEVER_DELETED : Answer.UNKNOWN;
     }
 
-    private Found read() throws UnavailableException {
-        Set<String> keys = new HashSet<>();
-        Optional<String> cursor = Optional.empty();
+    /** Returns whether it has seen every delete. */
+    private boolean catchUp() throws UnavailableException {
         try {
             while (keys.size() < MOST_KEYS) {
                 ChangePage page = bucket.changePage(cursor);
                 page.changes().stream().filter(Change::deleted).map(Change::key).forEach(keys::add);
-                if (!page.more()) {
-                    return new Found(keys, page.caughtUpAt().isPresent());
-                }
                 cursor = Optional.of(page.cursor());
+                if (!page.more()) {
+                    return page.caughtUpAt().isPresent();
+                }
             }
         } catch (UnavailableException outage) {
             throw outage;
         } catch (KeplerException refused) {
             // An access key may restore files without the right to list them.
         }
-        return new Found(keys, false);
+        isReadable = false;
+        return false;
     }
 }

@@ -5,7 +5,10 @@ import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
+import io.keplerfs.admin.BackupProgress;
 import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.follow.recovery.ClientDeletes;
+import io.keplerfs.follow.recovery.ProgressMeter;
 import io.keplerfs.follow.recovery.RecoveryMarks;
 import io.keplerfs.follow.targets.FollowClock;
 import io.keplerfs.restore.RestorePlan;
@@ -44,7 +47,8 @@ public final class FileBackup {
                 new RestorePlan.Backup(RestorePlan.Tool.MIRROR_RESTORE, bucket.name(), Optional.empty(), false, true);
         RestorePlan plan = new RestorePlan(backup, bucket.name(), BucketSettings.DEFAULTS, true, false);
         MirrorCopy.RestoreOptions options = MirrorCopy.RestoreOptions.defaults().withOverwrite(overwrites);
-        FollowClock clock = answering(FollowClock.class, Map.of("wall", now, "clusterMillis", clusterMillis));
+        FollowClock clock =
+                answering(FollowClock.class, Map.of("wall", now, "clusterMillis", clusterMillis, "nanoTime", 0L));
         try (BackupProof proof = new BackupProof(site, null, Optional.empty())) {
             return new FileRestore(
                             bucket,
@@ -53,6 +57,8 @@ public final class FileBackup {
                             plan,
                             new RestoredGrants(plan, Optional.empty()),
                             RecoveryMarks.Stage.NEW,
+                            new ClientDeletes(bucket, now, clock),
+                            new ProgressMeter(bucket.name(), BackupProgress.Step.RESTORE, unheard -> {}, new Object()),
                             clock,
                             true,
                             false,

@@ -188,12 +188,27 @@ class RestoreByHandTest {
     }
 
     @Test
+    void aDeleteDuringTheRestoreIsKnownToo() throws IOException {
+        write("later");
+        ClientDeletes deletes =
+                new ClientDeletes(two.source, Instant.now(), two.link().clock());
+        assertThat(deletes.of("first")).isEqualTo(ClientDeletes.Answer.NEVER_DELETED);
+
+        delete("later");
+        two.nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+
+        assertThat(deletes.of("later")).isEqualTo(ClientDeletes.Answer.DELETED);
+        assertThat(deletes.of("other")).isEqualTo(ClientDeletes.Answer.NEVER_DELETED);
+    }
+
+    @Test
     void aBucketThatIsOlderThanItsFeedMayHaveLostAnyFileToAClient() throws IOException {
         write("deleted");
         delete("deleted");
         Instant now = Instant.now();
-        ClientDeletes young = new ClientDeletes(two.source, now, now);
-        ClientDeletes old = new ClientDeletes(two.source, now.minus(Duration.ofDays(7)), now);
+        ClientDeletes young = new ClientDeletes(two.source, now, two.link().clock());
+        ClientDeletes old = new ClientDeletes(
+                two.source, now.minus(Duration.ofDays(7)), two.link().clock());
 
         assertThat(young.of("deleted")).isEqualTo(ClientDeletes.Answer.DELETED);
         assertThat(young.of("other")).isEqualTo(ClientDeletes.Answer.NEVER_DELETED);
