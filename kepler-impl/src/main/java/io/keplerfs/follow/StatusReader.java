@@ -160,12 +160,13 @@ final class StatusReader {
         if (!isOurs) {
             return Optional.of(new Problem(State.UNATTENDED, SystemBucket.TAKEN));
         }
+        boolean hasTarget = ownTargets.contains(rule.target());
         long signOfLife = renewedMillis > 0 ? renewedMillis : rule.startMillis();
-        if (Math.abs(clusterMillis.getAsLong() - signOfLife) <= UNATTENDED_AFTER.toMillis()) {
+        if (isRecent(signOfLife) || (hasTarget && isRecent(rule.startMillis()))) {
             return Optional.empty();
         }
         return Optional.of(
-                ownTargets.contains(rule.target())
+                hasTarget
                         ? new Problem(
                                 State.RETRYING,
                                 "no node has taken over yet. This node has the target, and does so within 20 s of a start or an"
@@ -174,6 +175,10 @@ final class StatusReader {
                                 State.UNATTENDED,
                                 "no running node has the target '" + rule.target()
                                         + "', unless one has just started. Name it in TARGETS_FILE (targetsFile) of every node"));
+    }
+
+    private boolean isRecent(long millis) {
+        return Math.abs(clusterMillis.getAsLong() - millis) <= UNATTENDED_AFTER.toMillis();
     }
 
     private FollowerStatus status(

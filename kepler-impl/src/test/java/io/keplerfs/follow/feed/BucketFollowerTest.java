@@ -252,6 +252,10 @@ class BucketFollowerTest {
 
         assertThat(status.state()).isEqualTo(State.RETRYING);
         assertThat(status.problem()).contains("no node has taken over yet").doesNotContain("TARGETS_FILE");
+        cluster.createBucket("new");
+        assertThat(restarted.add("new", "offsite", MirrorOptions.defaults()).state())
+                .as("a mirror that is added meanwhile has not failed")
+                .isEqualTo(State.STARTING);
     }
 
     @Test
