@@ -181,6 +181,61 @@ class MirrorCopyActionsTest {
     }
 
     @Test
+    void aPersonSeesTheProgressOnStderrAndAProgramDoesNot(@TempDir Path folder) throws IOException {
+        try (KeplerNode offsite = KeplerNode.start(options("offsite").build())) {
+            versionedPhotos(offsite);
+            Path file = targetsFile(folder, offsite.httpUri().orElseThrow().toString());
+            String targets = "--targets=" + file;
+            try (KeplerNode lost =
+                    KeplerNode.start(options("lost").targetsFile(file).build())) {
+                Bucket photos = lost.cluster().createBucket("photos");
+                photos.put("a", new byte[1]);
+                photos.put("b", new byte[2_000_000]);
+                Mirrors mirrors = lost.cluster().admin().mirrors();
+                mirrors.add("photos", "offsite", MirrorOptions.defaults());
+                await().atMost(Duration.ofMinutes(1))
+                        .until(() -> mirrors.list().get(0).lag().isPresent());
+            }
+            try (KeplerNode empty = KeplerNode.start(options("empty").build())) {
+                Terminal terminal = new Terminal().calling(empty).watched();
+
+                var restored = terminal.run("mirror", "restore", "offsite", "photos", targets);
+                assertThat(restored.err()).containsPattern("restore of photos.* 2/.* MB.* 2 of 2 files");
+                assertThat(restored.out()).contains("2 restored").doesNotContain("2 of 2");
+                for (String flag : List.of("--quiet", "--json")) {
+                    var again = terminal.run("mirror", "restore", "offsite", "photos", flag, targets);
+                    assertThat(again.exitCode()).as(flag).isZero();
+                    assertThat(again.out() + again.err()).as(flag).doesNotContain("2 of 2");
+                }
+                assertThat(terminal.run("mirror", "adopt", "photos", "offsite", targets)
+                                .err())
+                        .containsPattern("comparison of photos.* 2 of 2 files");
+            }
+        }
+    }
+
+    @Test
+    void aFirstPassThatWaitsShowsHowFarItIs(@TempDir Path folder) throws IOException {
+        try (Socket notListening = new Socket()) {
+            notListening.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+            Path file = targetsFile(folder, "http://127.0.0.1:" + notListening.getLocalPort());
+            try (KeplerNode node =
+                    KeplerNode.start(options("a").targetsFile(file).build())) {
+                node.cluster().createBucket("photos").put("a", new byte[1]);
+                node.cluster().admin().quotas().count("photos");
+                Terminal terminal = new Terminal().calling(node);
+
+                for (String command : List.of("mirror add photos offsite", "mirror list", "status")) {
+                    assertThat(terminal.run(command.split(" ")).err())
+                            .as(command)
+                            .contains("first pass of photos to offsite: 0 of 1 files");
+                }
+                assertThat(terminal.run("mirror", "list", "--json").err()).isEmpty();
+            }
+        }
+    }
+
+    @Test
     void manyLaterFilesDoNotHideALostOne(@TempDir Path folder) throws IOException {
         try (KeplerNode offsite = KeplerNode.start(options("offsite").build())) {
             Bucket copies = versionedPhotos(offsite);
