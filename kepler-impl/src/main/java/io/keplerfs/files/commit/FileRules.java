@@ -19,11 +19,13 @@ import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.NameRules;
 import io.keplerfs.files.format.StoredVersion;
 import io.keplerfs.files.format.WriteTime;
+import io.keplerfs.restore.StateDate;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.text.AttributeNotes;
 import io.keplerfs.text.MoveNote;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -283,7 +285,8 @@ public final class FileRules {
             return Plain.SUPERSEDED;
         }
         Verdict byOrder = fast.mergedMillis().isPresent()
-                ? orderAcrossClusters(written, current, fast.mergedMillis().getAsLong())
+                ? orderAcrossClusters(
+                        state.key, written, current, fast.mergedMillis().getAsLong())
                 : order(written, current, fast.overwritten().contains(written.id()));
         return byOrder instanceof Replacement && wouldLose(fast, current) ? Plain.CONFLICT_FIRST : byOrder;
     }
@@ -303,19 +306,42 @@ public final class FileRules {
     }
 
     /** The higher fencing token wins. A delete from before the clusters met does not count for a file that it did not know. */
-    private static Verdict orderAcrossClusters(RegisterValue written, RegisterValue current, long mergedMillis) {
+    private static Verdict orderAcrossClusters(
+            RegisterKey key, RegisterValue written, RegisterValue current, long mergedMillis) {
         long own = Manifest.tokenOf(written).orElse(0);
         long other = Manifest.tokenOf(current).orElse(0);
         boolean isUnrelatedDelete = current.absent()
                 && !current.isNone()
                 && !current.descendsFrom(written.id())
                 && Manifest.writtenOf(current).clusterMillis() < mergedMillis;
-        if (own == other ? !isUnrelatedDelete && Manifest.follows(current, written) : other > own) {
+        boolean isCurrentLater = isRestoredAfter(key, written, current)
+                || (Manifest.follows(current, written) && !isRestoredAfter(key, current, written));
+        if (own == other ? !isUnrelatedDelete && isCurrentLater : other > own) {
             return Plain.SUPERSEDED;
         } else if (written.absent() && !current.absent() && !written.descendsFrom(current.id()) && own == other) {
             return Plain.UNCHANGED;
         }
         return new Replacement(new ChangeFunction.Write(written.payload(), written.absent(), own, written.ancestors()));
+    }
+
+    /** Whether a file came from a backup that had the original, or an earlier state of it. Its own date is only that of the restore. */
+    private static boolean isRestoredAfter(RegisterKey key, RegisterValue restored, RegisterValue original) {
+        Optional<StateDate> copy =
+                stateOf(key, restored).filter(date -> date.writer() == StateDate.Writer.MIRROR_RESTORE);
+        return copy.isPresent()
+                && !restored.descendsFrom(original.id())
+                && stateOf(key, original)
+                        .filter(date -> date.writer() == StateDate.Writer.USER)
+                        .filter(date -> !date.time()
+                                .plus(StateDate.USUAL_WRITE)
+                                .isBefore(copy.get().time()))
+                        .isPresent();
+    }
+
+    private static Optional<StateDate> stateOf(RegisterKey key, RegisterValue value) {
+        return value.absent()
+                ? Optional.empty()
+                : StoredVersion.newest(value).map(file -> StateDate.of(file.info(key), Instant.EPOCH));
     }
 
     /** Whether the write would replace content that its writer did not know. One that is delivered at once counts as an ordinary put. */
