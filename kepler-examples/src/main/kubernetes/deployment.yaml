@@ -1,5 +1,5 @@
 # The photo album, on disks that end with their pods. docs/operating/deploying.md has the steps.
-# Files are lost if two pods are lost at the same time, or all stop. Prefer statefulset.yaml, or follow docs/operating/backup.md first.
+# Empty pods restore the backup, whose target is in the secret album-backup. A kill of all pods loses the last writes, so prefer statefulset.yaml.
 # Do not add an autoscaler, which removes several pods at once. Use autoscaling.yaml instead.
 apiVersion: v1
 kind: Service
@@ -69,7 +69,8 @@ spec:
             - { name: KEPLER_SEEDS, value: "album-nodes:4000" }
             - { name: KEPLER_EXPECTED_NODES, value: "3" }
             - { name: KEPLER_DISKS, value: temporary }
-            - { name: KEPLER_BACKUP, value: none } # No setting makes a backup, so set up a mirror.
+            - { name: KEPLER_BACKUP, value: offsite }
+            - { name: KEPLER_TARGETS_FILE, value: /backup/targets.json }
             - { name: KEPLER_CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: album, key: cluster-secret } } }
             - { name: KEPLER_DATA_DIRECTORY, value: /data/kepler }
             - { name: KEPLER_DRAIN_TIMEOUT, value: 100s } # Within the grace period.
@@ -103,7 +104,9 @@ spec:
             capabilities: { drop: [ ALL ] }
           volumeMounts:
             - { name: data, mountPath: /data }
+            - { name: backup, mountPath: /backup, readOnly: true }
             - { name: tmp, mountPath: /tmp } # SQLite unpacks its library there.
       volumes:
         - { name: data, emptyDir: {} }
+        - { name: backup, secret: { secretName: album-backup, defaultMode: 288 } } # Mode 0440.
         - { name: tmp, emptyDir: {} }

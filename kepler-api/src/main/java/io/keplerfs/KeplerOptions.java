@@ -224,6 +224,11 @@ public final class KeplerOptions {
         return Settings.BACKUP.find(settings);
     }
 
+    /** See {@link Builder#restoreFrom}. Empty if it is not set. */
+    public Optional<String> restoreFrom() {
+        return Settings.RESTORE_FROM.find(settings);
+    }
+
     /** See {@link Builder#autopilot}. */
     public boolean autopilot() {
         return Settings.AUTOPILOT.get(settings);
@@ -493,9 +498,23 @@ public final class KeplerOptions {
             return set(Settings.DISKS, value);
         }
 
-        /** Only {@link #NO_BACKUP} is allowed. {@link Disks#TEMPORARY} requires it, as your consent that a stop of all nodes loses the files. */
+        /**
+         * Names one of the {@link #targets} as the backup of the {@link #buckets}. The nodes mirror these buckets to it, and an empty
+         * cluster restores them from it before it gets ready. It needs a {@link #clusterSecret}, which proves whose backup it is. See
+         * docs/operating/backup.md.
+         *
+         * <p>{@link Disks#TEMPORARY} requires a target, or {@link #NO_BACKUP} as your consent that a stop of all nodes loses the files.
+         */
         public Builder backup(String target) {
             return set(Settings.BACKUP, target);
+        }
+
+        /**
+         * Names one of the {@link #targets} that holds the backup of another cluster, as for a staging system. An empty cluster without
+         * a {@link #backup} of its own fills its {@link #buckets} from there before it gets ready. It never writes to that target.
+         */
+        public Builder restoreFrom(String target) {
+            return set(Settings.RESTORE_FROM, target);
         }
 
         /**

@@ -94,6 +94,30 @@ public interface SeedProvider {
     }
 
     /**
+     * Returns the name that the cluster has in the registry. Together with the cluster secret, it proves that a {@linkplain
+     * KeplerOptions.Builder#backup backup} is the cluster's own, so the answer must never change. Empty by default.
+     */
+    default String clusterName() {
+        return "";
+    }
+
+    /**
+     * Returns the addresses whose entries were renewed within two minutes, as the last call of {@link #seeds} has read them. An empty
+     * cluster does not restore its {@linkplain KeplerOptions.Builder#backup backup} while one of them is silent. Empty by default.
+     */
+    default List<String> recentAddresses() {
+        return List.of();
+    }
+
+    /**
+     * Returns whether a node with these options stays out of the registry and alone, as on a developer's machine. Such a node leaves the
+     * {@linkplain KeplerOptions.Builder#backup backup} alone too. The node asks before {@link #nodeStarts}. Default false.
+     */
+    default boolean ignores(KeplerOptions options) {
+        return false;
+    }
+
+    /**
      * What a registry knows besides the current seeds. It keeps empty nodes from founding a second cluster.
      *
      * @param otherAddresses {@code host:port} of further entries, such as outdated ones. Their nodes may still run, and only have lost

@@ -17,6 +17,9 @@ public record UploadPath(String bucket, String prefix) {
     /** Below this prefix, a trash has one empty file for each path, whose notes are the state of its sweeps. */
     public static final String STATES = ".kepler-sweeps/";
 
+    /** This note of a trash has the name of its bucket. A bucket without it may belong to anybody. */
+    public static final String TRASH_MARK = "kepler.trash";
+
     /** It stands first, so that a permission such as {@code files*} does not cover the trash of {@code files}. */
     private static final String TRASH = "kepler-trash.";
 
@@ -74,6 +77,10 @@ public record UploadPath(String bucket, String prefix) {
     public String describeOverlap(UploadPath other) {
         return "the paths " + other + " and " + this + " overlap, so the sweep of one would remove files of the other."
                 + " Give each its own folder, or name all keys in one query with UNION ALL";
+    }
+
+    public static boolean isTrash(String bucket) {
+        return bucket.startsWith(TRASH);
     }
 
     /** A name that would be too long ends with a hash instead. */

@@ -117,11 +117,10 @@ public final class JdbcSeeds implements SeedProvider {
         } else if (!inUse.compareAndSet(false, true)) {
             throw new IllegalArgumentException("another running node uses this " + this + ". Give each node its own");
         }
-        boolean isLocal = options.isLoopbackOnly() || HostText.isLoopback(options.advertiseHost());
         run = new Run(
                 options,
                 gossipAddress,
-                isLocal && !allowsLoopback
+                ignores(options)
                         ? null
                         : new SeedRegistration(database.get(), clusterName, createsTable, options, gossipAddress));
     }
@@ -141,6 +140,21 @@ public final class JdbcSeeds implements SeedProvider {
         throw new IOException("this node is on loopback, so it does not use the table kepler_seeds. Set its bind host,"
                 + " or expect 1 node. For a cluster on one machine, use JdbcSeeds.withLoopback, or in Spring"
                 + " kepler.discovery-loopback=true");
+    }
+
+    @Override
+    public boolean ignores(KeplerOptions options) {
+        return !allowsLoopback && (options.isLoopbackOnly() || HostText.isLoopback(options.advertiseHost()));
+    }
+
+    @Override
+    public String clusterName() {
+        return clusterName;
+    }
+
+    @Override
+    public List<String> recentAddresses() {
+        return registration().map(SeedRegistration::recentAddresses).orElse(List.of());
     }
 
     @Override

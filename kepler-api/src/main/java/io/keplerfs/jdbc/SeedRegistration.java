@@ -48,6 +48,7 @@ final class SeedRegistration {
     private final String address;
 
     private volatile History history = History.NONE;
+    private volatile List<String> recent = List.of();
 
     /** Its holder may borrow a connection, and use the fields below. So no write follows the delete of the row. */
     private final Lock lock = new ReentrantLock();
@@ -104,6 +105,7 @@ final class SeedRegistration {
         return hasAnswered
                 && !mayLackRows()
                 && node.ownsData()
+                && recent.size() <= 1
                 && (node.expectedNodes() == 1 || (foundsAlone(node) && answer.size() == 1))
                 && nowNanos - askedNanos < REST_ALONE.toNanos();
     }
@@ -119,6 +121,7 @@ final class SeedRegistration {
             if (node.ownsData()) {
                 register(table);
             }
+            recent = hasBackup() ? readRecent(table) : List.of();
             answer = read(table, MOST_SEEDS);
             hasAnswered = true;
             askedNanos = nowNanos;
@@ -204,8 +207,30 @@ final class SeedRegistration {
         return List.copyOf(seeds);
     }
 
+    private boolean hasBackup() {
+        return node.backup()
+                .filter(target -> !target.equals(KeplerOptions.NO_BACKUP))
+                .isPresent();
+    }
+
+    private List<String> readRecent(SeedRows table) throws SQLException {
+        return table.read(cluster, MOST_ROWS, SeedRows.FRESH).stream()
+                .filter(row -> row.kind() == Kind.FRESH_NODE)
+                .flatMap(row -> parse(row.address()).stream())
+                .sorted()
+                .toList();
+    }
+
+    List<String> recentAddresses() {
+        return recent;
+    }
+
+    /** Under another name, a cluster could not prove that its backup is its own. */
     private String remedy(SeedRows table) {
-        return "give the new cluster another name (in JdbcSeeds.of, or in Spring kepler.discovery-name), or run: DELETE FROM "
+        return (hasBackup()
+                        ? ""
+                        : "give the new cluster another name (in JdbcSeeds.of, or in Spring kepler.discovery-name), or ")
+                + "run: DELETE FROM "
                 + table.name() + " WHERE cluster_name = '" + SeedRows.CLUSTERS + "' AND label = '"
                 + cluster.replace("'", "''") + "'";
     }

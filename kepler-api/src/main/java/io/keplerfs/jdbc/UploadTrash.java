@@ -41,9 +41,6 @@ import java.util.function.BiConsumer;
  * </ol>
  */
 final class UploadTrash {
-    /** Has the name of the bucket whose trash this is. A bucket without it may belong to anybody. */
-    private static final String MARK = "kepler.trash";
-
     /** A copy keeps its S3 grants for its return. This ownership takes their effect away meanwhile. */
     private static final String IGNORES_GRANTS =
             "<OwnershipControls><Rule><ObjectOwnership>BucketOwnerEnforced</ObjectOwnership></Rule></OwnershipControls>";
@@ -64,7 +61,7 @@ final class UploadTrash {
         String encryption = cluster.bucketInfo(path.bucket()).settings().notes().getOrDefault(S3Notes.ENCRYPTION, "");
         try {
             BucketSettings present = settingsOfTrash(cluster, path, encryption);
-            if (!path.bucket().equals(present.notes().get(MARK))) {
+            if (!path.bucket().equals(present.notes().get(UploadPath.TRASH_MARK))) {
                 throw new PreconditionFailedException("the bucket " + path.trash()
                         + " was not made by a sweep, so others may read it. Move its files elsewhere, and delete it");
             } else if (!present.equals(withGuards(present, encryption))) {
@@ -83,7 +80,7 @@ final class UploadTrash {
         try {
             return cluster.bucketInfo(path.trash()).settings();
         } catch (NotFoundException first) {
-            BucketSettings marked = BucketSettings.DEFAULTS.withNote(MARK, path.bucket());
+            BucketSettings marked = BucketSettings.DEFAULTS.withNote(UploadPath.TRASH_MARK, path.bucket());
             return cluster.createBucket(path.trash(), withGuards(marked, encryption))
                     .settings();
         }

@@ -18,6 +18,7 @@ public record Combinations(Map<Setting<?>, Object> values) {
         checkSeeds();
         checkInitialKey();
         checkDisks();
+        checkRestoreFrom();
         checkAutopilot();
         if (Settings.NODE_TLS_CERT.find(values).isPresent() && !hasSecret()) {
             throw new IllegalArgumentException(
@@ -83,12 +84,21 @@ public record Combinations(Map<Setting<?>, Object> values) {
                     "DISKS (disks) turns the autopilot on, but AUTOPILOT (autopilot) is false. Remove one of them");
         } else if (disks == Disks.TEMPORARY && Settings.BACKUP.find(values).isEmpty()) {
             throw new IllegalArgumentException(
-                    "DISKS (disks) is temporary, so a stop of all instances loses all files. Use lasting disks, "
-                            + "or accept that by setting BACKUP (backup) to none. docs/operating/backup.md shows how to mirror the files");
+                    "DISKS (disks) is temporary, so a stop of all instances loses all files. Set BACKUP (backup) to a target, as docs/operating/backup.md shows, "
+                            + "or accept that loss by setting BACKUP (backup) to none");
         } else if (!Settings.SEEDS.get(values).isEmpty() && Settings.EXPECTED_NODES.get(values) == 0) {
             throw new IllegalArgumentException(
                     "with SEEDS (seeds), DISKS (disks) needs EXPECTED_NODES (expectedNodes), or an empty node that "
                             + "starts first could bootstrap a second cluster. Set it to 3, or to the number of instances if you run fewer");
+        }
+    }
+
+    private void checkRestoreFrom() {
+        Optional<String> source = Settings.RESTORE_FROM.find(values);
+        if (source.isPresent() && source.equals(Settings.BACKUP.find(values))) {
+            throw new IllegalArgumentException(
+                    "BACKUP (backup) and RESTORE_FROM (restoreFrom) both name '" + source.get()
+                            + "'. A cluster restores its own backup without the second setting. For a copy of another cluster, set the first to none or to another target");
         }
     }
 

@@ -107,7 +107,14 @@ public final class Settings {
 
     public static final Setting<String> BACKUP = declare("backup", TEXT.checkedBy(Settings::checkBackup), null)
             .means(
-                    "`none` confirms that the files have no backup, which temporary disks require. No other value is allowed");
+                    "The target that the buckets of this node are mirrored to, and that an empty cluster restores them from. `none` confirms that there is no backup. Temporary disks require one of the two. The same on every node");
+
+    public static final Setting<String> RESTORE_FROM = declare(
+                    "restore-from",
+                    TEXT.checkedBy((option, name) -> Words.named(option, () -> Target.checkName(name))),
+                    null)
+            .means(
+                    "A target with the backup of another cluster. An empty cluster fills its buckets from it, and never writes there");
 
     public static final Setting<Boolean> AUTOPILOT = declare("autopilot", BOOLEAN, null)
             .byDefault("false, or true with disks", values -> DISKS.find(values).isPresent())
@@ -378,11 +385,9 @@ public final class Settings {
     }
 
     private static String checkBackup(String option, String given) {
-        if (!Words.keyword(given).equals(KeplerOptions.NO_BACKUP)) {
-            throw new IllegalArgumentException(option + " is '" + given
-                    + "', but only none is allowed. docs/operating/backup.md shows how to set up a backup");
-        }
-        return KeplerOptions.NO_BACKUP;
+        return Words.keyword(given).equals(KeplerOptions.NO_BACKUP)
+                ? KeplerOptions.NO_BACKUP
+                : Words.named(option, () -> Target.checkName(given));
     }
 
     private static String checkZone(String option, String given) {

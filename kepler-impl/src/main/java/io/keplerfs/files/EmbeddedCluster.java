@@ -54,6 +54,7 @@ import io.keplerfs.files.cleanup.ReplacedVersionCleanup;
 import io.keplerfs.files.content.EmbeddedFileSnapshot;
 import io.keplerfs.files.context.ApplicationCalls;
 import io.keplerfs.files.context.AsyncCalls;
+import io.keplerfs.files.context.CallGate;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.context.StartupWait;
 import io.keplerfs.files.expiry.WriteTimes;
@@ -146,6 +147,11 @@ public final class EmbeddedCluster
     /** For the application, whose first calls wait for the other members. */
     public EmbeddedCluster with(StartupWait wait) {
         return new EmbeddedCluster(node, services, admin, calls.with(wait));
+    }
+
+    /** For the application and the gateways of a node with a backup. */
+    public EmbeddedCluster behind(CallGate gate) {
+        return new EmbeddedCluster(node, services, admin, calls.behind(gate));
     }
 
     /** See {@link BucketCatalog#expect}. */

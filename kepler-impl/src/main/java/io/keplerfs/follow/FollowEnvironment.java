@@ -4,9 +4,14 @@ import io.keplerfs.BucketInfo;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.base.wire.FormatLevel;
+import io.keplerfs.follow.backup.BackupEnvironment;
 import io.keplerfs.follow.targets.FollowClock;
+import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.lock.Lease;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -33,4 +38,24 @@ public record FollowEnvironment(
         WrappingKeys keys,
         FollowClock clock,
         ThreadFactory threads,
-        RandomGenerator random) {}
+        RandomGenerator random) {
+    /** What the restore of an empty cluster needs. */
+    public BackupEnvironment forBackup() {
+        return new BackupEnvironment(
+                cluster,
+                newest,
+                node,
+                clock,
+                target -> new TargetLink(target, clock, threads, random),
+                Sites::open,
+                (bucket, key, options, work) -> {
+                    ScheduledExecutorService renewals = new ScheduledThreadPoolExecutor(1, threads);
+                    try (Lease lease = Lease.acquire(bucket, key, options)) {
+                        var unused = lease.keepRenewing(renewals, lost -> {});
+                        work.run(lease);
+                    } finally {
+                        renewals.shutdownNow();
+                    }
+                });
+    }
+}

@@ -4,10 +4,12 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.follow.feed.Delivery;
 import io.keplerfs.follow.mirror.SourceNode;
+import io.keplerfs.follow.mirror.SourceNode.BackupOwner;
 import io.keplerfs.values.Target;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /** Runs the mirrors and webhooks of a node, with one thread for each target while it waits for the lease. Thread-safe. */
@@ -18,7 +20,7 @@ public final class Followers implements AutoCloseable {
     private final FollowEnvironment environment;
     private final List<Thread> threads;
 
-    public Followers(FollowEnvironment environment, Collection<Target> targets) {
+    public Followers(FollowEnvironment environment, Collection<Target> targets, Optional<BackupOwner> backup) {
         this(
                 environment,
                 targets,
@@ -27,7 +29,8 @@ public final class Followers implements AutoCloseable {
                                 environment.random().nextLong(),
                                 environment.forcedEpoch(),
                                 () -> environment.level().get().has(FormatLevel.THREE),
-                                environment.keys()),
+                                environment.keys(),
+                                backup),
                         () -> environment.level().get().has(FormatLevel.SIX)));
     }
 

@@ -147,6 +147,11 @@ final class Backends {
         return swim.get();
     }
 
+    /** Empty also if the membership does not use it. */
+    Optional<SeedProvider> seedProvider() {
+        return swim.flatMap(used -> seedProvider).map(SeedHistory::provider);
+    }
+
     /** Tells the seed provider where this node listens. Call it before the node starts. */
     void register(NodeAddress address, NodeParts parts) {
         if (swim.isEmpty() || seedProvider.isEmpty()) {

@@ -1,17 +1,18 @@
 package io.keplerfs.node;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.keplerfs.SeedProvider.History;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.net.SeedHistory;
 import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.cluster.view.ClusterFounding;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.inner.UploadPath;
+import io.keplerfs.node.backup.NodeBackup;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -19,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Compares the cluster of this node with those that its registry of seeds remembers. With autopilot, a remembered cluster keeps an empty
  * node from founding another one. Thread-safe. See docs/java/discovery.md#the-database-remembers-the-cluster.
  */
-final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry {
+final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry, NodeBackup.Predecessors {
     private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
 
     /** Every new instance of a deploy is without a cluster for a moment, which deserves no error. */
@@ -48,13 +50,30 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry 
     private final SeedHistory history;
     private final boolean autopilot;
     private final boolean choosesFounder;
+    private final Optional<Succession> succession;
     private volatile boolean hasFiles;
     private volatile RegisterKey cursor = BEFORE_FILES;
 
     /** Confined to the loop. */
     private String logged = "";
 
-    ClusterMemory(Loop loop, Store store, Views views, SeedHistory history, boolean autopilot, boolean choosesFounder) {
+    /**
+     * What a node with a backup knows besides.
+     *
+     * @param isAutomatic whether an empty cluster takes the place of a remembered one without an operator
+     * @param isOurs whether the node at a gossip address belongs to this cluster, or waits with this node for one
+     */
+    record Succession(NodeBackup backup, boolean isAutomatic, Predicate<String> isOurs) {}
+
+    ClusterMemory(
+            Loop loop,
+            Store store,
+            Views views,
+            SeedHistory history,
+            boolean autopilot,
+            boolean choosesFounder,
+            Optional<Succession> succession) {
+        this.succession = succession;
         this.choosesFounder = choosesFounder;
         this.loop = loop;
         this.store = store;
@@ -126,7 +145,10 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry 
 
     @Override
     public boolean hasLeft(UUID cluster) {
-        return views.former().contains(cluster);
+        return views.former().contains(cluster)
+                || succession
+                        .filter(known -> known.backup().hasReplaced(cluster))
+                        .isPresent();
     }
 
     @Override
@@ -146,6 +168,10 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry 
 
     @Override
     public Optional<String> veto() {
+        if (succession.filter(Succession::isAutomatic).isPresent()) {
+            return others().flatMap(any -> reasonToWait())
+                    .map(why -> "this node founds no cluster and restores no backup, because " + why);
+        }
         return autopilot
                 ? others().map(others ->
                         "this node has an empty data directory, and founds no cluster, because " + others)
@@ -155,25 +181,51 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry 
     /** Names the remembered clusters other than that of this node. Empty if there is none, or if this node has no cluster. */
     String warning() {
         return cluster()
+                .filter(own -> succession
+                        .flatMap(known -> known.backup().gate().obstacle())
+                        .isEmpty())
                 .flatMap(own -> others().map(others ->
                         "files may be missing: this node is in the cluster " + own + ", but " + others))
                 .orElse("");
     }
 
-    private Optional<String> others() {
-        History known = history.last();
-        List<String> ids = known.clusters().stream()
-                .filter(id -> !cluster().equals(Optional.of(id)) && !hasLeft(id))
-                .map(UUID::toString)
-                .sorted()
+    @Override
+    public Optional<String> reasonToWait() {
+        List<String> silent = history.recentAddresses().stream()
+                .filter(succession.orElseThrow().isOurs().negate())
+                .limit(MOST_NAMED)
                 .toList();
+        return silent.isEmpty()
+                ? Optional.empty()
+                : Optional.of("nodes of the former cluster may still run at " + String.join(", ", silent)
+                        + ". This node goes on when they answer, or have renewed no row for two minutes");
+    }
+
+    @Override
+    public List<UUID> withFiles() {
+        return history.last().clusters().stream()
+                .filter(id -> !cluster().equals(Optional.of(id)) && !hasLeft(id))
+                .sorted(Comparator.comparing(UUID::toString))
+                .toList();
+    }
+
+    @Override
+    public String wayToForget() {
+        return history.last().remedy();
+    }
+
+    private Optional<String> others() {
+        List<String> ids = withFiles().stream().map(UUID::toString).toList();
         String named = ids.stream().limit(MOST_NAMED).collect(Collectors.joining(" and "))
                 + (ids.size() > MOST_NAMED ? " and " + (ids.size() - MOST_NAMED) + " more" : "");
         return ids.isEmpty()
                 ? Optional.empty()
                 : Optional.of("discovery remembers the cluster " + named
                         + ", which has files. If its nodes run in this environment, check the network and whether the cluster secret has changed."
-                        + " If they are down, start them with their data directories. If those files are not needed, "
-                        + known.remedy());
+                        + " If they are down, start them with their data directories. "
+                        + (succession.isPresent()
+                                ? "If their disks are lost, and the files should come from the backup, "
+                                : "If those files are not needed, ")
+                        + wayToForget());
     }
 }

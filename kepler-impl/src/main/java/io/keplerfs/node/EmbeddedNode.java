@@ -199,7 +199,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
 
     @Override
     public NodeHealth health() {
-        NodeHealth now = health(true);
+        NodeHealth now = parts.withMirrors(health(true), /* withCauses= */ true).join();
         if (now.ready()) {
             // A caller that waits only until the node is ready needs no join.
             polling.noteLook();
@@ -302,6 +302,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
         if (closing.compareAndSet(false, true)) {
             closer = Thread.currentThread();
             try {
+                parts.applicationHasEnded();
                 drainIfChosen();
                 closed.set(true);
                 awaitHandOver();

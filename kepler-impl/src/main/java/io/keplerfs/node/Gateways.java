@@ -119,7 +119,7 @@ public final class Gateways {
 
     /** @param measures those of the node, for {@code /metrics} */
     Ports listen(GatewayOptions gateway, Supplier<List<Measure>> measures, RandomGenerator random) throws IOException {
-        KeplerCluster cluster = parts.cluster().forGateway();
+        KeplerCluster cluster = parts.forClients();
         GatewayAccess access = gateway.access();
         int http = options.httpPort() == KeplerOptions.NO_HTTP
                 ? 0

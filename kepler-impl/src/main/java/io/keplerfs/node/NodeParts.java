@@ -68,6 +68,7 @@ import io.keplerfs.cluster.view.RegisterTransfer;
 import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.SetAsideFiles;
 import io.keplerfs.cluster.view.Survivors;
+import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewAdmin;
 import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.cluster.view.ViewPolicy;
@@ -80,12 +81,20 @@ import io.keplerfs.files.context.ApplicationCalls;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.context.StartupWait;
 import io.keplerfs.follow.MirrorAdmin;
+import io.keplerfs.follow.backup.BackupEnvironment;
+import io.keplerfs.follow.backup.BackupFlush;
+import io.keplerfs.follow.backup.BackupPlan;
+import io.keplerfs.node.backup.FinalBackup;
+import io.keplerfs.node.backup.MirrorHealth;
+import io.keplerfs.node.backup.NodeBackup;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Store;
 import io.keplerfs.spi.Transport;
+import io.keplerfs.text.HostText;
 import io.keplerfs.values.Disks;
 import io.keplerfs.values.Measure;
+import io.keplerfs.values.MemberState;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.Target;
 import java.net.URI;
@@ -98,6 +107,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Builds all parts of a node and connects them, except threads, sockets, disk and clocks.
@@ -142,12 +152,16 @@ public final class NodeParts {
     private final Departure departure;
     private final RolloutGate rollout;
     private final DiskReadiness readiness;
+    private final MirrorHealth mirrors;
 
     /** Empty until the start, because the founding needs the ports of this node. */
     private volatile Optional<ClusterEntry> founding = Optional.empty();
 
     private volatile Optional<Supplier<String>> registryProblem = Optional.empty();
     private volatile Optional<ClusterMemory> memory = Optional.empty();
+    private volatile Optional<NodeBackup> backup = Optional.empty();
+    private volatile Optional<FinalBackup> finalBackup = Optional.empty();
+    private volatile List<String> backupNotices = List.of();
     private volatile Map<String, Target> targets = Map.of();
     private volatile MirrorAdmin.Trials trials = MirrorAdmin.Trials.NONE;
 
@@ -284,7 +298,7 @@ public final class NodeParts {
                 () -> views.level().has(FormatLevel.THREE));
         reports = new NodeReportRpc(loop, rpc, store, copyReporter, compression);
         health = buildHealth();
-        startup = new StartupWait(loop, health::reach);
+        startup = new StartupWait(loop, () -> restoreObstacle().isPresent() ? StartupWait.Reach.NONE : health.reach());
         views.onChange(ownership -> startup.changed());
         environment.calls().refuseWhile(health::refusal);
         nodeContext = buildContext(replication);
@@ -297,7 +311,9 @@ public final class NodeParts {
         });
         repair = buildRepair(replication, antiEntropy);
         drainOfStop = new DrainOfStop(store, viewAdmin);
-        departure = new Departure(viewAdmin, drainOfStop, this::requireRoomForStop, antiEntropy, unique);
+        departure =
+                new Departure(viewAdmin, drainOfStop, this::requireRoomForStop, antiEntropy, unique, () -> finalBackup);
+        mirrors = new MirrorHealth(loop, () -> mirrorAdmin(cluster.forGateway()).listAsync());
         rollout = new RolloutGate(health::unfinishedWork, hasKeptItsShare(), loop::nanoTime);
         readiness = new DiskReadiness(
                 loop,
@@ -639,8 +655,89 @@ public final class NodeParts {
     }
 
     /** Names the targets of this node, by name, so that a new mirror is checked against them. Thread-safe. */
-    void useTargets(Map<String, Target> byName) {
+    public void useTargets(Map<String, Target> byName) {
         targets = byName;
+    }
+
+    /** Keeps calls out until the result is {@linkplain #setUpBackup set up}. Call it before any message can arrive, and not on the loop. */
+    public NodeBackup useBackup(BackupPlan plan) {
+        NodeBackup own = new NodeBackup(plan, loop, store);
+        backup = Optional.of(own);
+        health.provisioning().waitWhile(own.gate()::obstacle);
+        EmbeddedCluster files = cluster.forGateway();
+        finalBackup = plan.backup()
+                .filter(target -> hasTemporaryDisks())
+                .map(target -> new BackupFlush(files, files::newestBucketInfo, target.name(), loop.time()::millis))
+                .map(flush -> new FinalBackup(nodeContext, own, flush, mirrors, environment.membership()::members));
+        return own;
+    }
+
+    private boolean hasTemporaryDisks() {
+        return policy.disks().equals(Optional.of(Disks.TEMPORARY));
+    }
+
+    /** Restores the cluster if that is due, and declares the mirrors. It blocks, so it needs a thread of its own. */
+    public void setUpBackup(BackupEnvironment means) throws InterruptedException {
+        backup.orElseThrow()
+                .setUp(
+                        means,
+                        memory.map(NodeBackup.Predecessors.class::cast).orElse(NodeBackup.Predecessors.UNKNOWN),
+                        this::isClusterForming);
+    }
+
+    /** Only the other owners learn when the founder is no sole holder any more, so it leaves the first turn to them. */
+    private boolean isClusterForming() {
+        boolean isAlone = environment.membership().members().stream()
+                .noneMatch(member -> member.state() == MemberState.ALIVE
+                        && member.ownsData()
+                        && !member.id().equals(rpc.self()));
+        return !isAlone
+                && views.ownership()
+                        .filter(now -> now.next().isEmpty()
+                                && now.current().owners().stream().noneMatch(soleHolders::hasOnlyReplicas))
+                        .flatMap(now -> now.current().member(rpc.self()))
+                        .filter(self -> self.joinedEpoch() > View.FIRST_EPOCH)
+                        .isEmpty();
+    }
+
+    /** Lets health say that the backup of the settings is not used. Thread-safe. */
+    void ignoreBackup(String reason) {
+        backupNotices = List.of(reason);
+    }
+
+    private Optional<String> restoreObstacle() {
+        return backup.flatMap(own -> own.gate().obstacle());
+    }
+
+    /** The cluster for the gateways. */
+    EmbeddedCluster forClients() {
+        return behindGate(cluster.forGateway());
+    }
+
+    private EmbeddedCluster behindGate(EmbeddedCluster files) {
+        return backup.map(own -> files.behind(own.gate())).orElse(files);
+    }
+
+    /**
+     * Adds the state of the mirrors and of the backup to the reason. Thread-safe.
+     *
+     * @param withCauses false for the gateway, where any access key may ask
+     */
+    public CompletableFuture<NodeHealth> withMirrors(NodeHealth own, boolean withCauses) {
+        if (!own.live() || restoreObstacle().isPresent() || (targets.isEmpty() && backupNotices.isEmpty())) {
+            return CompletableFuture.completedFuture(own);
+        }
+        CompletableFuture<Boolean> read = own.ready()
+                ? environment.calls().probe(loop, () -> mirrors.refresh().thenApply(done -> true), () -> false)
+                : CompletableFuture.completedFuture(false);
+        return read.thenApply(done -> MirrorHealth.addTo(
+                own,
+                Stream.of(
+                                mirrors.describe(withCauses),
+                                backupNotices,
+                                backup.map(known -> known.problems(withCauses)).orElse(List.of()))
+                        .flatMap(List::stream)
+                        .toList()));
     }
 
     /** Lets a new mirror try its target. Thread-safe. */
@@ -651,10 +748,32 @@ public final class NodeParts {
     /** Says that the seeds come from a registry, and lets the health of this node say why it gets none. Call it before the start. Thread-safe. */
     public void useRegistry(SeedHistory history, Supplier<String> problem, boolean autopilot) {
         ClusterMemory own = new ClusterMemory(
-                loop, store, views, history, autopilot, policy.disks().isPresent() && policy.expectedNodes() == 0);
+                loop,
+                store,
+                views,
+                history,
+                autopilot,
+                policy.disks().isPresent() && policy.expectedNodes() == 0,
+                backup.map(known -> new ClusterMemory.Succession(known, hasTemporaryDisks(), this::isOurs)));
         history.follow(own);
         memory = Optional.of(own);
         registryProblem = Optional.of(problem);
+    }
+
+    /** Whether the node at this gossip address is one of this cluster, or answers while this node has no cluster yet. */
+    private boolean isOurs(String address) {
+        Membership membership = environment.membership();
+        return membership.members().stream()
+                        .filter(member -> member.state() == MemberState.ALIVE
+                                || allMembers().contains(member.id()))
+                        .map(member -> HostText.seed(
+                                HostText.bracketed(member.address().host()) + ":"
+                                        + member.address().gossipPort()))
+                        .anyMatch(address::equals)
+                || (views.ownership().isEmpty()
+                        && membership.seeds().stream()
+                                .anyMatch(seed -> seed.address().equals(address)
+                                        && seed.node().isPresent()));
     }
 
     /** Lets a closing node tell its registry of a file that it has stored a moment ago. Waits for the disk. */
@@ -669,7 +788,13 @@ public final class NodeParts {
 
     /** Keeps this node from joining, and lets its autopilot hand the data over. Completes when the node may be closed. Thread-safe. */
     public CompletableFuture<Void> handOver(Duration timeout) {
+        finalBackup.ifPresent(FinalBackup::stopBegins);
         return isTwin() ? CompletableFuture.completedFuture(null) : departure.begin(timeout);
+    }
+
+    /** Is told that the application closes its node. Until then, the last owner lets it write. Thread-safe. */
+    public void applicationHasEnded() {
+        finalBackup.ifPresent(FinalBackup::applicationHasEnded);
     }
 
     /** Lets a host that drains this node itself record that the drain belongs to a stop. */
@@ -723,7 +848,7 @@ public final class NodeParts {
                         () -> readiness.hasBeenReady() || (health.seemsReady() && !rollout.isAwaited()),
                         this::reasonToBeUnready)
                 .start();
-        return cluster.with(startup);
+        return behindGate(cluster).with(startup);
     }
 
     /** As {@link #openToApplication}, and tells of each call of the application for the state of the cluster. */

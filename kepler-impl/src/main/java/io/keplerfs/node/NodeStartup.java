@@ -31,6 +31,8 @@ import io.keplerfs.follow.Followers;
 import io.keplerfs.follow.TargetTrials;
 import io.keplerfs.follow.targets.TargetsFile;
 import io.keplerfs.gateway.http.call.GatewayOptions;
+import io.keplerfs.node.backup.BackupSettings;
+import io.keplerfs.node.backup.NodeBackup;
 import io.keplerfs.node.host.AdvertisedHost;
 import io.keplerfs.node.host.CloseStack;
 import io.keplerfs.node.host.LibraryFamily;
@@ -156,6 +158,7 @@ final class NodeStartup {
         NodeAccess access = opened.access();
 
         NodeParts parts = buildParts(opened.environment(), rules);
+        Optional<NodeBackup> backup = backup(parts, targets, secrets);
         ClusterMonitor monitor = parts.startMonitor(options.label());
         boolean isMember = parts.views().ownership().isPresent();
         checkStrength(secrets.ring(), isMember);
@@ -196,7 +199,7 @@ final class NodeStartup {
         }
         if (isAlone && parts.awaitSeeds().join()) {
             provisioning.start(threads.of("provisioning"));
-            startFollowers(parts, targets.values());
+            startFollowers(parts, targets.values(), backup);
             startExpiry(parts);
         }
 
@@ -245,7 +248,33 @@ final class NodeStartup {
         return targets;
     }
 
-    private void startFollowers(NodeParts parts, Collection<Target> targets) {
+    private Optional<NodeBackup> backup(NodeParts parts, Map<String, Target> targets, ClusterSecrets secrets) {
+        BackupSettings settings = new BackupSettings(options, targets, backends.seedProvider());
+        if (settings.isIgnored()) {
+            log.warn("{}", BackupSettings.IGNORED);
+            parts.ignoreBackup(BackupSettings.IGNORED);
+            return Optional.empty();
+        }
+        return settings.plan(secrets::ring).map(parts::useBackup);
+    }
+
+    /** A restore that is interrupted releases its lease, so that another node continues. */
+    private void startBackup(NodeParts parts, FollowEnvironment environment) {
+        Thread setup = threads.of("backup").newThread(() -> {
+            try {
+                parts.setUpBackup(environment.forBackup());
+            } catch (InterruptedException closing) {
+                log.debug("the node closes before its backup is set up");
+            }
+        });
+        setup.start();
+        closeStack.add(() -> {
+            setup.interrupt();
+            Uninterruptibles.joinUninterruptibly(setup, FAIL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        });
+    }
+
+    private void startFollowers(NodeParts parts, Collection<Target> targets, Optional<NodeBackup> backup) {
         if (!targets.isEmpty()) {
             FollowEnvironment environment = new FollowEnvironment(
                     parts.cluster(),
@@ -261,8 +290,11 @@ final class NodeStartup {
                     new MachineClock(time::millis),
                     threads.of("follow"),
                     random);
-            closeStack.add(new Followers(environment, targets)).start();
+            closeStack
+                    .add(new Followers(environment, targets, backup.flatMap(NodeBackup::owner)))
+                    .start();
             parts.useTrials(closeStack.add(new TargetTrials(environment)));
+            backup.ifPresent(own -> startBackup(parts, environment));
         }
     }
 

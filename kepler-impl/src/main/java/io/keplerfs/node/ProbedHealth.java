@@ -12,6 +12,10 @@ import java.util.concurrent.CompletableFuture;
 record ProbedHealth(NodeParts parts) implements HealthCheck {
     @Override
     public CompletableFuture<NodeHealth> health(boolean withRedundant) {
+        return forPlatform(withRedundant).thenCompose(own -> parts.withMirrors(own, /* withCauses= */ false));
+    }
+
+    private CompletableFuture<NodeHealth> forPlatform(boolean withRedundant) {
         Candidacy candidacy = parts.views().candidacy();
         CompletableFuture<NodeHealth> health = parts.health().health(withRedundant);
         if (!withRedundant && parts.hasKindOfDisks()) {

@@ -26,6 +26,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +37,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Provisioning implements AutoCloseable {
     private static final Duration PAUSE = Duration.ofSeconds(1);
+    private static final Duration LOOK_EVERY = Duration.ofMillis(50);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration END_TIMEOUT = Duration.ofSeconds(2);
 
@@ -58,6 +60,12 @@ public final class Provisioning implements AutoCloseable {
     private volatile @Nullable Thread thread;
     private volatile boolean closed;
     private volatile String lastFailure = "";
+    private volatile Supplier<Optional<String>> restore = Optional::empty;
+
+    /** Creates nothing while there is a reason, because an empty bucket would hide that its files are still to be restored. */
+    void waitWhile(Supplier<Optional<String>> reason) {
+        restore = reason;
+    }
 
     public void addBuckets(KeplerCluster cluster, List<String> names) {
         names.forEach(name ->
@@ -126,9 +134,10 @@ public final class Provisioning implements AutoCloseable {
     /** Says what is not known to exist yet. Empty if everything does. */
     public Optional<String> obstacle() {
         List<String> names = missing.stream().map(Step::name).toList();
-        return names.isEmpty()
-                ? Optional.empty()
-                : Optional.of("waiting until these are created: " + String.join(", ", names) + lastFailure);
+        return restore.get()
+                .or(() -> names.isEmpty()
+                        ? Optional.empty()
+                        : Optional.of("waiting until these are created: " + String.join(", ", names) + lastFailure));
     }
 
     /** Waits until everything exists, or until the time is over. */
@@ -141,6 +150,9 @@ public final class Provisioning implements AutoCloseable {
 
     private void createAll() {
         try {
+            while (restore.get().isPresent()) {
+                TimeUnit.MILLISECONDS.sleep(LOOK_EVERY.toMillis());
+            }
             for (Step step : List.copyOf(missing)) {
                 for (int attempt = 1; !create(step, attempt); attempt++) {
                     TimeUnit.MILLISECONDS.sleep(PAUSE.toMillis());

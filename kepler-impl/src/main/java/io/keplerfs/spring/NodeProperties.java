@@ -5,14 +5,19 @@ import io.keplerfs.SeedProvider;
 import io.keplerfs.settings.Setting;
 import io.keplerfs.settings.Settings;
 import io.keplerfs.settings.StoredLabel;
+import io.keplerfs.spring.KeplerProperties.Discovery;
+import io.keplerfs.text.HostText;
 import io.keplerfs.text.TimeText;
 import io.keplerfs.text.Words;
+import io.keplerfs.values.Target;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
 import org.springframework.util.unit.DataSize;
@@ -27,6 +32,8 @@ final class NodeProperties {
     /** YAML turns the word off into false. */
     private static final Map<String, Integer> PORT_WORDS = Map.of("any", 0, "off", -1, "false", -1);
 
+    private static final Logger log = LoggerFactory.getLogger(NodeProperties.class);
+
     private NodeProperties() {}
 
     /** Starts from the defaults for an application, which has a web server of its own. */
@@ -35,7 +42,49 @@ final class NodeProperties {
         SETTINGS.forEach(setting -> apply(setting, properties, node));
         var unused = properties.clusterSecrets(); // refuses both properties of the secret at once
         Settings.TOGETHER.forEach(files -> requireAllOrNone(files, properties));
-        return node.targets(properties.targets());
+        if (hasBackup(properties)) {
+            node.buckets(bucketsOfAllProperties(properties));
+        }
+        return node.targets(targets(properties));
+    }
+
+    private static boolean hasBackup(KeplerProperties properties) {
+        return properties
+                .get("backup", String.class)
+                .filter(name -> !Words.keyword(name).equals(KeplerOptions.NO_BACKUP))
+                .or(() -> properties.get("restore-from", String.class))
+                .isPresent();
+    }
+
+    /** The backup covers the buckets of the node's options, and other properties name buckets too. */
+    private static List<String> bucketsOfAllProperties(KeplerProperties properties) {
+        return Stream.of(
+                        properties.buckets().stream(),
+                        properties.expiry().keySet().stream(),
+                        UploadSettings.all(properties).values().stream()
+                                .map(entry -> entry.path().bucket()))
+                .flatMap(names -> names)
+                .distinct()
+                .toList();
+    }
+
+    /** A developer's machine has no credentials for the backup, and a node that keeps away from discovery does not use it. */
+    static List<Target> targets(KeplerProperties properties) {
+        try {
+            return properties.targets();
+        } catch (SetupException incomplete) {
+            boolean staysAlone = properties.getOrDefault("discovery", Discovery.class) == Discovery.JDBC
+                    && !properties.getOrDefault("discovery-loopback", Boolean.class)
+                    && properties
+                            .get("bind-host", String.class)
+                            .map(HostText::isLoopback)
+                            .orElse(true);
+            if (!staysAlone || !hasBackup(properties)) {
+                throw incomplete;
+            }
+            log.info("this node is on loopback, and starts without targets: {}", incomplete.getMessage());
+            return List.of();
+        }
     }
 
     /** Returns the type to which Spring converts the property. */

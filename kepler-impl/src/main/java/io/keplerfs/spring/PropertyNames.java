@@ -89,7 +89,7 @@ final class PropertyNames {
 
     /** Settings whose names are ordinary words. */
     private static final Pattern ONE_WORD =
-            Pattern.compile("\\b(?:DISKS|BACKUP|AUTOPILOT) \\((disks|backup|autopilot)\\)");
+            Pattern.compile("\\b(?:DISKS|BACKUP|AUTOPILOT|INITIAL_BUCKETS) \\((disks|backup|autopilot|buckets)\\)");
 
     private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("kepler");
 

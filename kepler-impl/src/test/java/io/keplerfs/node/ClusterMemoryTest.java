@@ -60,7 +60,7 @@ class ClusterMemoryTest {
 
         Node(SimSeedDatabase table, boolean autopilot) {
             seeds = new SimSeeds(table.provider("shop", OPTIONS, address));
-            memory = new ClusterMemory(process, store, views, seeds.history(), autopilot, false);
+            memory = new ClusterMemory(process, store, views, seeds.history(), autopilot, false, Optional.empty());
             seeds.history().follow(memory);
             var rules = new ClusterFounding.Rules(
                     List.of("the seed provider"), () -> known, 1, Duration.ZERO, Optional.empty(), Optional.of(memory));

@@ -25,7 +25,7 @@ class DisksPropertyTest {
     @ParameterizedTest
     @CsvSource({
         "temporary, enabled=true, by setting kepler.backup to none",
-        "temporary, backup=offsite, only none is allowed",
+        "temporary, backup=offsite, this node has no target",
         "lasting, autopilot=false, kepler.autopilot is false",
         "lasting, seeds=127.0.0.1:4001, kepler.disks needs kepler.expected-nodes",
         "forever, enabled=true, kepler.disks is invalid"

@@ -91,6 +91,7 @@ class NodeSettingsTest {
         environment.put("AUTOPILOT", "true");
         environment.put("DISKS", "temporary");
         environment.put("BACKUP", "none");
+        environment.put("RESTORE_FROM", "offsite");
         environment.put("ON_SHUTDOWN", "drain");
         environment.put("DRAIN_TIMEOUT_S", "90");
         environment.put("COMPRESS", "true");
@@ -194,6 +195,7 @@ class NodeSettingsTest {
         assertThat(options.autopilot()).isTrue();
         assertThat(options.disks()).contains(Disks.TEMPORARY);
         assertThat(options.backup()).contains(KeplerOptions.NO_BACKUP);
+        assertThat(options.restoreFrom()).contains("offsite");
         assertThat(options.onShutdown()).contains(OnShutdown.DRAIN);
         assertThat(options.drainTimeout()).contains(Duration.ofSeconds(90));
         assertThat(options.compress()).isTrue();

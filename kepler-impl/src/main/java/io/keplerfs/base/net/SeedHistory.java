@@ -28,6 +28,7 @@ public final class SeedHistory {
     private volatile Optional<Node> node = Optional.empty();
     private volatile boolean isClaimNew;
     private volatile History last = History.NONE;
+    private volatile List<String> recent = List.of();
     private volatile Optional<UUID> told = Optional.empty();
 
     /** The question for {@link SeedProvider#claimBootstrap} that the next {@link #update} passes on. */
@@ -48,6 +49,11 @@ public final class SeedHistory {
 
     public History last() {
         return last;
+    }
+
+    /** See {@link SeedProvider#recentAddresses}. */
+    public List<String> recentAddresses() {
+        return recent;
     }
 
     /** The addresses to call besides the seeds. A node with a view needs none, and dead ones would delay its start. */
@@ -103,6 +109,7 @@ public final class SeedHistory {
 
     /** A mock or proxy that is older than the method returns null. */
     private void read() {
+        recent = Objects.requireNonNullElse(provider.recentAddresses(), List.of());
         last = Objects.requireNonNullElse(provider.history(), History.NONE);
     }
 

@@ -14,11 +14,13 @@ import io.keplerfs.cluster.view.Views;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -52,6 +54,7 @@ public final class Departure {
     private final BiFunction<Ownership, List<NodeId>, CompletableFuture<Void>> requireRoom;
     private final AntiEntropy antiEntropy;
     private final UniqueData unique;
+    private final Supplier<Optional<? extends StopDuty>> duty;
     private final AtomicBoolean hasBegun = new AtomicBoolean();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
@@ -67,7 +70,9 @@ public final class Departure {
             DrainOfStop drainOfStop,
             BiFunction<Ownership, List<NodeId>, CompletableFuture<Void>> requireRoom,
             AntiEntropy antiEntropy,
-            UniqueData unique) {
+            UniqueData unique,
+            Supplier<Optional<? extends StopDuty>> duty) {
+        this.duty = duty;
         this.loop = admin.loop();
         this.self = admin.rpc().self();
         this.views = admin.views();
@@ -82,7 +87,7 @@ public final class Departure {
     /** Keeps this node from joining, and completes when it may be closed. Never fails. A second call waits for the first. Thread-safe. */
     public CompletableFuture<Void> begin(Duration timeout) {
         views.candidacy().close();
-        if (!views.candidacy().autopilot().handsOver()) {
+        if (!views.candidacy().autopilot().handsOver() && duty.get().isEmpty()) {
             return completedFuture(null);
         }
         if (hasBegun.compareAndSet(false, true)) {
@@ -104,7 +109,7 @@ public final class Departure {
                 end();
                 return;
             }
-            StopState state = state(hasWrites);
+            StopState state = unlessBackupIsDue(state(hasWrites));
             act(state, hasWrites);
             if (state.isFinal) {
                 end();
@@ -112,6 +117,7 @@ public final class Departure {
                 log.warn(
                         "this node stops after {} s without a complete hand-over. Keep its disk if you can",
                         timeout.toSeconds());
+                duty.get().ifPresent(StopDuty::abandon);
                 end();
             } else {
                 loop.schedule(LOOK_EVERY, () -> look(timeout));
@@ -132,6 +138,12 @@ public final class Departure {
         return unique.hasUndeliveredWrites(receivers);
     }
 
+    /** A new node may still arrive and take the data, so this wait is one of the states. */
+    private StopState unlessBackupIsDue(StopState state) {
+        boolean keepsData = state == StopState.KEEPS_PLACE || state == StopState.DRAIN_CANCELLED;
+        return keepsData && duty.get().filter(work -> !work.isDone()).isPresent() ? StopState.AWAITING_BACKUP : state;
+    }
+
     /** Finds the state without changing anything. */
     private StopState state(boolean hasUndeliveredWrites) {
         Ownership now = views.ownership().orElse(null);
@@ -146,6 +158,8 @@ public final class Departure {
         View view = now.newest();
         if (!admin.hasLivingMajorities(now)) {
             return StopState.NO_MAJORITY;
+        } else if (!views.candidacy().autopilot().handsOver()) {
+            return StopState.KEEPS_PLACE;
         } else if (view.isDraining(self)) {
             return !hasUndeliveredWrites && antiEntropy.hasGivenAllButTo(admin.deadAmong(view.owners()))
                     ? StopState.HANDED_TO_LIVING
@@ -175,13 +189,21 @@ public final class Departure {
                 log.warn(
                         "this node was evicted before its hand-over had ended. Keep its disk until the cluster is redundant");
             case DRAIN_CANCELLED -> logStop("the other owners could not take its data");
-            case NO_MAJORITY -> logStop("too few other owners run to take its data");
+            case AWAITING_BACKUP ->
+                duty.get().orElseThrow().advance(views.ownership().orElseThrow());
+            case NO_MAJORITY -> {
+                duty.get().ifPresent(StopDuty::abandon);
+                logStop("too few other owners run to take its data");
+            }
             case KEEPS_PLACE -> logKeptPlace(views.ownership().orElseThrow(), hasUndeliveredWrites);
         }
     }
 
     private void logKeptPlace(Ownership now, boolean hasUndeliveredWrites) {
-        if (hasUndeliveredWrites) {
+        if (duty.get().isPresent()) {
+            logStop("it has not handed its data over, and leaves the files to the other owners or the backup");
+            return;
+        } else if (hasUndeliveredWrites) {
             log.warn("this node stops with data that other owners lack, such as fast writes. Keep its disk if you can");
         }
         Set<NodeId> dead = admin.deadAmong(now.newest().owners());

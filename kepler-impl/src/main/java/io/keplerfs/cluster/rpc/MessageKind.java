@@ -9,7 +9,7 @@ import io.keplerfs.base.wire.WireWriter;
  * others use the control lane.
  *
  * <p>SYNC_VALUES, SYNC_HURRY and FIRST_KEYS need format level 3. CHUNK_CHAIN and CHUNK_RECEIPT need level 4.
- * FEED_WAKEUP, BULK_QUERY and BULK_ACCEPT need level 5. RECALL, PENDING_DELETE, GIVE_WAY, ID_SPENT, SOLE_HOLDERS, FORCE_VIEW and STOPPING are
+ * FEED_WAKEUP, BULK_QUERY and BULK_ACCEPT need level 5. RECALL, PENDING_DELETE, GIVE_WAY, ID_SPENT, SOLE_HOLDERS, FORCE_VIEW, LAST_WRITES and STOPPING are
  * sent at any level. An older release refuses them, which does no harm.
  */
 public enum MessageKind {
@@ -57,6 +57,8 @@ public enum MessageKind {
     FORCE_VIEW(101),
     /** View: return whether you are stopping, and want to be drained with me. */
     STOPPING(102),
+    /** The last owners stop. End your writes, and return whether one still runs. */
+    LAST_WRITES(125),
     /** Chunks: record references, return which bytes are missing. */
     PIN(20),
     /** Chunks: store these bytes. */

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param completion completes the futures of these calls
  * @param patience of the client that a gateway makes these calls for
  * @param startup null for gateways, whose clients try another node, and for the work of the node itself
+ * @param gate null for the work of the node itself, and without a backup
  */
 public record AsyncCalls(
         ApplicationCalls running,
@@ -32,27 +33,32 @@ public record AsyncCalls(
         Executor callbacks,
         Executor completion,
         Patience patience,
-        @Nullable StartupWait startup) {
+        @Nullable StartupWait startup,
+        @Nullable CallGate gate) {
     public AsyncCalls(ApplicationCalls running, Loop loop, Registers registers, Executor callbacks) {
-        this(running, loop, registers, callbacks, callbacks, Patience.ENDLESS, null);
+        this(running, loop, registers, callbacks, callbacks, Patience.ENDLESS, null, null);
     }
 
     public AsyncCalls with(StartupWait wait) {
-        return new AsyncCalls(running, loop, registers, callbacks, completion, patience, wait);
+        return new AsyncCalls(running, loop, registers, callbacks, completion, patience, wait, gate);
+    }
+
+    public AsyncCalls behind(CallGate other) {
+        return new AsyncCalls(running, loop, registers, callbacks, completion, patience, startup, other);
     }
 
     public AsyncCalls within(Patience ofClient) {
-        return new AsyncCalls(running, loop, registers, callbacks, completion, ofClient, startup);
+        return new AsyncCalls(running, loop, registers, callbacks, completion, ofClient, startup, gate);
     }
 
     /** Completes futures on the thread that ends the call, often the loop. For a caller that only waits for one call. */
     public AsyncCalls direct() {
-        return new AsyncCalls(running, loop, registers, callbacks, Runnable::run, patience, startup);
+        return new AsyncCalls(running, loop, registers, callbacks, Runnable::run, patience, startup, gate);
     }
 
     /** Completes futures where callbacks may block. For every object that the application gets, even from a direct call. */
     public AsyncCalls ordinary() {
-        return new AsyncCalls(running, loop, registers, callbacks, callbacks, patience, startup);
+        return new AsyncCalls(running, loop, registers, callbacks, callbacks, patience, startup, gate);
     }
 
     /** Starts a call whose steps share its deadline, or refuses its arguments. */
@@ -138,11 +144,13 @@ public record AsyncCalls(
     }
 
     private <T> Stages<T> asRead(Stages<T> work) {
-        return startup == null ? work : startup.read(work);
+        Stages<T> gated = gate == null ? work : gate.read(work);
+        return startup == null ? gated : startup.read(gated);
     }
 
     private <T> Stages<T> asWrite(Stages<T> work) {
-        return startup == null ? work : startup.write(work);
+        Stages<T> gated = gate == null ? work : gate.write(work);
+        return startup == null ? gated : startup.write(gated);
     }
 
     private static <T> Stages<T> inTurn(Stages<T> work) {

@@ -252,6 +252,9 @@ public final class BucketFollower implements AutoCloseable {
         /** The {@link FollowRule#resumes} for which the delayed changes were last sent. */
         private int servedResumes;
 
+        /** The {@link FollowRule#resumes} after which all changes were last delivered. The state gets it when the index has them too. */
+        private int deliveredResumes;
+
         private @Nullable Object kept;
         private boolean isCaughtUp;
         private boolean isGreeted;
@@ -347,6 +350,10 @@ public final class BucketFollower implements AutoCloseable {
             batch = null;
             permit.require();
             open.afterChanges(state.complete.isPresent(), failed.size() > 0);
+            if (deliveredResumes > state.caughtUp) {
+                state.caughtUp = deliveredResumes;
+                saveSoon();
+            }
             return open;
         }
 
@@ -409,6 +416,9 @@ public final class BucketFollower implements AutoCloseable {
             return new Batch(due, () -> {
                 delayed.remove(due);
                 servedResumes = page.more() ? servedResumes : resumes;
+                if (!page.more() && delayed.due(true).isEmpty()) {
+                    deliveredResumes = resumes;
+                }
                 state.memo = selected.memo();
                 isCaughtUp = !page.more();
                 if (state.complete.isEmpty() && !page.more()) {

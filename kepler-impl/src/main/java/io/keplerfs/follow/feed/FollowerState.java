@@ -56,6 +56,10 @@ public final class FollowerState {
     long retried;
 
     int resumes;
+
+    /** The {@link FollowRule#resumes} after which the target has got the whole feed. Earlier releases drop it. */
+    int caughtUp;
+
     long changes;
     long bytes;
     String node = "";
@@ -94,6 +98,14 @@ public final class FollowerState {
 
     public Optional<Long> completeMillis() {
         return complete;
+    }
+
+    /**
+     * Whether the target has every change from before the last resume of this rule, but for the failed keys. Only the first comparison
+     * finds the deletes that are older than the first cursor.
+     */
+    public boolean hasCaughtUpAfter(FollowRule rule) {
+        return caughtUp >= rule.resumes() && compared > 0;
     }
 
     public int failedKeys() {
@@ -153,6 +165,7 @@ public final class FollowerState {
         state.failedKeys = json.field("failedKeys", of -> of.failedKeys, INT);
         state.retried = json.field("retried", of -> of.retried, LONG);
         state.resumes = json.field("resumes", of -> of.resumes, INT);
+        state.caughtUp = json.fieldUnless(0, "caughtUp", of -> of.caughtUp, INT);
         state.changes = json.field("changes", of -> of.changes, LONG);
         state.bytes = json.field("bytes", of -> of.bytes, LONG);
         state.node = json.field("node", of -> of.node, TEXT);

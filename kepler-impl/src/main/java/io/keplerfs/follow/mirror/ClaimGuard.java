@@ -16,6 +16,7 @@ import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -156,7 +157,16 @@ final class ClaimGuard {
     }
 
     boolean hasOtherSettings(BucketInfo now) {
-        return found.isEmpty() || !found.get().claim().settings().equals(RestorePlan.portable(now.settings()));
+        return found.isEmpty()
+                || !found.get().claim().settings().equals(RestorePlan.portable(now.settings()))
+                || !found.get().claim().ownerTags().equals(ownerTags());
+    }
+
+    /** A node without the setting keeps the tags, because another node of its cluster may have that setting. */
+    private List<String> ownerTags() {
+        return node.ownerOf(link.target())
+                .map(owner -> owner.tags().get())
+                .orElseGet(() -> found.map(seen -> seen.claim().ownerTags()).orElse(List.of()));
     }
 
     /** Checks the claim again, and makes the mark for the next copies. */
@@ -279,6 +289,7 @@ final class ClaimGuard {
         requireRunning();
         try {
             MirrorClaim.of(source, mark(), serial, forcedEpoch, coverage)
+                    .ownedBy(ownerTags())
                     .write(site, found.map(Found::entry), link.clock().wall());
         } catch (PreconditionFailedException otherWriter) {
             throw new TargetDownException("another node has just written " + SiteKeys.CLAIM, otherWriter);

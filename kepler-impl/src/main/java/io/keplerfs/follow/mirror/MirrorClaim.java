@@ -12,6 +12,7 @@ import io.keplerfs.FileSnapshot;
 import io.keplerfs.Notes;
 import io.keplerfs.base.wire.Codec;
 import io.keplerfs.base.wire.Fields;
+import io.keplerfs.follow.mirror.SourceNode.BackupOwner;
 import io.keplerfs.follow.recovery.SettingsRisk;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.json.NotesJson;
@@ -29,7 +30,7 @@ import java.util.Optional;
  * <pre>
  * {"format":1,"bucket":"photos","createdAt":1767225600000,"run":"00c0ffee00c0ffee","step":7,"serial":3,"forcedEpoch":0,
  *  "complete":true,"firstCompleteAt":1767225660000,"failedKeys":false,"indexSince":1767225660000,
- *  "settings":{"versioning":"on","holds":false,"notes":{}}}
+ *  "owners":["5f0c..."],"settings":{"versioning":"on","holds":false,"notes":{}}}
  * </pre>
  *
  * <p>{@code complete} says that a pass over all files has ended. Without {@code indexSince}, readers ignore the index
@@ -39,6 +40,7 @@ import java.util.Optional;
  * @param mark how far the mirror had come when it wrote the claim
  * @param serial counts the claims that the source has written
  * @param forcedEpoch the last view that an operator had forced in the source, 0 for none
+ * @param ownerTags of the cluster that has this target as its {@code backup}, see {@link BackupOwner}. Earlier releases ignore and drop them
  */
 record MirrorClaim(
         String bucket,
@@ -47,7 +49,19 @@ record MirrorClaim(
         MirrorMark mark,
         long serial,
         long forcedEpoch,
-        Coverage coverage) {
+        Coverage coverage,
+        List<String> ownerTags) {
+    MirrorClaim(
+            String bucket,
+            long createdMillis,
+            BucketSettings settings,
+            MirrorMark mark,
+            long serial,
+            long forcedEpoch,
+            Coverage coverage) {
+        this(bucket, createdMillis, settings, mark, serial, forcedEpoch, coverage, List.of());
+    }
+
     /**
      * Tells a restore whether the site may lack files.
      *
@@ -124,9 +138,10 @@ record MirrorClaim(
                 json.field("firstCompleteAt", of -> of.coverage.firstCompleteMillis, LONG),
                 json.field("failedKeys", of -> of.coverage.hasFailedKeys, BOOLEAN),
                 json.fieldUnless(0L, "indexSince", of -> of.coverage.indexSinceMillis, LONG));
+        List<String> ownerTags = json.fieldUnless(List.of(), "owners", MirrorClaim::ownerTags, TEXT.list());
         BucketSettings settings =
                 json.field("settings", MirrorClaim::settings, Codec.ofTree(NotesJson::of, NotesJson::settings));
-        return new MirrorClaim(bucket, createdMillis, settings, mark, serial, forcedEpoch, coverage);
+        return new MirrorClaim(bucket, createdMillis, settings, mark, serial, forcedEpoch, coverage, ownerTags);
     }
 
     /** @param seen the claim that it replaces */
@@ -149,7 +164,11 @@ record MirrorClaim(
     }
 
     MirrorClaim withSettings(BucketSettings others) {
-        return new MirrorClaim(bucket, createdMillis, others, mark, serial, forcedEpoch, coverage);
+        return new MirrorClaim(bucket, createdMillis, others, mark, serial, forcedEpoch, coverage, ownerTags);
+    }
+
+    MirrorClaim ownedBy(List<String> tags) {
+        return new MirrorClaim(bucket, createdMillis, settings, mark, serial, forcedEpoch, coverage, tags);
     }
 
     SettingsRisk riskFor(BucketInfo other) {

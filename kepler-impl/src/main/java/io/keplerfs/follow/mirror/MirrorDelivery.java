@@ -11,17 +11,20 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.follow.feed.Delivery;
+import io.keplerfs.follow.mirror.SourceNode.BackupOwner;
 import io.keplerfs.follow.mirror.index.IndexLine;
 import io.keplerfs.follow.recovery.SettingsRisk;
 import io.keplerfs.follow.targets.KeyRefusedException;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.text.S3Notes;
+import io.keplerfs.values.VersionId;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -46,7 +49,11 @@ public final class MirrorDelivery implements Delivery {
     private final IndexUpkeep.Means means;
     private final BooleanSupplier keepsIndex;
     private final WrappingKeys keys;
+    private final Optional<BackupOwner> owner;
     private @Nullable Memory memory;
+
+    /** Null until a comparison needs them. */
+    private volatile @Nullable Set<String> keptCopies;
 
     /** Follows {@link #keepsIndex} between two pages. */
     private boolean hasIndex;
@@ -88,6 +95,7 @@ public final class MirrorDelivery implements Delivery {
         this.means = new IndexUpkeep.Means(new SiteIndexObjects(site), guard, !options.deletes());
         this.keepsIndex = node.keepsIndex();
         this.keys = node.keys();
+        this.owner = node.ownerOf(link.target());
     }
 
     @Override
@@ -205,6 +213,7 @@ public final class MirrorDelivery implements Delivery {
     @Override
     public long deliver(Change change) throws IOException {
         String key = change.key();
+        boolean deletes = options.deletes() && !keepsCopy(change);
         try {
             KeyCopy.Result result = new KeyCopy(
                             source,
@@ -215,7 +224,7 @@ public final class MirrorDelivery implements Delivery {
                             guard,
                             link,
                             keys,
-                            options.deletes(),
+                            deletes,
                             this::announceDeletes)
                     .run(key);
             if (result.origin().isPresent()) {
@@ -234,6 +243,19 @@ public final class MirrorDelivery implements Delivery {
             record(IndexLine.refused(key, guard.mark().step()));
             throw refused;
         }
+    }
+
+    /** A comparison must not delete the copy of a file that a restore has left out. A delete by the application does. */
+    private boolean keepsCopy(Change change) throws KeplerException {
+        if (owner.isEmpty() || !change.version().equals(VersionId.NONE)) {
+            return false;
+        }
+        Set<String> known = keptCopies;
+        if (known == null) {
+            known = owner.get().kept().of(cluster, source.name());
+            keptCopies = known;
+        }
+        return known.contains(change.key());
     }
 
     /** Whether the policy made a file public both before and after its delete. */

@@ -3,7 +3,10 @@ package io.keplerfs.follow.mirror;
 import io.keplerfs.BucketInfo;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.follow.targets.OperatorNeededException;
+import io.keplerfs.text.Excerpt;
 import java.io.IOException;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 
 /** Finds out whether a site would take a mirror, and changes nothing. The {@link ClaimGuard} has the last word. */
@@ -38,6 +41,54 @@ public final class MirrorTrial {
         if (options.deletes() && options.history() && !site.keepsVersions()) {
             throw new OperatorNeededException(site.whyNoVersions() + ", so a delete would destroy the copy"
                     + " too. Turn versioning on there, or add the mirror with --no-deletes or --no-history");
+        }
+    }
+
+    /**
+     * Says whose backup a site holds, as far as a cluster without any state can tell.
+     *
+     * @param description what is there, for an operator
+     */
+    public record SiteOwner(Kind kind, String description) {
+        /** The answers. */
+        public enum Kind {
+            NOBODY,
+            /** The claim has a tag that only a holder of this cluster's secret can make. */
+            THIS_CLUSTER,
+            OTHER_CLUSTER,
+            /** The site has objects, and no claim that this release can read. */
+            UNKNOWN
+        }
+
+        /** Changes nothing. It lists the site, because a missing bucket or a wrong key can look like a missing claim. */
+        public static SiteOwner of(Site site, String bucket, List<String> ownerTags) throws IOException {
+            Optional<String> object = firstObject(site);
+            Optional<MirrorClaim> claim = SiteCopy.claimAt(site);
+            if (claim.isEmpty()) {
+                return object.map(key -> new SiteOwner(Kind.UNKNOWN, "the object '" + Excerpt.of(key) + "'"))
+                        .orElse(new SiteOwner(Kind.NOBODY, "nothing"));
+            }
+            boolean isOwn = claim.get().bucket().equals(bucket)
+                    && !Collections.disjoint(claim.get().ownerTags(), ownerTags);
+            return new SiteOwner(
+                    isOwn ? Kind.THIS_CLUSTER : Kind.OTHER_CLUSTER, claim.get().owner());
+        }
+
+        private static Optional<String> firstObject(Site site) throws IOException {
+            Site.Page page = site.list(Optional.empty());
+            while (page.files().isEmpty() && page.next().isPresent()) {
+                page = site.list(page.next());
+            }
+            return page.files().stream().map(Site.Listed::key).findFirst();
+        }
+
+        /** Fails unless a mirror with the default options could write to this site. It leaves no object there. */
+        public static void requireFitForBackup(Site site) throws IOException {
+            if (!site.keepsVersions()) {
+                throw new OperatorNeededException(
+                        site.whyNoVersions() + ", so a delete would destroy the copy too. Turn versioning on there");
+            }
+            site.tryWriting();
         }
     }
 }

@@ -25,6 +25,7 @@ import io.keplerfs.restore.RestorePlan;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -47,9 +48,12 @@ public final class SiteCopy implements InnerCopy {
 
     private final Consumer<BackupProgress> progress;
 
+    /** See {@link #ownedBy}. */
+    private final List<String> ownerTags;
+
     /** It closes site and link. */
     public SiteCopy(KeplerCluster cluster, String bucket, Site site, TargetLink link) {
-        this(cluster, bucket, site, link, Optional.empty(), unheard -> {});
+        this(cluster, bucket, site, link, Optional.empty(), unheard -> {}, List.of());
     }
 
     private SiteCopy(
@@ -58,7 +62,9 @@ public final class SiteCopy implements InnerCopy {
             Site site,
             TargetLink link,
             Optional<BucketSettings> settingsOfApply,
-            Consumer<BackupProgress> progress) {
+            Consumer<BackupProgress> progress,
+            List<String> ownerTags) {
+        this.ownerTags = ownerTags;
         this.progress = progress;
         this.settingsOfApply = settingsOfApply;
         this.cluster = cluster;
@@ -119,12 +125,18 @@ public final class SiteCopy implements InnerCopy {
 
     @Override
     public InnerCopy withSettings(BucketSettings settings) {
-        return new SiteCopy(cluster, bucket, site, link, Optional.of(settings), progress);
+        return new SiteCopy(cluster, bucket, site, link, Optional.of(settings), progress, ownerTags);
     }
 
     @Override
     public InnerCopy withProgress(Consumer<BackupProgress> listener) {
-        return new SiteCopy(cluster, bucket, site, link, settingsOfApply, Objects.requireNonNull(listener, "listener"));
+        return new SiteCopy(
+                cluster, bucket, site, link, settingsOfApply, Objects.requireNonNull(listener, "listener"), ownerTags);
+    }
+
+    /** Lets an adoption put these tags into the claim. Any other adoption removes those of the former owner. */
+    public SiteCopy ownedBy(List<String> tags) {
+        return new SiteCopy(cluster, bucket, site, link, settingsOfApply, progress, tags);
     }
 
     private MirrorClaim amend(MirrorClaim claim) {
@@ -362,6 +374,7 @@ public final class SiteCopy implements InnerCopy {
                 MirrorRuns.adopting(link.random().nextLong(), link.clock().wall());
         storedRuns().change(forgotten -> runs);
         MirrorClaim.of(source, runs.last(), 1, forcedEpoch, force ? coverage.incomplete() : coverage)
+                .ownedBy(ownerTags)
                 .write(site, before, link.clock().wall());
     }
 

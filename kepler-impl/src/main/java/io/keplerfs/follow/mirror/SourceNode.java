@@ -1,10 +1,16 @@
 package io.keplerfs.follow.mirror;
 
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.KeplerException;
 import io.keplerfs.base.encryption.WrappingKeys;
+import io.keplerfs.values.Target;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * What a mirror needs to know of the node that runs it.
@@ -13,10 +19,37 @@ import java.util.function.LongSupplier;
  * @param forcedEpoch tells the last view that an operator has forced, 0 for none. It does not block
  * @param keepsIndex whether the format level of the cluster has the index of a backup. It does not block
  * @param keys unwrap the data keys, from which the MACs of copies are derived
+ * @param backup empty unless the settings of the node name a backup
  */
-public record SourceNode(long start, LongSupplier forcedEpoch, BooleanSupplier keepsIndex, WrappingKeys keys) {
+public record SourceNode(
+        long start,
+        LongSupplier forcedEpoch,
+        BooleanSupplier keepsIndex,
+        WrappingKeys keys,
+        Optional<BackupOwner> backup) {
+    public SourceNode(long start, LongSupplier forcedEpoch, BooleanSupplier keepsIndex, WrappingKeys keys) {
+        this(start, forcedEpoch, keepsIndex, keys, Optional.empty());
+    }
+
+    Optional<BackupOwner> ownerOf(Target target) {
+        return backup.filter(owner -> owner.target().equals(target.name()));
+    }
+
     /** For a node without encryption keys. */
     public SourceNode(long start, LongSupplier forcedEpoch, BooleanSupplier keepsIndex) {
         this(start, forcedEpoch, keepsIndex, new WrappingKeys(Optional.empty(), new SplittableRandom(start)));
+    }
+
+    /**
+     * What the mirrors to the target of the setting {@code backup} need besides.
+     *
+     * @param target its name
+     * @param tags prove to a later, empty cluster that a claim is its own. It does not block
+     */
+    public record BackupOwner(String target, Supplier<List<String>> tags, KeptCopies kept) {
+        /** Reads the keys that a restore could not bring back. Their copies are all that is left of these files. */
+        public interface KeptCopies {
+            Set<String> of(KeplerCluster cluster, String bucket) throws KeplerException;
+        }
     }
 }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
 import io.keplerfs.base.encryption.CopyNotes;
+import io.keplerfs.follow.backup.BackupPlan;
+import io.keplerfs.spi.Keyring;
 import io.keplerfs.values.VersionId;
 import java.time.Instant;
 import java.util.List;
@@ -35,6 +37,26 @@ class MirrorFormatsTest {
         assertThat(claim.toJson()).isEqualTo(sample);
         assertThat(MirrorClaim.parse(sample.replace("\"format\":1", "\"format\":2")))
                 .isEmpty();
+    }
+
+    /** With another tag, a cluster would take the backup of an earlier release for a foreign one. */
+    @Test
+    void ownerInAClaim() {
+        String sample = """
+                {"format":1,"bucket":"photos","createdAt":1,"run":"00c0ffee00c0ffee","step":7,"serial":3,"forcedEpoch":0,\
+                "complete":false,"firstCompleteAt":0,"failedKeys":false,"owners":["9b22667f9d6bca43b39c592f94a8742e"],\
+                "settings":{"versioning":"on","holds":false,"notes":{}}}""";
+        BackupPlan plan = new BackupPlan(
+                List.of("photos"),
+                Optional.empty(),
+                Optional.empty(),
+                "shop",
+                () -> Keyring.of("made-up-for-this-test"));
+        MirrorClaim claim = new MirrorClaim("photos", 1, TwoSites.VERSIONED, MARK, 3, 0, MirrorClaim.Coverage.NONE)
+                .ownedBy(plan.ownerTags());
+
+        assertThat(MirrorClaim.parse(sample)).contains(claim);
+        assertThat(claim.toJson()).isEqualTo(sample);
     }
 
     @Test

@@ -52,6 +52,7 @@ final class MixedLevels {
             MessageKind.SOLE_HOLDERS.code(),
             MessageKind.GIVE_WAY.code(),
             MessageKind.STOPPING.code(),
+            MessageKind.LAST_WRITES.code(),
             MessageKind.FORCE_VIEW.code(),
             MessageKind.ID_SPENT.code(),
             MessageKind.RECALL.code(),

@@ -50,6 +50,7 @@ final class Instance extends WholeNode {
     private final KeplerOptions options;
     private final SimSeeds seeds;
     private final String secret;
+    private final InstanceBackup.Settings backupSettings;
     private final long launchedNanos;
     private final CompletableFuture<Boolean> hasNode = new CompletableFuture<>();
     private final List<CompletableFuture<?>> requests = new ArrayList<>();
@@ -59,6 +60,7 @@ final class Instance extends WholeNode {
     private @Nullable VirtualGossip gossip;
     private @Nullable NodeInternals node;
     private @Nullable KeplerCluster application;
+    private Optional<InstanceBackup> backup = Optional.empty();
     private boolean works;
     private boolean hasBucket;
     /** False while the platform asks for no readiness. */
@@ -77,10 +79,12 @@ final class Instance extends WholeNode {
         world = run.world;
         launchedNanos = world.loop.nowNanos();
         secret = database == run.platform.database ? "production" : "staging";
+        backupSettings = database == run.platform.database ? run.platform.backup : run.platform.backupOfStaging;
         KeplerOptions.Builder settings = KeplerOptions.builder().label(name()).seedProvider(List::of);
         options = run.plan
                 .disks()
-                .map(disks -> settings.disks(disks).backup(KeplerOptions.NO_BACKUP))
+                .map(disks -> settings.disks(disks)
+                        .backup(run.plan.hasBackup ? Offsite.TARGET.name() : KeplerOptions.NO_BACKUP))
                 .orElseGet(() -> settings.expectedNodes(run.plan.expectedNodes).autopilot(run.plan.autopilot))
                 .build();
         JdbcSeeds provider = VirtualSeeds.of(database.newPool(), "shop", world.loop::nowNanos);
@@ -139,6 +143,9 @@ final class Instance extends WholeNode {
     protected void built(NodeParts built) {
         node = new NodeInternals(built);
         built.holdForSeeds();
+        if (run.plan.hasBackup) {
+            backup = Optional.of(new InstanceBackup(run, this, backupSettings, built));
+        }
         if (run.plan.isSpring) {
             built.views().candidacy().awaitHost();
         }
@@ -162,6 +169,7 @@ final class Instance extends WholeNode {
         if (readsAtStart) {
             run.traffic.readAtStart(this);
         }
+        backup.ifPresent(InstanceBackup::start);
         provideBucket();
         probe();
         if (works && run.plan.isSpring) {
@@ -183,6 +191,10 @@ final class Instance extends WholeNode {
 
     /** Does what {@code kepler.buckets} does. */
     private void provideBucket() {
+        if (backup.filter(own -> !own.isOpen()).isPresent()) {
+            life().schedule(Duration.ofMillis(50), this::provideBucket);
+            return;
+        }
         life().when(
                         cluster()
                                 .bucketInfoAsync(World.BUCKET)
@@ -247,6 +259,8 @@ final class Instance extends WholeNode {
     void terminate(Runnable exit) {
         isStopping = true;
         CompletableFuture<?> closed = hasNode.thenCompose(started -> handOver())
+                .thenCompose(handedOver ->
+                        backup.map(InstanceBackup::stop).orElseGet(() -> CompletableFuture.completedFuture(null)))
                 .thenAcceptAsync(handedOver -> leaveIfJoining(), life()::execute)
                 .thenCompose(handedOver -> CompletableFuture.anyOf(
                         CompletableFuture.allOf(requests.toArray(CompletableFuture<?>[]::new))
@@ -263,6 +277,10 @@ final class Instance extends WholeNode {
 
     private CompletableFuture<?> handOver() {
         closingNanos = world.loop.nowNanos();
+        if (backup.isPresent()) {
+            // Spring closes the node when the web server has stopped.
+            life().schedule(world.upTo(run.plan.isSpring ? 2_000 : 1), node().parts()::applicationHasEnded);
+        }
         return node().parts().handOver(Departure.DEFAULT_TIMEOUT);
     }
 
@@ -299,7 +317,7 @@ final class Instance extends WholeNode {
 
     /** Lets time pass. */
     NodeHealth askForHealth() {
-        return await(node().health(true));
+        return await(node().health(true).thenCompose(own -> node().parts().withMirrors(own, true)));
     }
 
     /** Lets time pass. */
@@ -320,6 +338,16 @@ final class Instance extends WholeNode {
     /** Code that has waited for its node makes calls even before the balancer sends requests. */
     boolean takesCalls() {
         return isUp() && isNodeReady && !isStopping;
+    }
+
+    /** Whether the application has its node, and so can call it. */
+    boolean hasNode() {
+        return hasNode.isDone();
+    }
+
+    /** Whether its restore has ended, if it has had one. */
+    boolean servesFiles() {
+        return backup.filter(InstanceBackup::isOpen).isPresent();
     }
 
     boolean isStopping() {

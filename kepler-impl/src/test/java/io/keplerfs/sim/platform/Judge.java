@@ -58,6 +58,9 @@ final class Judge {
     /** Whether each instance that is killed now returns with its disk, so that not even a fast write may be lost. */
     boolean isEveryDiskReturning;
 
+    /** Whether the last owner may wait for its target until it is killed. */
+    boolean mayOutlastGrace;
+
     private final PlatformRun run;
     private final World world;
     private final Platform platform;
@@ -71,6 +74,7 @@ final class Judge {
 
     private final Set<NodeId> killed = new HashSet<>();
     private final List<String> warnings = new ArrayList<>();
+    private boolean isFormerClusterBack;
     private long lastKillNanos;
     private long outageEndNanos = -1;
     private long splitEndNanos = -1;
@@ -101,7 +105,7 @@ final class Judge {
     /** Is told of each change of ownership that an instance learns. */
     void learned(Instance instance, Ownership ownership) {
         if (!platform.instances.contains(instance)) {
-            if (run.plan.autopilot) {
+            if (run.plan.autopilot && !run.plan.restoresByItself() && law != Law.OWN_BACKUP) {
                 broken(Law.MEMORY, instance + " has a cluster, although its copy of the table remembers another one");
             }
             return;
@@ -135,7 +139,7 @@ final class Judge {
         }
         splitEndNanos = Long.MAX_VALUE;
         world.count("second cluster");
-        if (isTableBlank) {
+        if (isTableBlank || isFormerClusterBack) {
             return;
         }
         platform.wanted().stream()
@@ -178,6 +182,11 @@ final class Judge {
         killed.clear();
     }
 
+    /** Is told that a forgotten cluster returns. */
+    void expectSecondCluster() {
+        isFormerClusterBack = true;
+    }
+
     boolean hasJoined(Instance instance) {
         return joined.contains(instance.id());
     }
@@ -199,7 +208,7 @@ final class Judge {
     }
 
     void outlastsGrace(Instance instance) {
-        if (!isMajorityKilled()) {
+        if (!isMajorityKilled() && !mayOutlastGrace) {
             broken(Law.CLEAN_STOP, instance + " does not stop within the grace period");
         }
     }
@@ -210,6 +219,14 @@ final class Judge {
         if (!isEveryDiskReturning) {
             world.loop.after(0, () -> run.traffic.excuseFastWritesOf(instance));
         }
+    }
+
+    long lastKillNanos() {
+        return lastKillNanos;
+    }
+
+    boolean hasWarned(String text) {
+        return warnings.stream().anyMatch(line -> line.contains(text));
     }
 
     boolean wasKilled(Instance instance) {

@@ -35,7 +35,17 @@ enum Law {
     /** With temporary disks, a clean stop never ends the majority while some instance stays. */
     MAJORITY_STAYS,
     /** With {@code disks}, an outage of files is no outage of the application, and blocks no instance that brings its disk back. */
-    APPLICATION_STAYS;
+    APPLICATION_STAYS,
+    /** With {@code backup}, a target that is down delays no start of a cluster that has its files, and shows in health. */
+    BACKUP,
+    /** An empty cluster restores its own backup before it gets ready, and no call sees a half-restored bucket. */
+    RESTORE,
+    /** A cluster neither restores nor writes a backup that its secret does not prove to be its own. */
+    OWN_BACKUP,
+    /** A cluster never restores while its predecessor may run. */
+    PREDECESSOR,
+    /** With temporary disks and a backup, clean stops of all instances lose nothing, if the target answers within the grace period. */
+    LAST_STOP;
 
     @Override
     @SuppressWarnings("EnumOrdinal") // the order of the laws is their numbering

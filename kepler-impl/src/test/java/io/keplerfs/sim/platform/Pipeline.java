@@ -58,6 +58,12 @@ final class Pipeline {
             case STOP_TOGETHER -> stopTogether();
             case SCALE_TO_ONE -> scaleToOne();
             case RECREATE -> recreate();
+            case TARGET_DOWN -> recreateWithoutTarget();
+            case KILL_ALL ->
+                new BackupScenes(run)
+                        .killAll(old, step.database() == PlatformPlan.Database.FINE && !run.plan.keepsAddresses);
+            case KILLED_RESTORE -> new BackupScenes(run).killRestorer(old);
+            case STAGING_CLONE -> new BackupScenes(run).cloneBeside();
         }
         awaitExits();
         awaitReady();
@@ -323,6 +329,10 @@ final class Pipeline {
 
     /** New disks make the cluster wait, until somebody runs the statement that its health prints. */
     private void recreate() {
+        if (run.plan.restoresByItself()) {
+            new BackupScenes(run).recreate(old);
+            return;
+        }
         stopAll();
         if (run.plan.keepsDisks) {
             startInTurn(old.size());
@@ -337,6 +347,14 @@ final class Pipeline {
         platform.database.follow(empty.get(0).askForHealth().reason());
         if (awaitReady()) {
             run.traffic.beginAgain();
+        }
+    }
+
+    private void recreateWithoutTarget() {
+        if (run.plan.keepsDisks) {
+            new BackupScenes(run).restartWithoutTarget(this::fullStop);
+        } else {
+            new BackupScenes(run).recreateWithoutTarget(old, step.count() > 1);
         }
     }
 

@@ -14,13 +14,17 @@ import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Proves that the platform finds breaches of its laws: drawn plans those of the first seven, and scripted ones those of later laws. */
+/** Proves that the platform finds breaches of its laws: drawn plans those of the first seven and of the backup, and scripted ones the others. */
 @Tag("long")
 @Tag("busy")
 @Isolated
 class PlantedPlatformBugsTest {
 
     private static final long MOST_SEEDS = 300;
+
+    private interface Plans {
+        PlatformPlan draw(long seed);
+    }
 
     /**
      * The recorded seed breaks the law with the bug, and passes without it.
@@ -39,16 +43,32 @@ class PlantedPlatformBugsTest {
             """)
     @Tag("recorded")
     void aDrawnPlanFindsTheBug(String bug, Law law, String needs) {
+        hunt(bug, law, needs, PlatformPlan::draw);
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            SERVES_DURING_THE_RESTORE,    RESTORE,     TEMPORARY.*RECREATE
+            EVERY_CLAIM_IS_OWN,           OWN_BACKUP,  STAGING_CLONE
+            RESTORE_IGNORES_RECENT_ROWS,  PREDECESSOR, KILL_ALL
+            LAST_STOP_IGNORES_THE_BACKUP, LAST_STOP,   TEMPORARY.*RECREATE
+            """)
+    @Tag("recorded")
+    void aDrawnPlanWithABackupFindsTheBug(String bug, Law law, String needs) {
+        hunt(bug, law, needs, PlatformPlan::drawWithBackup);
+    }
+
+    private void hunt(String bug, Law law, String needs, Plans plans) {
         RecordedSeeds seeds = RecordedSeeds.of(getClass(), bug);
         PatchedCode planted = Patch.named(bug).plant().inPlace();
         Predicate<String> isPromising = Pattern.compile(needs).asPredicate();
 
-        seeds.hunt(MOST_SEEDS, seed -> isPromising.test(PlatformPlan.draw(seed).toString()), seed -> {
-            List<String> found = planted.call(() -> new PlatformRun(PlatformPlan.draw(seed)).run()).stream()
+        seeds.hunt(MOST_SEEDS, seed -> isPromising.test(plans.draw(seed).toString()), seed -> {
+            List<String> found = planted.call(() -> new PlatformRun(plans.draw(seed)).run()).stream()
                     .filter(violation -> violation.startsWith(law + ":"))
                     .toList();
             if (!found.isEmpty()) {
-                PlatformRun.check(PlatformPlan.draw(seed));
+                PlatformRun.check(plans.draw(seed));
             }
             return found;
         });

@@ -28,6 +28,11 @@ final class Platform implements VirtualGossip.Routes {
     /** Whether the sizes of the volumes count. */
     boolean limitsDisks;
 
+    /** For the instances that start from now on, if the plan has a backup. */
+    InstanceBackup.Settings backup = InstanceBackup.Settings.PRODUCTION;
+
+    InstanceBackup.Settings backupOfStaging = InstanceBackup.Settings.CLONE;
+
     private final PlatformRun run;
     private final Map<String, Instance> byHost = new HashMap<>();
     /** The instances whose disks wait for the next start. */

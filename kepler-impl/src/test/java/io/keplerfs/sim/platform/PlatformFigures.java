@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Runs fresh plans of the platform, prints one line for each that fails, and counts what the others reach: {@code mvn -Psim test
  * -Dtest=PlatformFigures -Dseeds=500}. The first seed comes from the clock, unless {@code -Dseeds.from} names it. {@code
- * -Dseeds.list=3,17} runs chosen ones. Even seeds state the kind of disks, and with {@code -Ddisks=true} all do. The story of each failure is in {@code target/seeds}.
+ * -Dseeds.list=3,17} runs chosen ones. Even seeds state the kind of disks, and with {@code -Ddisks=true} all do. Every fourth has a backup too, and with {@code -Dbackup=true} all have. The story of each failure is in {@code target/seeds}.
  */
 class PlatformFigures {
 
@@ -30,10 +30,7 @@ class PlatformFigures {
         System.out.println(seeds.length + " seeds from " + seeds[0]);
         long beganNanos = System.nanoTime();
         for (long seed : seeds) {
-            PlatformRun run = new PlatformRun(
-                    seed % 2 == 0 || Boolean.getBoolean("disks")
-                            ? PlatformPlan.drawWithDisks(seed)
-                            : PlatformPlan.draw(seed));
+            PlatformRun run = new PlatformRun(planOf(seed));
             for (String violation : run.run()) {
                 failedByLaw
                         .computeIfAbsent(violation.split(":", 2)[0], law -> new ArrayList<>())
@@ -50,8 +47,17 @@ class PlatformFigures {
         Figure.print("platform.seeds_per_minute", seeds.length * 60_000_000_000L / (System.nanoTime() - beganNanos));
         assertThat(failedByLaw)
                 .as(
-                        "replay one with -Plong -Dtest='PlatformTest#drawnPlans*' -Dseed=N, or with DisksTest if it states its disks")
+                        "replay one with -Plong -Dtest='PlatformTest#drawnPlans*' -Dseed=N, or with DisksTest or BackupSettingTest if it has those settings")
                 .isEmpty();
+    }
+
+    private static PlatformPlan planOf(long seed) {
+        if (seed % 4 == 0 || Boolean.getBoolean("backup")) {
+            return PlatformPlan.drawWithBackup(seed);
+        }
+        return seed % 2 == 0 || Boolean.getBoolean("disks")
+                ? PlatformPlan.drawWithDisks(seed)
+                : PlatformPlan.draw(seed);
     }
 
     private static LongStream seeds() {

@@ -63,6 +63,9 @@ final class PlatformPlan {
     /** Whether the application states the kind of its disks, instead of the autopilot and the expected nodes. */
     boolean statesDisks;
 
+    /** Whether the application names a target as its backup. */
+    boolean hasBackup;
+
     /** Whether the first instances come with a rolling deploy, each when the one before is ready. */
     boolean isIntroduced;
 
@@ -122,6 +125,27 @@ final class PlatformPlan {
         return plan;
     }
 
+    /** Draws a plan with a backup, in which at least one scene needs it. Most have temporary disks. */
+    static PlatformPlan drawWithBackup(long seed) {
+        SplittableRandom random = new SplittableRandom(seed);
+        PlatformPlan plan = drawWithDisks(seed);
+        plan.hasBackup = true;
+        plan.keepsDisks = random.nextInt(4) == 0;
+        plan.steps.clear();
+        while (plan.steps.stream().noneMatch(step -> step.scene().compareTo(Scene.RECREATE) >= 0)) {
+            plan.steps.clear();
+            for (int left = random.nextInt(1, 4); left > 0; left--) {
+                plan.steps.add(plan.drawStep(random));
+            }
+        }
+        return plan;
+    }
+
+    /** Whether an empty cluster restores the backup without the printed statement. */
+    boolean restoresByItself() {
+        return hasBackup && !keepsDisks;
+    }
+
     /** Empty if the application does not state it. */
     Optional<Disks> disks() {
         return statesDisks ? Optional.of(keepsDisks ? Disks.LASTING : Disks.TEMPORARY) : Optional.empty();
@@ -147,7 +171,10 @@ final class PlatformPlan {
     private boolean isPromised(Scene scene) {
         boolean replacesDisks = autopilot && !onlyLeaves && expectedNodes >= World.REPLICATION;
         return switch (scene) {
-            case SCALE_OUT, FULL_STOP, FORGOTTEN_VOLUME -> true;
+            case SCALE_OUT, FULL_STOP -> true;
+            case FORGOTTEN_VOLUME -> !restoresByItself();
+            case TARGET_DOWN, KILL_ALL, STAGING_CLONE -> hasBackup;
+            case KILLED_RESTORE -> restoresByItself();
             case STOP_FIRST -> keepsDisks || replacesDisks;
             case CRASH_LOOP -> autopilot || isSpring;
             case START_FIRST, BLUE_GREEN, CANARY, SCALE_IN -> autopilot && !onlyLeaves;
@@ -173,7 +200,8 @@ final class PlatformPlan {
                                 : disks().map(kind -> " for " + kind + " disks").orElse(""),
                         keepsDisks ? "kept" : "new",
                         keepsAddresses ? "kept" : "new",
-                        (isHasty ? ", hasty" : "")
+                        (hasBackup ? ", backup" : "")
+                                + (isHasty ? ", hasty" : "")
                                 + (isIntroduced ? ", introduced" : "")
                                 + (losesFounder ? ", founder lost" : ""),
                         latencyMillis,

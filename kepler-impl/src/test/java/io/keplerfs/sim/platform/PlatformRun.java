@@ -6,8 +6,10 @@ import io.keplerfs.sim.platform.PlatformPlan.Step;
 import io.keplerfs.sim.whole.World;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Runs one {@link PlatformPlan} in a {@link World}. The first violation ends the run. */
 final class PlatformRun {
@@ -21,12 +23,19 @@ final class PlatformRun {
     final Traffic traffic;
     final Judge judge;
 
+    private @Nullable Offsite offsite;
+
     PlatformRun(PlatformPlan plan) {
         this.plan = plan;
         world = new World(plan.seed);
         platform = new Platform(this);
         traffic = new Traffic(this);
         judge = new Judge(this);
+    }
+
+    /** The target of the backup, if the plan has one. */
+    Offsite offsite() {
+        return Objects.requireNonNull(offsite);
     }
 
     /** Returns the first violation, or an empty list. */
@@ -43,7 +52,8 @@ final class PlatformRun {
     List<String> runAlone(Runnable script) {
         RunLog log = RunLog.open(world, judge::warned);
         try (log;
-                platform.database) {
+                platform.database;
+                world.threads) {
             script.run();
         } catch (AssertionError | RuntimeException failure) {
             if (world.violations.isEmpty()) {
@@ -72,6 +82,9 @@ final class PlatformRun {
     }
 
     private void play(Runnable script) {
+        if (plan.hasBackup) {
+            offsite = new Offsite(world);
+        }
         if (plan.isIntroduced) {
             introduce();
         } else {
@@ -107,7 +120,9 @@ final class PlatformRun {
         }
         judge.demandsSilence = !plan.losesFounder;
         for (int i = 0; i < plan.instances; i++) {
-            judge.require(platform.start()::isReady, Duration.ofMinutes(1), "an instance does not get ready");
+            // A founder that has claimed the backup may have had files, so its successor waits for its row.
+            Duration limit = Duration.ofMinutes(plan.hasBackup && plan.losesFounder && i == 0 ? 3 : 1);
+            judge.require(platform.start()::isReady, limit, "an instance does not get ready");
             if (i == 0) {
                 traffic.begin();
             }
@@ -119,13 +134,13 @@ final class PlatformRun {
     private boolean take(Step step) {
         if (step.database() != Database.FINE
                 || step.scene() == Scene.FORGOTTEN_VOLUME
-                || step.scene() == Scene.RECREATE) {
+                || step.scene().compareTo(Scene.RECREATE) >= 0) {
             world.pass(ROWS_RETURN_WITHIN);
         }
         judge.law = step.scene().law;
         judge.isEveryDiskReturning = step.scene() == Scene.FULL_STOP
                 || step.scene() == Scene.FORGOTTEN_VOLUME
-                || (step.scene() == Scene.RECREATE && plan.keepsDisks);
+                || ((step.scene() == Scene.RECREATE || step.scene() == Scene.TARGET_DOWN) && plan.keepsDisks);
         judge.demandsSilence = step.database() == Database.FINE && !step.scene().isAccident();
         disturbDatabase(step);
         world.note(step.scene().name(), "begins: " + step);

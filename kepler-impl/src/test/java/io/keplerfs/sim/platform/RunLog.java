@@ -39,7 +39,7 @@ final class RunLog extends TurboFilter implements AutoCloseable {
     @Override
     public FilterReply decide(
             Marker marker, Logger logger, Level level, @Nullable String format, Object[] values, Throwable cause) {
-        if (!Thread.currentThread().equals(thread)) {
+        if (!Thread.currentThread().equals(thread) && !world.threads.ownsCaller()) {
             return FilterReply.NEUTRAL;
         } else if (!level.isGreaterOrEqual(logger.getName().equals(UnreadyLog.class.getName()) ? Level.INFO : LOWEST)) {
             return FilterReply.DENY;

@@ -21,7 +21,13 @@ enum Scene {
     STOP_TOGETHER(Law.MAJORITY_STAYS),
     SCALE_TO_ONE(Law.MAJORITY_STAYS),
     /** Scales to zero and back, as the strategy "Recreate" does. */
-    RECREATE(Law.APPLICATION_STAYS);
+    RECREATE(Law.APPLICATION_STAYS),
+    /** Stops and starts all instances while the target of the backup is down. */
+    TARGET_DOWN(Law.RETURN),
+    /** Loses all machines at once. */
+    KILL_ALL(Law.RESTORE),
+    KILLED_RESTORE(Law.RESTORE),
+    STAGING_CLONE(Law.OWN_BACKUP);
 
     /** The law that is broken if a call fails, a file is lost or the platform waits in vain during this scene. */
     final Law law;

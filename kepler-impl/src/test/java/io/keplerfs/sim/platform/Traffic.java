@@ -58,6 +58,9 @@ final class Traffic {
     /** The fast puts that each instance has begun. */
     private final Multimap<NodeId, Stored> fastPuts = ArrayListMultimap.create();
 
+    /** When the put of each file began. */
+    private final Map<String, Long> begunNanos = new TreeMap<>();
+
     private final Multiset<String> begunPuts = HashMultiset.create();
     private final Multiset<String> endedPuts = HashMultiset.create();
     private int puts;
@@ -113,6 +116,7 @@ final class Traffic {
 
     private void put(Instance instance, boolean isFast) {
         String key = "once-" + puts++;
+        begunNanos.put(key, world.loop.nowNanos());
         byte[] content = isFast && world.oneIn(6) ? large() : contents.unique(world.random);
         if (isFast) {
             fastPuts.put(instance.id(), new Stored(key, content, true, true));
@@ -129,6 +133,7 @@ final class Traffic {
     void fill(int chunks) {
         for (int left = chunks * WholeNode.CHUNK; left > 0; left -= LARGE_BYTES) {
             String key = "once-" + puts++;
+            begunNanos.put(key, world.loop.nowNanos());
             byte[] content = large();
             call(
                     world.anyOf(run.platform.wanted()),
@@ -267,6 +272,52 @@ final class Traffic {
             }
         }
         stored.removeIf(file -> file.mayBeLocal() && pending.contains(file.key()));
+    }
+
+    /** Gives up the writes that the backup may lack. It lets time pass. */
+    void excuseWritesSince(long nanos) {
+        pause();
+        stored.removeIf(file -> begunNanos.getOrDefault(file.key(), 0L) >= nanos);
+        shared.clear();
+        sharedCalls += CALLS_PER_SHARED_KEY;
+    }
+
+    /** Stores one file, and returns its key. It lets time pass. */
+    String putOne() {
+        put(world.anyOf(run.platform.wanted()), false);
+        awaitCalls();
+        return stored.get(stored.size() - 1).key();
+    }
+
+    /** No longer expects this file. */
+    void forget(String key) {
+        stored.removeIf(file -> file.key().equals(key));
+    }
+
+    /** Lists the bucket through an instance that is not ready. It must refuse, or show the files of the backup. */
+    void readUntilReady(Instance instance) {
+        if (!instance.isUp() || instance.isReady()) {
+            return;
+        } else if (!instance.hasNode()) {
+            world.loop.after(Duration.ofMillis(100), () -> readUntilReady(instance));
+            return;
+        }
+        world.when(
+                instance.serve(cluster -> cluster.bucket(World.BUCKET).listPageAsync(ListOptions.prefix("once-"))),
+                (page, failure) -> {
+                    if (failure instanceof NotFoundException) {
+                        run.judge.broken(Law.RESTORE, instance + " answers before the restore: " + failure);
+                    } else if (failure == null) {
+                        long fetched = run.offsite().fetchedFiles();
+                        world.loop.after(Duration.ofSeconds(1), () -> {
+                            if (run.offsite().fetchedFiles() > fetched
+                                    && page.files().size() < stored.size()) {
+                                run.judge.broken(Law.RESTORE, instance + " shows a half-restored bucket");
+                            }
+                        });
+                    }
+                    world.loop.after(world.upTo(1_000), () -> readUntilReady(instance));
+                });
     }
 
     /** Whether the manifest of a fast put may have arrived without its chunks. Health then reports that file until it is deleted. */

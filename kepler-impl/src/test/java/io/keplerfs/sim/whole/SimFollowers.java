@@ -6,6 +6,7 @@ import io.keplerfs.Bucket;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.files.EmbeddedCluster;
+import io.keplerfs.follow.backup.BackupEnvironment;
 import io.keplerfs.follow.feed.BucketFollower;
 import io.keplerfs.follow.feed.Delivery;
 import io.keplerfs.follow.feed.SystemBucket;
@@ -15,6 +16,7 @@ import io.keplerfs.lock.Lease;
 import io.keplerfs.lock.LeaseOptions;
 import io.keplerfs.sim.SimProcess;
 import io.keplerfs.values.Target;
+import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -24,8 +26,8 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /** Runs the production {@link BucketFollower} and {@link Lease} on simulated nodes, as {@code TargetFollower} does on real ones. */
@@ -46,6 +48,11 @@ public final class SimFollowers {
     /** Ends all followers. */
     public boolean isOver;
 
+    /** Whether a follower that ends releases its lease. The known seeds of the planted bugs depend on the default. */
+    public boolean releasesLeases;
+
+    private CompletableFuture<Boolean> released = CompletableFuture.completedFuture(true);
+
     public SimFollowers(SimThreads threads, String bucket, Consumer<Throwable> bugs) {
         this.threads = threads;
         this.bucket = bucket;
@@ -61,7 +68,12 @@ public final class SimFollowers {
         threads.start(life, () -> {
                     while (!isOver) {
                         try {
-                            Lease lease = acquire(SystemBucket.create(cluster), target, node.name(), link);
+                            Lease lease = acquire(
+                                    SystemBucket.create(cluster),
+                                    SystemBucket.lease(target.name()),
+                                    LeaseOptions.of(node.name(), ttl).withPatience(Duration.ofDays(1)),
+                                    link.clock(),
+                                    link.random());
                             hold(
                                     lease,
                                     new BucketFollower.Setup(
@@ -91,24 +103,70 @@ public final class SimFollowers {
                 target, clockOf(life), Thread::new, count -> MoreExecutors.newDirectExecutorService(), life.random());
     }
 
+    /** Ends all followers, and completes when the last lease is given up. */
+    public CompletableFuture<Boolean> end() {
+        isOver = true;
+        return released;
+    }
+
     private void hold(Lease lease, BucketFollower.Setup setup) throws InterruptedException {
-        AtomicBoolean isReleased = new AtomicBoolean();
-        threads.start(threads.life(), () -> {
-            for (threads.sleep(ttl.dividedBy(3)); !isReleased.get(); threads.sleep(ttl.dividedBy(3))) {
-                try {
-                    lease.renew();
-                } catch (KeplerException failed) {
-                    // The lease ends by itself.
-                }
-            }
-            return true;
-        });
+        released = new CompletableFuture<>();
+        Renewals renewals = new Renewals(lease);
         try (BucketFollower follower = new BucketFollower(setup, bucket)) {
             while (!isOver && lease.isHeld() && !follower.isFenced()) {
                 threads.sleep(follower.step().orElse(LOOK_EVERY));
             }
         } finally {
-            isReleased.set(true);
+            renewals.isEnded = true;
+        }
+        if (releasesLeases) {
+            renewals.release();
+        }
+        released.complete(true);
+    }
+
+    /** Holds a lease as {@link BackupEnvironment.Leases} does. */
+    public void holdWhile(Bucket system, String key, LeaseOptions options, BackupEnvironment.Work work)
+            throws IOException {
+        Lease lease = acquire(
+                system, key, options, clockOf(threads.life()), threads.life().random());
+        Renewals renewals = new Renewals(lease);
+        try {
+            work.run(lease);
+        } finally {
+            renewals.release();
+        }
+    }
+
+    /** Renews a lease on a thread of its own. */
+    private final class Renewals {
+        private final Lease lease;
+        private boolean isEnded;
+        private boolean isRenewing;
+
+        Renewals(Lease lease) {
+            this.lease = lease;
+            threads.start(threads.life(), () -> {
+                for (threads.sleep(ttl.dividedBy(3)); !isEnded; threads.sleep(ttl.dividedBy(3))) {
+                    isRenewing = true;
+                    try {
+                        lease.renew();
+                    } catch (KeplerException failed) {
+                        // The lease ends by itself.
+                    }
+                    isRenewing = false;
+                }
+                return true;
+            });
+        }
+
+        /** A renewal holds a real lock of the lease, on which no thread of the simulation may wait. */
+        void release() {
+            isEnded = true;
+            while (isRenewing) {
+                threads.sleep(Duration.ofMillis(10));
+            }
+            lease.close();
         }
     }
 
@@ -125,29 +183,34 @@ public final class SimFollowers {
     }
 
     /** The package of the lease keeps its clock to itself. */
-    private Lease acquire(Bucket system, Target target, String node, TargetLink link) throws Exception {
-        Class<?> type = Class.forName("io.keplerfs.lock.LeaseEnvironment");
-        Object environment = Proxy.newProxyInstance(
-                type.getClassLoader(), new Class<?>[] {type}, (self, method, arguments) -> switch (method.getName()) {
-                    case "nanoTime" -> link.clock().nanoTime();
-                    case "newId" -> Long.toHexString(link.random().nextLong());
-                    default -> {
-                        link.clock().pause((Duration) arguments[0]);
-                        yield null;
-                    }
-                });
-        Method acquire = Lease.class.getDeclaredMethod("acquire", Bucket.class, String.class, LeaseOptions.class, type);
-        acquire.setAccessible(true);
-        LeaseOptions options = LeaseOptions.of(node, ttl).withPatience(Duration.ofDays(1));
+    private Lease acquire(Bucket system, String key, LeaseOptions options, FollowClock clock, RandomGenerator random)
+            throws KeplerException {
         try {
-            return (Lease) acquire.invoke(null, system, SystemBucket.lease(target.name()), options, environment);
+            Class<?> type = Class.forName("io.keplerfs.lock.LeaseEnvironment");
+            Object environment = Proxy.newProxyInstance(
+                    type.getClassLoader(),
+                    new Class<?>[] {type},
+                    (self, method, arguments) -> switch (method.getName()) {
+                        case "nanoTime" -> clock.nanoTime();
+                        case "newId" -> Long.toHexString(random.nextLong());
+                        default -> {
+                            clock.pause((Duration) arguments[0]);
+                            yield null;
+                        }
+                    });
+            Method acquire =
+                    Lease.class.getDeclaredMethod("acquire", Bucket.class, String.class, LeaseOptions.class, type);
+            acquire.setAccessible(true);
+            return (Lease) acquire.invoke(null, system, key, options, environment);
         } catch (InvocationTargetException failed) {
-            Throwables.throwIfInstanceOf(Objects.requireNonNull(failed.getCause()), Error.class);
-            throw (Exception) failed.getCause();
+            Throwables.throwIfUnchecked(Objects.requireNonNull(failed.getCause()));
+            throw (KeplerException) failed.getCause();
+        } catch (ReflectiveOperationException renamed) {
+            throw new LinkageError("cannot give a lease another clock", renamed);
         }
     }
 
-    private FollowClock clockOf(SimProcess life) {
+    public FollowClock clockOf(SimProcess life) {
         return new FollowClock() {
             @Override
             public long nanoTime() {

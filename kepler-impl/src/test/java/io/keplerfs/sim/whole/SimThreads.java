@@ -103,6 +103,9 @@ public final class SimThreads implements AutoCloseable {
         final SimProcess life;
         final Semaphore turn = new Semaphore(0);
 
+        @Nullable
+        Thread thread;
+
         Strand(SimProcess life) {
             this.life = life;
         }
@@ -139,11 +142,18 @@ public final class SimThreads implements AutoCloseable {
                     turnOfLoop.release();
                 }
             });
+            strand.thread = thread;
             thread.setDaemon(true);
             thread.start();
             strand.resume();
         });
         return result;
+    }
+
+    /** Whether the calling thread is one of these. */
+    public boolean ownsCaller() {
+        Strand now = running;
+        return now != null && Thread.currentThread().equals(now.thread);
     }
 
     /** The process of the calling thread. */

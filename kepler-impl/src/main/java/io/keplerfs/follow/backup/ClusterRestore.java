@@ -1,0 +1,174 @@
+package io.keplerfs.follow.backup;
+
+import io.keplerfs.Bucket;
+import io.keplerfs.KeplerException;
+import io.keplerfs.admin.MirrorCopy;
+import io.keplerfs.follow.mirror.SiteCopy;
+import io.keplerfs.follow.targets.FollowClock;
+import io.keplerfs.follow.targets.OperatorNeededException;
+import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.lock.Lease;
+import io.keplerfs.restore.InnerCopy;
+import io.keplerfs.text.Excerpt;
+import io.keplerfs.values.Target;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Restores and adopts the buckets that a {@link RestoreRecord} has left, while this node holds the lease. For one attempt. */
+final class ClusterRestore {
+    private static final Duration STORE_EVERY = Duration.ofSeconds(2);
+    private static final Duration LOG_EVERY = Duration.ofSeconds(10);
+
+    /** Lets a busy target recover before the files that have failed are tried again. */
+    private static final Duration BETWEEN_PASSES = Duration.ofSeconds(2);
+
+    private static final Logger log = LoggerFactory.getLogger(ClusterRestore.class);
+
+    private final BackupPlan plan;
+    private final BackupEnvironment environment;
+    private final FollowClock clock;
+    private final Lease lease;
+    private final Consumer<String> health;
+
+    /** The listener of a restore runs on one thread at a time, and never beside the caller. */
+    private volatile RestoreRecord record;
+
+    private volatile long storeAtNanos;
+    private volatile long logAtNanos;
+
+    ClusterRestore(
+            BackupPlan plan,
+            BackupEnvironment environment,
+            Lease lease,
+            Consumer<String> health,
+            RestoreRecord record) {
+        this.plan = plan;
+        this.environment = environment;
+        this.clock = environment.clock();
+        this.lease = lease;
+        this.health = health;
+        this.record = record;
+    }
+
+    void run(Map<String, Target> sources) throws IOException {
+        for (String bucket : record.left()) {
+            Target source = Optional.ofNullable(sources.get(bucket)).orElseThrow();
+            String subject = "bucket " + bucket + " from " + source.name();
+            try {
+                logAtNanos = clock.nanoTime();
+                tell("restoring " + subject);
+                restore(bucket, source, subject);
+            } catch (IOException | UncheckedIOException failure) {
+                String problem = Excerpt.ofMessage(String.valueOf(failure.getMessage()));
+                if (!Thread.currentThread().isInterrupted()) {
+                    store(record.withProblem(problem));
+                }
+                throw new IOException(
+                        "the restore of " + subject + " has stopped, and is tried again: " + problem, failure);
+            }
+        }
+    }
+
+    private void restore(String bucket, Target source, String subject) throws IOException {
+        long beganNanos = clock.nanoTime();
+        var unused = environment.findOrCreate(bucket);
+        try (TargetLink link = environment.links().apply(source);
+                SiteCopy copy = new SiteCopy(
+                        environment.cluster(), bucket, environment.sites().open(link, bucket), link)) {
+            RestorePass pass = restoreUntilSteady(copy, bucket, subject);
+            if (plan.backup().equals(Optional.of(source))) {
+                store(record.keeping(bucket, pass.failedKeys()));
+                adopt(copy, source, bucket);
+            }
+            store(record.after(bucket, pass.gaps(subject)));
+            pass.logGaps(subject);
+            log.info(
+                    "restored {} in {} ms: {}{}",
+                    subject,
+                    (clock.nanoTime() - beganNanos) / 1_000_000,
+                    pass.progress(),
+                    pass.completeAt()
+                            .map(time -> ". The backup is as of " + time)
+                            .orElse(""));
+        }
+    }
+
+    /** A file counts as failed only if two passes in a row have not brought it, and the second has brought no other. */
+    private RestorePass restoreUntilSteady(MirrorCopy copy, String bucket, String subject) throws IOException {
+        Bucket files = environment.cluster().bucket(bucket);
+        Set<String> failedBefore = Set.of();
+        while (true) {
+            RestorePass pass = new RestorePass();
+            AtomicReference<String> counted = new AtomicReference<>("0 files");
+            MirrorCopy watched = copy.withProgress(progress -> counted.set(
+                    progress.files() + String.format(Locale.ROOT, " and %.1f MB", progress.movedBytes() / 1e6)));
+            pass.end(watched.restore(MirrorCopy.RestoreOptions.defaults(), finding -> {
+                pass.add(finding);
+                report(() -> "restoring " + subject + ": " + counted.get() + " so far");
+            }));
+            pass.forgetFailuresOfPresentFiles(files);
+            Optional<String> wreck = pass.reasonToWait();
+            if (wreck.isPresent()) {
+                throw new OperatorNeededException(wreck.get());
+            } else if (pass.failedKeys().isEmpty()
+                    || (!failedBefore.isEmpty() && pass.failedKeys().containsAll(failedBefore))) {
+                return pass;
+            }
+            failedBefore = pass.failedKeys();
+            clock.pauseCall(BETWEEN_PASSES);
+        }
+    }
+
+    /** The restore has just compared each file, and another cluster may have taken the backup since it began. */
+    private void adopt(SiteCopy copy, Target target, String bucket) throws IOException {
+        if (!new RestoreSources(plan, environment).holdsOwnBackup(target, bucket)) {
+            throw new OperatorNeededException("the backup has vanished from the target");
+        }
+        requireLease();
+        copy.ownedBy(plan.ownerTags()).adopt(InnerCopy.Adoption.COMPARED, finding -> {}, report -> {});
+    }
+
+    /** A former restorer must stop, or it could bring back a file that the application has deleted since. */
+    private void report(Supplier<String> progress) {
+        try {
+            requireLease();
+            if (clock.isDue(storeAtNanos)) {
+                tell(progress.get());
+            }
+        } catch (IOException lost) {
+            throw new UncheckedIOException(lost.getMessage(), lost);
+        }
+    }
+
+    private void requireLease() throws IOException {
+        if (!lease.isHeld()) {
+            throw new IOException("this node has lost its lease");
+        }
+    }
+
+    private void tell(String progress) throws KeplerException {
+        health.accept(record.withProgress(progress).describe());
+        if (clock.isDue(logAtNanos)) {
+            logAtNanos = clock.after(LOG_EVERY);
+            log.info("{}", progress);
+        }
+        store(record.withProgress(progress));
+    }
+
+    private void store(RestoreRecord next) throws KeplerException {
+        // A write that fails may still appear. No later one may take back that the restore has ended.
+        record = next;
+        next.write(environment.cluster(), lease.token());
+        storeAtNanos = clock.after(STORE_EVERY);
+    }
+}

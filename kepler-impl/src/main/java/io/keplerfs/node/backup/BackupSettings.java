@@ -1,0 +1,84 @@
+package io.keplerfs.node.backup;
+
+import io.keplerfs.KeplerOptions;
+import io.keplerfs.SeedProvider;
+import io.keplerfs.follow.backup.BackupPlan;
+import io.keplerfs.spi.Keyring;
+import io.keplerfs.values.Target;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+
+/** Reads the {@link BackupPlan} from the options of a node, and refuses one that cannot work. */
+public record BackupSettings(KeplerOptions options, Map<String, Target> targets, Optional<SeedProvider> discovery) {
+    /** What a node says if {@link #isIgnored}. */
+    public static final String IGNORED =
+            "this node is on loopback and does not use discovery, so it makes no backup and restores none";
+
+    /** Whether the options name a target to back up to or to restore from. */
+    private boolean nameATarget() {
+        return backupOf(options).or(options::restoreFrom).isPresent();
+    }
+
+    private static Optional<String> backupOf(KeplerOptions options) {
+        return options.backup().filter(name -> !name.equals(KeplerOptions.NO_BACKUP));
+    }
+
+    /** Whether the node keeps away from its discovery, as on a developer's machine. It then keeps away from the backup too. */
+    public boolean isIgnored() {
+        return nameATarget()
+                && discovery.filter(provider -> provider.ignores(options)).isPresent();
+    }
+
+    /**
+     * Empty if the node neither backs up nor restores.
+     *
+     * @throws IllegalArgumentException if the settings contradict each other
+     */
+    public Optional<BackupPlan> plan(Supplier<Keyring> secrets) {
+        if (!nameATarget()) {
+            return Optional.empty();
+        }
+        Optional<Target> backup = backupOf(options).map(name -> target("BACKUP (backup)", name));
+        Optional<Target> source = options.restoreFrom().map(name -> target("RESTORE_FROM (restoreFrom)", name));
+        if (backup.isPresent() && secrets.get().isEmpty()) {
+            throw new IllegalArgumentException(
+                    "BACKUP (backup) needs a cluster secret, which proves after a loss that the backup"
+                            + " is this cluster's own. Set one (CLUSTER_SECRET, clusterSecret)");
+        }
+        return Optional.of(new BackupPlan(
+                options.buckets().stream().distinct().toList(),
+                backup,
+                source,
+                discovery.map(SeedProvider::clusterName).orElse(""),
+                secrets));
+    }
+
+    private Target target(String setting, String name) {
+        Target target = targets.get(name);
+        List<String> buckets = options.buckets().stream().distinct().toList();
+        String start = setting + " is '" + name + "', but ";
+        if (target == null) {
+            throw new IllegalArgumentException(start + "this node has "
+                    + (targets.isEmpty()
+                            ? "no target"
+                            : "only the targets " + String.join(", ", new TreeSet<>(targets.keySet())))
+                    + ". Declare it as docs/operating/backup.md shows");
+        } else if (target.kind() == Target.Kind.WEBHOOK) {
+            throw new IllegalArgumentException(start + "that target is a webhook, which holds no files");
+        } else if (buckets.isEmpty()) {
+            throw new IllegalArgumentException(
+                    start + "it covers only the buckets in INITIAL_BUCKETS (buckets), which is empty");
+        } else if (target.bucket().isPresent() && buckets.size() > 1) {
+            throw new IllegalArgumentException(
+                    start + "each of the buckets " + String.join(", ", buckets)
+                            + " needs its own bucket at the target. Remove the field 'bucket' of the target, and create buckets with these names there");
+        }
+        buckets.stream().filter(bucket -> !target.allows(bucket)).findFirst().ifPresent(bucket -> {
+            throw new IllegalArgumentException(start + "the field 'buckets' of that target lacks " + bucket);
+        });
+        return target;
+    }
+}

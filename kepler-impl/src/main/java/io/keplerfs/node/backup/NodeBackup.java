@@ -1,0 +1,152 @@
+package io.keplerfs.node.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.keplerfs.base.async.Loop;
+import io.keplerfs.files.context.CallGate;
+import io.keplerfs.follow.backup.BackupEnvironment;
+import io.keplerfs.follow.backup.BackupPlan;
+import io.keplerfs.follow.backup.BackupSetup;
+import io.keplerfs.follow.backup.RestoreRecord;
+import io.keplerfs.follow.mirror.SourceNode.BackupOwner;
+import io.keplerfs.spi.Store;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps the calls of a node out until its {@link BackupSetup} lets them in, and holds what that has found. Thread-safe. */
+public final class NodeBackup {
+    /** A disk has this setting once its node has served. It may then serve local calls after a restart without a majority. */
+    private static final String HAS_SERVED = "backup/served";
+
+    private static final Logger log = LoggerFactory.getLogger(NodeBackup.class);
+
+    /** What discovery knows of the clusters before this one. Thread-safe. */
+    public interface Predecessors {
+        /** For a node without a registry. */
+        Predecessors UNKNOWN = new Predecessors() {};
+
+        /** See {@link BackupSetup.Host#predecessor}. */
+        default Optional<String> reasonToWait() {
+            return Optional.empty();
+        }
+
+        default List<UUID> withFiles() {
+            return List.of();
+        }
+
+        default String wayToForget() {
+            return "";
+        }
+    }
+
+    private final BackupPlan plan;
+    private final Store store;
+    private final boolean hasServed;
+    private final CallGate gate;
+    private volatile Optional<RestoreRecord> restore = Optional.empty();
+    private volatile String lackOfMirrors = "";
+
+    /** Reads the store, so do not call it on the loop. */
+    public NodeBackup(BackupPlan plan, Loop loop, Store store) {
+        this.plan = plan;
+        this.store = store;
+        this.hasServed =
+                store.read(tables -> tables.setting(HAS_SERVED).isPresent()).join();
+        this.gate = new CallGate(
+                loop,
+                hasServed
+                        ? Optional.empty()
+                        : Optional.of("this node has yet to learn whether its cluster must restore the backup"));
+    }
+
+    public BackupPlan plan() {
+        return plan;
+    }
+
+    public CallGate gate() {
+        return gate;
+    }
+
+    /** Empty if the node only restores. */
+    public Optional<BackupOwner> owner() {
+        return plan.backup().map(target -> new BackupOwner(target.name(), plan::ownerTags, RestoreRecord::keptCopies));
+    }
+
+    /** Whether this cluster has restored the backup of that one. */
+    public boolean hasReplaced(UUID cluster) {
+        return restore.filter(record -> record.replaces().contains(cluster)).isPresent();
+    }
+
+    /** What health says besides the state of the mirrors. Without the causes, it names no file. */
+    public List<String> problems(boolean withCauses) {
+        List<String> problems = Stream.concat(
+                        Stream.of(lackOfMirrors), restore.stream().flatMap(record -> record.gaps().stream()))
+                .filter(text -> !text.isEmpty())
+                .toList();
+        return withCauses || problems.isEmpty()
+                ? problems
+                : List.of("the backup or its restore has a problem, which the log names");
+    }
+
+    /** Blocks until the node serves and the mirrors are declared. Call it once. */
+    public void setUp(BackupEnvironment environment, Predecessors predecessors, BooleanSupplier isForming)
+            throws InterruptedException {
+        new BackupSetup(plan, environment, new BackupSetup.Host() {
+                    @Override
+                    public void waitsBecause(String reason) {
+                        gate.explain(reason);
+                    }
+
+                    @Override
+                    public void open(Optional<RestoreRecord> ended) {
+                        restore = ended;
+                        gate.open();
+                        rememberServing();
+                    }
+
+                    @Override
+                    public void lacksMirrors(String reason) {
+                        lackOfMirrors = reason;
+                    }
+
+                    @Override
+                    public Optional<String> predecessor() {
+                        return predecessors.reasonToWait();
+                    }
+
+                    @Override
+                    public boolean isClusterForming() {
+                        return isForming.getAsBoolean();
+                    }
+
+                    @Override
+                    public List<UUID> formerClusters() {
+                        return predecessors.withFiles();
+                    }
+
+                    @Override
+                    public String wayToForget() {
+                        return predecessors.wayToForget();
+                    }
+                })
+                .run(hasServed);
+    }
+
+    private void rememberServing() {
+        if (!hasServed) {
+            var unused = store.write(tables -> {
+                        tables.putSetting(HAS_SERVED, "true".getBytes(UTF_8));
+                        return true;
+                    })
+                    .exceptionally(failure -> {
+                        log.debug("the next start asks the cluster again whether it must restore", failure);
+                        return false;
+                    });
+        }
+    }
+}

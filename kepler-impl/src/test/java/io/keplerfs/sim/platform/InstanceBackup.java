@@ -1,0 +1,122 @@
+package io.keplerfs.sim.platform;
+
+import com.google.common.base.Throwables;
+import io.keplerfs.base.encryption.WrappingKeys;
+import io.keplerfs.files.EmbeddedCluster;
+import io.keplerfs.follow.backup.BackupEnvironment;
+import io.keplerfs.follow.backup.BackupPlan;
+import io.keplerfs.follow.mirror.MirrorDelivery;
+import io.keplerfs.follow.mirror.SourceNode;
+import io.keplerfs.node.NodeParts;
+import io.keplerfs.node.backup.NodeBackup;
+import io.keplerfs.sim.whole.SimFollowers;
+import io.keplerfs.sim.whole.SimThreads;
+import io.keplerfs.sim.whole.World;
+import io.keplerfs.spi.Keyring;
+import io.keplerfs.values.Target;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+
+/** Gives the threads of the simulation to the restore and the mirror of one instance. */
+final class InstanceBackup {
+    /** A closing node waits so long for its mirror to release the lease. */
+    private static final Duration RELEASE_WITHIN = Duration.ofSeconds(2);
+
+    /**
+     * What the configuration of an instance says.
+     *
+     * @param bucketAtTarget where its backup is. Empty for {@code backup: none}
+     * @param restoresFromProduction whether {@code restore-from} names the backup of production
+     * @param secrets those that prove the backup. The gossip of the simulation has only one
+     */
+    record Settings(Optional<String> bucketAtTarget, boolean restoresFromProduction, List<String> secrets) {
+        static final Settings PRODUCTION = new Settings(Optional.of(World.BUCKET), false, List.of("production"));
+        static final Settings CLONE = PRODUCTION.withSecrets("staging");
+
+        Settings withSecrets(String... others) {
+            return new Settings(bucketAtTarget, restoresFromProduction, List.of(others));
+        }
+    }
+
+    private static final Target OF_PRODUCTION = Target.kepler("production", "http://offsite:3000", "key", "secret");
+
+    private final World world;
+    private final Offsite offsite;
+    private final Instance instance;
+    private final Settings settings;
+    private final NodeParts parts;
+    private final NodeBackup backup;
+    private final SimFollowers followers;
+
+    InstanceBackup(PlatformRun run, Instance instance, Settings settings, NodeParts parts) {
+        this.world = run.world;
+        this.offsite = run.offsite();
+        this.instance = instance;
+        this.settings = settings;
+        this.parts = parts;
+        parts.useTargets(Map.of(Offsite.TARGET.name(), Offsite.TARGET));
+        backup = parts.useBackup(new BackupPlan(
+                List.of(World.BUCKET),
+                settings.bucketAtTarget.map(any -> Offsite.TARGET),
+                Optional.of(OF_PRODUCTION).filter(any -> settings.restoresFromProduction),
+                "shop",
+                () -> new Keyring(settings.secrets)));
+        followers = new SimFollowers(world.threads, World.BUCKET, this::failed);
+        followers.ttl = Duration.ofSeconds(10);
+        followers.releasesLeases = true;
+    }
+
+    private void failed(Throwable bug) {
+        world.violation("the backup of " + instance + " has failed: " + Throwables.getStackTraceAsString(bug));
+    }
+
+    boolean isOpen() {
+        return backup.gate().obstacle().isEmpty();
+    }
+
+    void start() {
+        SimThreads threads = world.threads;
+        EmbeddedCluster files = parts.cluster();
+        SourceNode source = new SourceNode(
+                world.random.nextLong(),
+                () -> instance.lastOwnership()
+                        .map(known -> known.newest().lineage())
+                        .orElse(0L),
+                () -> true,
+                new WrappingKeys(Optional.empty(), new SplittableRandom(1)),
+                backup.owner());
+        settings.bucketAtTarget.ifPresent(copy -> followers.start(
+                instance,
+                Offsite.TARGET,
+                (cluster, bucket, rule, link) -> new MirrorDelivery(
+                        cluster, bucket, rule.mirrorOptions(), offsite.open(instance, copy), link, source)));
+        BackupEnvironment environment = new BackupEnvironment(
+                threads.blocking(files),
+                name -> threads.ended(files.newestBucketInfo(name)),
+                instance.name(),
+                followers.clockOf(instance.life()),
+                target -> followers.linkOf(instance.life(), target),
+                (link, bucket) -> offsite.open(
+                        instance,
+                        link.target().equals(OF_PRODUCTION) ? World.BUCKET : settings.bucketAtTarget.orElseThrow()),
+                followers::holdWhile);
+        threads.start(instance.life(), () -> {
+                    parts.setUpBackup(environment);
+                    return true;
+                })
+                .whenComplete((done, failure) -> {
+                    if (failure instanceof Exception) {
+                        failed(failure);
+                    }
+                });
+    }
+
+    /** Completes when the mirror has released its lease. */
+    CompletableFuture<?> stop() {
+        return instance.life().awaitAtMost(RELEASE_WITHIN, followers.end());
+    }
+}

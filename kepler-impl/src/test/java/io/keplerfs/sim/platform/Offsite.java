@@ -1,0 +1,126 @@
+package io.keplerfs.sim.platform;
+
+import io.keplerfs.BucketSettings;
+import io.keplerfs.ForbiddenException;
+import io.keplerfs.KeplerCluster;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.follow.mirror.KeplerSite;
+import io.keplerfs.follow.mirror.Site;
+import io.keplerfs.follow.mirror.SiteKeys;
+import io.keplerfs.sim.whole.SimThreads;
+import io.keplerfs.sim.whole.WholeNode;
+import io.keplerfs.sim.whole.World;
+import io.keplerfs.values.Target;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/** The target of the backup: a node in another place, whose requests take time, and which notes who reads and writes copies. */
+final class Offsite {
+    static final Target TARGET = Target.kepler("offsite", "http://offsite:3000", "key", "secret");
+
+    /** A second, empty bucket there. */
+    static final String OTHER_BUCKET = "other";
+
+    private static final Set<String> WRITES = Set.of("put", "putNew", "overwrite", "delete", "redescribe", "extend");
+    private static final int SLOWEST_MILLIS = 60;
+
+    /** One request. The key is empty for a listing. */
+    record Request(Instance sender, String method, String key) {
+        boolean isWrite() {
+            return WRITES.contains(method);
+        }
+
+        boolean isOfFile() {
+            return !key.isEmpty() && !key.startsWith(SiteKeys.RESERVED);
+        }
+
+        boolean fetchesFile() {
+            return method.equals("open") && isOfFile();
+        }
+    }
+
+    final List<Request> requests = new ArrayList<>();
+
+    /** The copies that the target does not give out. */
+    final Set<String> unreadable = new HashSet<>();
+
+    boolean isDown;
+    boolean refusesKey;
+
+    private final World world;
+    private final WholeNode node;
+
+    /** It lets time pass. */
+    Offsite(World world) {
+        this.world = world;
+        node = world.elsewhere().newNode(true);
+        node.start();
+        world.becomesTrue(() -> node.ownership() != null, Duration.ofMinutes(1));
+        for (String bucket : List.of(World.BUCKET, OTHER_BUCKET)) {
+            ask(cluster ->
+                    cluster.createBucket(bucket, BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON)));
+        }
+    }
+
+    interface Call<T> {
+        T on(KeplerCluster cluster) throws IOException;
+    }
+
+    /** Calls the target as its owner does. It lets time pass. */
+    <T> T ask(Call<T> call) {
+        SimThreads.Work<T> work = () -> call.on(world.threads.blocking(node.cluster()));
+        CompletableFuture<T> answer = world.threads.start(world.outside(), work);
+        world.failureOf(answer);
+        return answer.join();
+    }
+
+    long fetchedFiles() {
+        return requests.stream().filter(Request::fetchesFile).count();
+    }
+
+    Site open(Instance sender, String bucket) {
+        Site site = new KeplerSite(world.threads.blocking(node.cluster()), bucket);
+        return (Site) Proxy.newProxyInstance(
+                Site.class.getClassLoader(), new Class<?>[] {Site.class}, (self, method, arguments) -> {
+                    // No key of a KeplerFS target is safe from removing versions, and the warning would hide others.
+                    if (method.getName().equals("adviceIfKeyRemovesVersions")) {
+                        return Optional.empty();
+                    } else if (method.getExceptionTypes().length > 0) {
+                        admit(new Request(sender, method.getName(), keyIn(method.getName(), arguments)));
+                    }
+                    try {
+                        return method.invoke(site, arguments);
+                    } catch (InvocationTargetException failed) {
+                        throw Objects.requireNonNull(failed.getCause());
+                    }
+                });
+    }
+
+    private static String keyIn(String method, Object[] arguments) {
+        if (arguments == null || method.startsWith("list")) {
+            return "";
+        }
+        return arguments[0] instanceof Site.Entry entry ? entry.key() : arguments[0].toString();
+    }
+
+    private void admit(Request request) throws IOException {
+        world.threads.sleep(world.upTo(SLOWEST_MILLIS));
+        if (isDown) {
+            throw new UnavailableException("the target takes no connection");
+        } else if (refusesKey) {
+            throw new ForbiddenException("the target does not know the access key");
+        } else if (request.fetchesFile() && unreadable.contains(request.key)) {
+            throw new ForbiddenException("the copy is archived");
+        }
+        requests.add(request);
+    }
+}
