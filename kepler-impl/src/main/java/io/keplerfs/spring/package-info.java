@@ -25,8 +25,10 @@
  * <p><b>Transactions.</b> {@code KeplerTemplate} sees the transaction that a {@code PlatformTransactionManager} has bound to the calling
  * thread. Its calls act at once in a reactive transaction, and in an {@code afterCompletion}
  * callback, where a {@code @TransactionalEventListener} runs by default. In a transaction of JDBC or JPA with
- * {@code SYNCHRONIZATION_NEVER}, all files stay. If an application server rolls back a JTA transaction that Spring has
- * only joined, the files stay. Spring announces a rollback to a savepoint before it tries it, so do not commit after that rollback has failed.
+ * {@code SYNCHRONIZATION_NEVER}, all files stay, and the log names only those of {@code deleteAfterCommit}. If a callback marks the
+ * transaction as rollback-only just before the commit, Spring commits but reports a rollback, except with JPA and JTA. The outcome then
+ * counts as unknown. If an application server rolls back a JTA transaction that Spring has only joined, the files stay. Spring announces a
+ * rollback to a savepoint before it tries it, so do not commit after that rollback has failed.
  *
  * <p><b>Names in paths.</b> Spring cuts a path variable off at a semicolon, unless the caller sends {@code %3B}.
  *
