@@ -31,10 +31,10 @@ final class RestorePass {
     private static final int NAMED_IN_HEALTH = 5;
     private static final Logger log = LoggerFactory.getLogger(RestorePass.class);
 
-    /** The reason by key, for copies that are at the target. */
+    /** The reason by key. A missing copy counts too, because a target can wrongly answer that it has none. */
     private final Map<String, String> failed = new TreeMap<>();
 
-    /** The first files that the target has lost, or whose copies are in doubt. */
+    /** The first files whose copies are in doubt. */
     private final List<Finding> doubtful = new ArrayList<>();
 
     private final List<String> ofBackup = new ArrayList<>();
@@ -50,7 +50,7 @@ final class RestorePass {
             bytes += finding.sizeBytes();
         } else if (finding.ofBackup() || finding.key().equals(SiteKeys.CLAIM)) {
             ofBackup.add(finding.detail());
-        } else if (finding.outcome() != Outcome.FAILED) {
+        } else if (finding.outcome() != Outcome.FAILED && finding.outcome() != Outcome.MISSING) {
             if (++doubtfulFiles <= MOST_FAILED) {
                 doubtful.add(finding);
             }
@@ -101,10 +101,10 @@ final class RestorePass {
         List<String> gaps = new ArrayList<>();
         if (!failed.isEmpty()) {
             gaps.add("the restore of " + subject + " has left out " + some(failed.size(), failed.keySet().stream())
-                    + ", whose copies stay at the target");
+                    + ", and the mirror removes no copy of them");
         }
         if (doubtfulFiles > 0) {
-            gaps.add("the restore of " + subject + " has found no copy, or a doubtful one, of "
+            gaps.add("the restore of " + subject + " has found a doubtful copy of "
                     + some(doubtfulFiles, doubtful.stream().map(Finding::key)));
         }
         ofBackup.stream()

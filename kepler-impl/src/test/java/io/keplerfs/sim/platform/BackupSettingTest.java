@@ -265,6 +265,38 @@ class BackupSettingTest {
     }
 
     @Test
+    void aFileThatTheTargetWronglyDoesNotFindKeepsItsCopy() {
+        PlatformRun.check(temporary(), run -> {
+            String key = run.traffic.putOne();
+            run.traffic.forget(key);
+            run.offsite().hidden.add(key);
+
+            recreate(run);
+            assertThat(any(run).askForHealth().reason()).contains("1 file (" + key + ")");
+
+            run.offsite().hidden.clear();
+            recreate(run);
+            assertThat(exists(run, any(run), key)).isTrue();
+        });
+    }
+
+    @Test
+    void aClusterDoesNotGetReadyIfTheTargetDoesNotFindMostFiles() {
+        PlatformRun.check(temporary(), run -> {
+            run.traffic.fill(200);
+            String reason = reasonToWaitAfter(
+                    run,
+                    () -> run.offsite().requests.stream()
+                            .filter(Offsite.Request::isOfFile)
+                            .forEach(request -> run.offsite().hidden.add(request.key())));
+            assertThat(reason).contains("files have failed", "the target no longer has it");
+
+            run.offsite().hidden.clear();
+            new BackupScenes(run).awaitRestore();
+        });
+    }
+
+    @Test
     void aClusterDoesNotGetReadyIfMostFilesFail() {
         PlatformRun.check(temporary(), run -> {
             run.traffic.fill(200);

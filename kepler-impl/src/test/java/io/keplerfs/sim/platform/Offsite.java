@@ -53,6 +53,9 @@ final class Offsite {
     /** The copies that the target does not give out. */
     final Set<String> unreadable = new HashSet<>();
 
+    /** The copies for which the target wrongly answers "not found" to an instance that restores. */
+    final Set<String> hidden = new HashSet<>();
+
     boolean isDown;
     boolean refusesKey;
 
@@ -96,6 +99,9 @@ final class Offsite {
                         return Optional.empty();
                     } else if (method.getExceptionTypes().length > 0) {
                         admit(new Request(sender, method.getName(), keyIn(method.getName(), arguments)));
+                    }
+                    if (method.getName().equals("stat") && hidden.contains(arguments[0].toString()) && !sender.servesFiles()) {
+                        return Optional.empty();
                     }
                     try {
                         return method.invoke(site, arguments);
