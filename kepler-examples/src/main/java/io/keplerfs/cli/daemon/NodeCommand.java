@@ -115,12 +115,14 @@ public final class NodeCommand implements Callable<Integer> {
         if (config.exposesSecret()) {
             output.note("other users have access to the secret in " + config + ". Run: chmod 600 " + config);
         }
+        Map<String, String> variables =
+                new ForeignVariables(config, environment.variables(), flags()).removed(output::note);
         if (printConfig) {
-            List<NodeSettings.Effective> settings = NodeSettings.toPrint(config, environment.variables(), flags());
+            List<NodeSettings.Effective> settings = NodeSettings.toPrint(config, variables, flags());
             output.result(() -> asText(settings), () -> asJson(settings));
             return ExitCode.OK.code();
         }
-        run(NodeSettings.read(config, environment.variables(), flags()), output);
+        run(NodeSettings.read(config, variables, flags()), output);
         return ExitCode.OK.code();
     }
 

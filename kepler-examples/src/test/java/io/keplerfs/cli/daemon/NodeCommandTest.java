@@ -10,6 +10,8 @@ import io.keplerfs.cli.Terminal.Result;
 import java.net.BindException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class NodeCommandTest {
     private final Terminal terminal = new Terminal();
@@ -24,6 +26,48 @@ class NodeCommandTest {
                 .containsPattern("HTTP_PORT\\s+3100\\s+flag --http-port")
                 .containsPattern("GOSSIP_PORT\\s+4000\\s+default");
         assertThat(terminal.nodes()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "BACKUP, 1, ''",
+        "BACKUP, daily, ''",
+        "BACKUP, true, targets.json",
+        "BACKUP_FILE, /no/such.tar, targets.json",
+        "RESTORE_FROM, /backups/x, targets.json",
+        "DISKS, /dev/sda, ''",
+        "DISKS, sda, ''",
+        "ON_SHUTDOWN, ./clean-up.sh, ''"
+    })
+    void aVariableOfAnotherProgramIsIgnoredWithAWarning(String name, String value, String targets) {
+        Result result = terminal.with(name, value).with("TARGETS_FILE", targets).run("node", "--print-config");
+
+        assertThat(result.exitCode()).as(result.err()).isZero();
+        assertThat(result.err()).contains("the node ignores the variable " + name + ",");
+        assertThat(result.out()).containsPattern("(?m)^" + name.replace("_FILE", "") + " .*default$");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "DISKS, lastng, --zone=a, DISKS=lastng",
+        "BACKUP, /x, --disks=lasting, BACKUP=/x",
+        "ZONE, a, --backup=/x, BACKUP=/x",
+        "ZONE, a, --disks=sda, DISKS=sda"
+    })
+    void aBadValueThatIsMeantForTheNodeIsRefused(String name, String value, String flag, String named) {
+        Result result = terminal.with(name, value).run("node", "--print-config", flag);
+
+        assertThat(result.exitCode()).isNotZero();
+        assertThat(result.err()).contains(named);
+    }
+
+    @Test
+    void theNameOfATargetCountsBesideATargetsFile() {
+        Result result = terminal.with("BACKUP", "offsite")
+                .with("TARGETS_FILE", "targets.json")
+                .run("node", "--print-config");
+
+        assertThat(result.out()).containsPattern("BACKUP\\s+offsite\\s+environment");
     }
 
     @Test
