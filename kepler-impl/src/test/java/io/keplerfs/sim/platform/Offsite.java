@@ -100,7 +100,9 @@ final class Offsite {
                     } else if (method.getExceptionTypes().length > 0) {
                         admit(new Request(sender, method.getName(), keyIn(method.getName(), arguments)));
                     }
-                    if (method.getName().equals("stat") && hidden.contains(arguments[0].toString()) && !sender.servesFiles()) {
+                    if (method.getName().equals("stat")
+                            && hidden.contains(arguments[0].toString())
+                            && !sender.servesFiles()) {
                         return Optional.empty();
                     }
                     try {
