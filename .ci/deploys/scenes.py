@@ -6,6 +6,7 @@ import sys
 import time
 from collections import namedtuple
 
+import backups
 from cluster import Cluster
 from instances import BUILT, Stuck, wait_until
 
@@ -236,6 +237,14 @@ def update_by_canary(cluster):
     canary(cluster)
 
 
+for backed_up in backups.PLAYS:
+    scene(is_accident=True, disks="backed-up")(backed_up)
+
+
+def new_cluster(disks):
+    return backups.BackedUpCluster() if disks == "backed-up" else Cluster(disks)
+
+
 def prepare(cluster, chosen):
     change_library(cluster, chosen.library)
     cluster.scale_to(chosen.instances, chosen.library)
@@ -273,7 +282,7 @@ def needs_new_cluster(chosen, present_disks):
 
 def main(names):
     failed = []
-    cluster = Cluster(SCENES[names[0]].disks)
+    cluster = new_cluster(SCENES[names[0]].disks)
     for name, following in zip(names, [*names[1:], None]):
         chosen = SCENES[name]
         ends_cluster = not following or needs_new_cluster(SCENES[following], chosen.disks) or bool(chosen.more_files)
@@ -292,7 +301,7 @@ def main(names):
         if ends_cluster:
             for instance in cluster.running:
                 cluster.lose(instance)
-            cluster = Cluster(SCENES[following or name].disks)
+            cluster = new_cluster(SCENES[following or name].disks)
     return f"FAILED: {' '.join(failed)}" if failed else 0
 
 
