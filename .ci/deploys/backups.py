@@ -3,6 +3,7 @@ import functools
 import os
 import re
 import secrets
+import shutil
 import subprocess
 import tempfile
 import threading
@@ -26,6 +27,8 @@ def request(method, path, *options):
 @functools.cache
 def start_minio():
     """It ends with the namespace of the run."""
+    if not shutil.which("minio"):
+        raise SystemExit("FAILED: this scene needs minio. Run: .ci/install minio")
     with open(LOGS / "minio.log", "w") as log:
         subprocess.Popen(["minio", "server", "--quiet", "--address", URL.removeprefix("http://"), tempfile.mkdtemp()], stdout=log, stderr=log,
                          env=dict(os.environ, MINIO_ROOT_USER=KEY, MINIO_ROOT_PASSWORD=SECRET, MINIO_UPDATE="off", MINIO_BROWSER="off"))
