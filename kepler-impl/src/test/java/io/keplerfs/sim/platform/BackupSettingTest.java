@@ -110,7 +110,7 @@ class BackupSettingTest {
     }
 
     @Test
-    @Tag("gate")
+    @Tag("promise")
     void recreateLosesNothingAndLogsNoWarning() {
         PlatformRun.check(temporary(), run -> {
             run.judge.demandsSilence = true;
