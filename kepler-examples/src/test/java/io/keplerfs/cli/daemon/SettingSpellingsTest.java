@@ -51,7 +51,7 @@ class SettingSpellingsTest {
             entry("DRAIN_TIMEOUT_S", "90|90s"),
             entry("DISKS", "temporary"),
             entry("BACKUP", "none"),
-            entry("RESTORE_FROM", "offsite"),
+            entry("RESTORE_FROM", "Offsite"),
             entry("REPLICATION_FACTOR", "5"),
             entry("CHUNK_SIZE_MB", "8|8MB|8 MiB|8m|8192KiB|8388608B"),
             entry("REBALANCE_BANDWIDTH_MBPS", "20|20MB|20.0 MB/s|20000kB"),
