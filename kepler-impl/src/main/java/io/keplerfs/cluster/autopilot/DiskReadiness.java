@@ -67,7 +67,7 @@ public final class DiskReadiness {
                 && own.live()
                 && loop.nanoTime() - startNanos >= OTHERS_START_WITHIN.toNanos()
                 && waitsForStoppedMembers.getAsBoolean()) {
-            log.info(
+            log.warn(
                     "this instance reports ready without its files, so that the platform starts the others: {}",
                     own.reason());
             return CompletableFuture.completedFuture(Optional.empty());

@@ -58,6 +58,13 @@ class DisksTest {
     }
 
     @Test
+    void anInstanceWarnsWhenItGetsReadyWithoutItsFiles() {
+        PlatformRun run = PlatformRun.check(plan(true, Step.of(Scene.RECREATE, 1)));
+
+        assertThat(run.story()).contains("WARN this instance reports ready without its files");
+    }
+
+    @Test
     void aDeadFounderBlocksNobodyForAMinute() {
         PlatformRun.check(lostFounder());
     }
