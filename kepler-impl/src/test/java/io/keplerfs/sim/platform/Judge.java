@@ -281,6 +281,12 @@ final class Judge {
                 || run.traffic.lacksChunks(platform.running());
     }
 
+    /** Whether no eviction or drain of this instance has begun. */
+    boolean isOwner(Instance instance) {
+        return newest().filter(now -> now.newest().owners().contains(instance.id()))
+                .isPresent();
+    }
+
     private Optional<Ownership> newest() {
         return platform.running().stream()
                 .flatMap(instance -> instance.lastOwnership().stream())

@@ -257,8 +257,10 @@ final class Pipeline {
         Duration pause = Duration.ofSeconds(run.plan.statesDisks && run.plan.keepsDisks ? 640 : 100);
         platform.freeze(all.get(0), pause);
         world.pass(pause.minusSeconds(1));
+        // The lease and the state of a mirror are inline files on a real disk. Here they are chunks, and fill a volume.
+        boolean mirrorMayFill = run.plan.hasBackup && judge.isOwner(all.get(0));
         for (Instance other : all.subList(1, all.size())) {
-            if (other.volume().usage().isFull()) {
+            if (other.volume().usage().isFull() && !mirrorMayFill) {
                 judge.broken("the disk of " + other + " is full after a pause of " + all.get(0));
             }
         }
