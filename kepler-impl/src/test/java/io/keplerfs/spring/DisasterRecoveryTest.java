@@ -34,28 +34,41 @@ class DisasterRecoveryTest {
     @TempDir
     private Path home;
 
-    private void recover(KeplerCluster cluster) throws IOException {
+    private void restore(KeplerCluster cluster) throws IOException {
         Target offsite = MirrorCopy.target(home.resolve("targets.json"), "offsite");
-        try (MirrorCopy copy = MirrorCopy.open(cluster, "photos", offsite)) {
-            MirrorCopy.Report report = copy.restore(MirrorCopy.RestoreOptions.defaults(), System.out::println);
-            if (report.isClean()) {
-                copy.adopt(false, System.out::println);
-                cluster.admin().mirrors().add("photos", "offsite", MirrorOptions.defaults());
+        try (MirrorCopy copy = MirrorCopy.open(cluster, "photos", offsite).withProgress(System.out::println)) {
+            MirrorCopy.Report report =
+                    copy.restore(MirrorCopy.RestoreOptions.defaults().withRequireFiles(true), finding -> {
+                        if (finding.outcome().needsALook()) {
+                            System.err.println(finding);
+                        }
+                    });
+            if (!report.isClean()) {
+                throw new IOException("the restore is incomplete: " + report.counts());
             }
         }
     }
 
-    @Test
-    void theTestHasTheRecipeOfTheManual() throws IOException {
-        String page = Files.readString(Path.of("../docs/operating/backup.md"));
-        int start = page.indexOf("Target offsite =");
-        String recipe = page.substring(start, page.indexOf("```", start))
-                .replace("Path.of(", "home.resolve(")
-                .replaceAll("//.*|\\s", "");
+    private void adopt(KeplerCluster cluster) throws IOException {
+        Target offsite = MirrorCopy.target(home.resolve("targets.json"), "offsite");
+        try (MirrorCopy copy = MirrorCopy.open(cluster, "photos", offsite)) {
+            copy.adopt(false, System.err::println);
+        }
+        cluster.admin().mirrors().add("photos", "offsite", MirrorOptions.defaults());
+    }
 
-        assertThat(Files.readString(Path.of("src/test/java/io/keplerfs/spring/DisasterRecoveryTest.java"))
-                        .replaceAll("\\s", ""))
-                .contains(recipe);
+    @Test
+    void theTestHasTheRecipesOfTheManual() throws IOException {
+        String page = Files.readString(Path.of("../docs/operating/backup.md"));
+        String source = Files.readString(Path.of("src/test/java/io/keplerfs/spring/DisasterRecoveryTest.java"));
+
+        for (int start : new int[] {page.indexOf("Target offsite ="), page.lastIndexOf("Target offsite =")}) {
+            String recipe = page.substring(start, page.indexOf("```", start))
+                    .replace("Path.of(", "home.resolve(")
+                    .replaceAll("//.*|\\s", "");
+
+            assertThat(source.replaceAll("\\s", "")).contains(recipe);
+        }
     }
 
     @Test
@@ -85,7 +98,8 @@ class DisasterRecoveryTest {
                         .ignoreExceptions()
                         .until(() -> cluster.bucketInfo("photos").settings().equals(BucketSettings.DEFAULTS));
 
-                recover(cluster);
+                restore(cluster);
+                adopt(cluster);
 
                 BucketSettings settings = cluster.bucketInfo("photos").settings();
                 assertThat(settings.holds()).isTrue();

@@ -58,6 +58,8 @@ class DisksPropertyTest {
             await().until(() ->
                     HealthReport.readiness(node, new Provisioning()).status().equals(HealthReport.UP));
             try (KeplerNode other = Applications.node("b", network)) {
+                // Each node may have founded a cluster of its own, and the two then merge.
+                await().until(() -> isOneOfTwoOwners(node) && isOneOfTwoOwners(other));
                 await().until(() -> other.admin().rolloutObstacle().isEmpty());
             }
             await().until(() -> !node.health().ready());
@@ -82,5 +84,10 @@ class DisksPropertyTest {
                     .isEqualTo(HealthReport.OUT_OF_SERVICE);
             assertThat(node.admin().rolloutObstacle()).isPresent();
         }
+    }
+
+    private static boolean isOneOfTwoOwners(KeplerNode node) {
+        HealthReport report = HealthReport.readiness(node, new Provisioning());
+        return node.health().ready() && Long.valueOf(2).equals(report.details().get("owners"));
     }
 }
