@@ -283,6 +283,8 @@ public final class BucketFollower implements AutoCloseable {
                 closeDelivery();
                 workAtNanos = clock.nanoTime();
                 compareAtNanos = workAtNanos;
+                // The last owner resumes its mirror before it stops, and the tick sends the settings of the bucket.
+                tickAtNanos = workAtNanos;
             }
             tellWhetherPaused();
             if (rule.paused()) {

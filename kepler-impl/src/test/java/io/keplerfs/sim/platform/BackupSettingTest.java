@@ -122,6 +122,31 @@ class BackupSettingTest {
         });
     }
 
+    @Test
+    void theLastStopSendsTheNewestSettingsOfABucket() {
+        PlatformRun.check(temporary(), run -> {
+            BackupScenes scenes = new BackupScenes(run);
+            run.traffic.pause();
+            // A single owner has nothing to hand over, so it stops before the next tick of its mirror.
+            while (run.platform.wanted().size() > 1) {
+                run.platform.stop(any(run));
+                run.world.pass(Duration.ofSeconds(43));
+            }
+            scenes.awaitMirror();
+            Instance old = any(run);
+            old.await(old.serve(
+                    cluster -> cluster.changeBucketAsync(World.BUCKET, now -> now.withNote("team", "billing"))));
+            recreate(run);
+
+            Instance next = any(run);
+            assertThat(next.await(next.serve(cluster -> cluster.bucketInfoAsync(World.BUCKET)))
+                            .settings()
+                            .notes())
+                    .containsEntry("team", "billing");
+            run.traffic.resume();
+        });
+    }
+
     /** A restored cluster must neither refuse its former target, as cloudnative-pg 6470 reports, nor send it all again, as litestream 393. */
     @Test
     void aRestoredClusterGoesOnWithItsBackup() {

@@ -325,7 +325,7 @@ final class Instance extends WholeNode {
         return await(node().unfinishedWork());
     }
 
-    private <T> T await(CompletableFuture<T> answer) {
+    <T> T await(CompletableFuture<T> answer) {
         world.failureOf(answer);
         return answer.join();
     }
