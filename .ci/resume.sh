@@ -138,6 +138,8 @@ stop_early() {
   local name
   trap - EXIT
   trap '' INT TERM HUP USR1
+  # The signal may have interrupted a function whose output goes to a file.
+  exec >&2
   # The logs are read first, so that nothing counts which a dying JVM prints.
   record_classes
   for name in "${!running[@]}"; do
