@@ -471,8 +471,8 @@ public record ViewAdmin(
         for (ViewMember member : current.members()) {
             try {
                 evicted(current, member.id());
-                return ". Or go on without " + member.label() + ": kepler evict " + member.id()
-                        + Views.withoutGateway("evict", "evict");
+                return ". Or go on without " + member.label() + Views.withoutGateway("evict", "evict")
+                        + ": kepler evict " + member.id();
             } catch (PreconditionFailedException aliveOrNeeded) {
                 // Another member may qualify.
             }
