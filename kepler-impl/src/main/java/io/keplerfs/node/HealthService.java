@@ -396,9 +396,9 @@ record HealthService(
             // The same move would be cancelled again.
             String otherWay = views.isAfterCancel(view)
                     ? ""
-                    : ", or keep all nodes with: kepler shrink --keep "
-                            + view.members().stream().map(ViewMember::label).collect(Collectors.joining(","))
-                            + Views.withoutGateway("shrink-to", "shrinkTo");
+                    : ", or keep all nodes" + Views.withoutGateway("shrink-to", "shrinkTo")
+                            + " with: kepler shrink --keep "
+                            + view.members().stream().map(ViewMember::label).collect(Collectors.joining(","));
             reasons.add("a drain cannot end while an owner has no room. Make room" + otherWay);
         }
         return reasons.isEmpty() ? "all members answer" : String.join("; ", reasons);
