@@ -34,6 +34,7 @@ class DisasterRecoveryTest {
     @TempDir
     private Path home;
 
+    @SuppressWarnings("ClosingStandardOutputStreams") // the copy only prints to the stream, and never closes it
     private void restore(KeplerCluster cluster) throws IOException {
         Target offsite = MirrorCopy.target(home.resolve("targets.json"), "offsite");
         try (MirrorCopy copy = MirrorCopy.open(cluster, "photos", offsite).withProgress(System.out::println)) {
