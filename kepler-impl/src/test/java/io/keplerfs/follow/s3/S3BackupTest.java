@@ -58,11 +58,14 @@ class S3BackupTest {
     private void start(Cloud provider) throws IOException {
         server = new ProviderMock(provider);
         target = Target.s3("offsite", server.url(), "id", "secret").withBucket("copy");
-        node = KeplerNode.start(KeplerOptions.inMemory("one", InMemoryNetwork.create())
-                .targets(List.of(target))
-                .encryptionKeys(() -> Map.of("default", List.of(new SecretKeySpec(new byte[32], "AES"))))
-                .build());
+        node = KeplerNode.start(options().build());
         docs = node.cluster().createBucket("docs");
+    }
+
+    private KeplerOptions.Builder options() {
+        return KeplerOptions.inMemory("one", InMemoryNetwork.create())
+                .targets(List.of(target))
+                .encryptionKeys(() -> Map.of("default", List.of(new SecretKeySpec(new byte[32], "AES"))));
     }
 
     @AfterEach
@@ -291,5 +294,14 @@ class S3BackupTest {
         assertThat(node.cluster().bucket("restored-1").get("109.txt"))
                 .asString(UTF_8)
                 .isEqualTo("file 109");
+
+        try (KeplerNode empty = KeplerNode.start(
+                options().buckets(List.of("docs")).restoreFrom("offsite").build())) {
+            assertThat(empty.awaitReady(PATIENCE)).as(empty.health().reason()).isTrue();
+            assertThat(empty.cluster().bucket("docs").stream("")).hasSize(109);
+            assertThat(empty.cluster().bucket("docs").get("1.txt"))
+                    .asString(UTF_8)
+                    .isEqualTo("second");
+        }
     }
 }
