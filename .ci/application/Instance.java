@@ -60,7 +60,7 @@ final class Instance {
     private static Storage open(String store, Setup setup) throws Exception {
         String address = setup.addresses().get(store);
         return switch (store) {
-            case "KeplerFS" -> KeplerStorage.start(setup.instance());
+            case "KeplerFS", "Baseline" -> KeplerStorage.start(setup.instance(), Integer.parseInt(address));
             case "MinIO" -> S3Storage.connect(address, setup.connections(), setup.instance() == 0);
             case "PostgreSQL" -> ByteaStorage.connect(address, setup.connections());
             default -> throw new IllegalArgumentException("unknown store " + store);

@@ -8,14 +8,14 @@ import java.time.Duration;
 
 /** One of three embedded nodes, with default options and no gateway. */
 record KeplerStorage(Bucket bucket) implements Storage {
-    static Storage start(int instance) throws IOException, InterruptedException {
+    static Storage start(int instance, int firstPort) throws IOException, InterruptedException {
         KeplerNode node = KeplerNode.start(KeplerOptions.lan()
                 .label("app-" + instance)
-                .dataDirectory(Path.of("kepler" + instance))
-                .gossipPort(4000 + instance)
+                .dataDirectory(Path.of("kepler" + (firstPort + instance)))
+                .gossipPort(firstPort + instance)
                 .transferPort(0)
                 .httpPort(KeplerOptions.NO_HTTP)
-                .seeds("127.0.0.1:4000", "127.0.0.1:4001", "127.0.0.1:4002")
+                .seeds("127.0.0.1:" + firstPort, "127.0.0.1:" + (firstPort + 1), "127.0.0.1:" + (firstPort + 2))
                 .expectedNodes(3)
                 .build());
         if (!node.awaitRedundant(3, Duration.ofMinutes(2))) {
