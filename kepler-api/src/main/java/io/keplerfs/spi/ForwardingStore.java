@@ -14,7 +14,8 @@ import java.util.function.Function;
  * io.keplerfs.KeplerOptions.Builder#wrapStore}. An override keeps the rules of {@link Store} on threads and blocking.
  *
  * <p>Default methods are passed on too, also those that later releases add. So an override of {@link #writeChunk} does not see
- * {@link #writeHashedChunk}, and one of {@link #read} sees neither {@link #readRegister} nor {@link #readSummary}.
+ * {@link #writeHashedChunk}, which gets most chunks of uploads. One of {@link #read} sees neither {@link #readRegister} nor {@link
+ * #readSummary}.
  *
  * <p>Chunks are read by {@code readChunk}, and metadata and small files change in {@code write}. Do not change the bytes of a chunk,
  * which the store checks against their hash. Compress or encrypt them in a {@link ChunkStorage}.

@@ -46,7 +46,7 @@ public interface Store extends AutoCloseable {
     /** Number of parts for {@link #reconcile}, by the first byte of a chunk's hash. */
     int SLICES = 256;
 
-    /** Time after a check of its hash in which a copy counts as good if its length is right. */
+    /** Time after its write, or after a check of its hash, in which a copy counts as good if its length is right. */
     Duration TRUSTED_FOR = Duration.ofDays(1);
 
     /** Created with the store and never changed. */
@@ -91,7 +91,14 @@ public interface Store extends AutoCloseable {
      */
     CompletableFuture<Void> writeChunk(ChunkId id, ByteBuffer bytes);
 
-    /** As {@link #writeChunk}, for a caller that has computed the id from this very buffer. The store need not hash it again. */
+    /**
+     * As {@link #writeChunk}, for bytes that the store need not hash. This node or another one has computed the id from them, and
+     * this node has just checked by a CRC-32C that they are unchanged. Most chunks of uploads arrive here. Samples of them, and all
+     * copies that repair makes, go to {@code writeChunk}.
+     *
+     * <p>The id can still be wrong if that node has miscalculated it. A store that accepts such bytes must find them when {@link
+     * #readChunk} verifies the hash. The default hashes the bytes, which is safe and slower.
+     */
     default CompletableFuture<Void> writeHashedChunk(ChunkId id, ByteBuffer bytes) {
         return writeChunk(id, bytes);
     }

@@ -7,6 +7,7 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
+import io.keplerfs.cluster.replication.HashedChunk;
 import io.keplerfs.files.content.StreamChunker;
 import io.keplerfs.files.content.Upload;
 import io.keplerfs.files.context.NodeContext;
@@ -161,8 +162,8 @@ class HugeFileTest {
                 upload,
                 source,
                 buffer -> buffer.remaining() == CHUNK
-                        ? SyntheticChunks.id(numbers.getAndIncrement())
-                        : ChunkId.of(buffer));
+                        ? HashedChunk.withoutCrc(SyntheticChunks.id(numbers.getAndIncrement()))
+                        : HashedChunk.of(buffer));
         Manifest manifest = cluster.await(chunker.store());
         assertThat(upload.owners()).hasSize(1);
         RegisterKey key = BucketRecord.UNRECORDED

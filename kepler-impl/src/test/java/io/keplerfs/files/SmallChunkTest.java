@@ -9,6 +9,7 @@ import io.keplerfs.Durability;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.replication.Bandwidth;
 import io.keplerfs.cluster.replication.ChunkWriter;
+import io.keplerfs.cluster.replication.HashedChunk;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.view.Ownership;
@@ -114,7 +115,13 @@ class SmallChunkTest {
         Pin pin = new Pin(new VersionId(new UUID(5, 6)), "files", "key");
 
         new ChunkWriter(process, silent, new Bandwidth(process, 1 << 30))
-                .write(ChunkId.of(bytes), bytes, 4, pin, durability, new Ownership(view, Optional.empty(), Set.of()));
+                .write(
+                        HashedChunk.of(bytes),
+                        bytes,
+                        4,
+                        pin,
+                        durability,
+                        new Ownership(view, Optional.empty(), Set.of()));
 
         assertThat(sent).containsOnly(first);
     }

@@ -45,6 +45,31 @@ interface ChunkContract extends StoreUnderTest {
     }
 
     @Test
+    default void aChunkThatAnotherNodeHasHashedIsStoredLikeAnyOther() {
+        byte[] bytes = randomBytes(3 * PIECE + 17, 1);
+        ChunkId id = ChunkId.of(ByteBuffer.wrap(bytes));
+        ByteBuffer received = ByteBuffer.allocateDirect(bytes.length + 9).put(5, bytes);
+
+        done(store().writeHashedChunk(id, received.position(5).limit(5 + bytes.length)));
+
+        assertThat(received.position()).isEqualTo(5);
+        assertThat(readChunk(id, 0, bytes.length, true)).isEqualTo(bytes);
+        assertThat(store().usage().chunks()).isEqualTo(1);
+    }
+
+    /** The store may refuse the bytes at once. If it accepts them, the scrub must find them. */
+    @Test
+    default void bytesUnderAMiscalculatedIdNeverPassACheckOfTheHash() {
+        ChunkId id = ChunkId.of(ByteBuffer.wrap(randomBytes(100, 1)));
+
+        done(store().writeHashedChunk(id, ByteBuffer.wrap(randomBytes(100, 2))).handle((written, refused) -> true));
+
+        assertThat(failure(store().readChunk(id, 0, ByteBuffer.allocate(0), true)))
+                .isInstanceOf(MissingChunkException.class);
+        assertThat(store().usage().chunks()).isZero();
+    }
+
+    @Test
     default void anEmptyChunkIsAChunk() {
         ChunkId id = stored(new byte[0]);
 

@@ -40,7 +40,7 @@ public record FileCopies(FileInfo file, List<NodeId> owners, List<NodeId> holder
      * @param node the owner
      * @param state state of its copy
      * @param sizeBytes 0 without a copy
-     * @param verifiedAt when the hash of a live copy was last found to be right
+     * @param verifiedAt when a live copy was written, or its hash was last found to be right
      */
     public record Copy(NodeId node, ChunkReport.Copy.State state, int sizeBytes, Optional<Instant> verifiedAt) {}
 }

@@ -19,14 +19,15 @@ import java.util.concurrent.CompletableFuture;
  * Asks an owner to store a chunk and to pass it on. Both messages of a chain need format level 4.
  *
  * <pre>
- * chain    u8 kind | chunk | pin | node coordinator | long number | list of node behind  body: the bytes  -> nothing
- * receipt  u8 kind | uuid upload | long number | the answer to a put, see {@link ChunkMessages}           -> nothing
+ * chain    u8 kind | chunk | pin | node coordinator | long number | list of node behind | crc  body: the bytes  -> nothing
+ * receipt  u8 kind | uuid upload | long number | the answer to a put, see {@link ChunkMessages}                 -> nothing
  * </pre>
  *
+ * @param chunk has the CRC of the coordinator, which each owner passes on as it came
  * @param number of this chain among those that the coordinator has begun since its start
  * @param behind the owners that follow the receiver, in their order
  */
-record ChainRequest(ChunkId chunk, Pin pin, NodeId coordinator, long number, List<NodeId> behind) {
+record ChainRequest(HashedChunk chunk, Pin pin, NodeId coordinator, long number, List<NodeId> behind) {
     /** Each node waits this much longer than the next one. So a silent owner costs only the connection that leads to it. */
     private static final Duration SILENCE_PER_HOP = Duration.ofSeconds(1);
 
@@ -42,11 +43,17 @@ record ChainRequest(ChunkId chunk, Pin pin, NodeId coordinator, long number, Lis
     }
 
     static ChainRequest read(WireReader in) {
-        return new ChainRequest(in.chunk(), in.pin(), in.node(), in.int64(), in.list(WireReader::node));
+        ChunkId id = in.chunk();
+        Pin pin = in.pin();
+        NodeId coordinator = in.node();
+        long number = in.int64();
+        List<NodeId> behind = in.list(WireReader::node);
+        return new ChainRequest(HashedChunk.readCrc(id, in), pin, coordinator, number, behind);
     }
 
     void write(WireWriter out) {
-        out.chunk(chunk).pin(pin).node(coordinator).int64(number).list(behind, WireWriter::node);
+        out.chunk(chunk.id()).pin(pin).node(coordinator).int64(number).list(behind, WireWriter::node);
+        chunk.writeCrc(out);
     }
 
     Ticket ticket() {

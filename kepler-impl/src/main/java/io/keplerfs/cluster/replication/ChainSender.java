@@ -19,7 +19,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -78,7 +77,8 @@ final class ChainSender {
      *
      * @param client knows the stage in which the owners were chosen
      */
-    record Cargo(ChunkClient client, ChunkRef chunk, Pin pin, ByteBuffer bytes, int fullChunkBytes) {}
+    record Cargo(
+            ChunkClient client, ChunkRef chunk, HashedChunk hashed, Pin pin, ByteBuffer bytes, int fullChunkBytes) {}
 
     /** @param askFirst whether the owners get a pin first, so that those that have the chunk are left out */
     Transfer send(Cargo cargo, List<NodeId> owners, boolean askFirst) {
@@ -168,10 +168,10 @@ final class ChainSender {
             if (action instanceof Chain.Send send) {
                 sendAlong(send.route());
             } else if (action instanceof Chain.Put put) {
-                call(put.owner(), client.put(put.owner(), cargo.chunk().id(), Optional.of(cargo.pin()), cargo.bytes()));
+                call(put.owner(), client.put(put.owner(), cargo.hashed(), cargo.pin(), cargo.bytes()));
             } else if (action instanceof Chain.FallBack back) {
                 fallbacks.incrementAndGet();
-                call(back.owner(), client.store(back.owner(), cargo.chunk().id(), cargo.pin(), cargo.bytes(), false));
+                call(back.owner(), client.store(back.owner(), cargo.hashed(), cargo.pin(), cargo.bytes(), false));
             } else if (action instanceof Chain.Settle settle && settle.failure() != null) {
                 outcomeAt(settle.owner()).completeExceptionally(settle.failure());
             } else if (action instanceof Chain.Settle settle) {
@@ -188,7 +188,7 @@ final class ChainSender {
         }
 
         private void sendAlong(List<NodeId> route) {
-            request = new ChainRequest(cargo.chunk().id(), cargo.pin(), rpc.self(), chains.incrementAndGet(), route);
+            request = new ChainRequest(cargo.hashed(), cargo.pin(), rpc.self(), chains.incrementAndGet(), route);
             open.put(request.ticket(), this);
             speeds.sending(route.get(0));
             awaitsHead = true;

@@ -54,11 +54,12 @@ public final class ChainServer {
     private CompletableFuture<Message> receive(NodeId from, WireReader head, ByteBuffer bytes) {
         ChainRequest request = ChainRequest.read(head);
         if (request.behind().contains(rpc.self())) {
-            throw new MalformedMessageException("the chain of chunk " + request.chunk() + " leads back to this node");
+            throw new MalformedMessageException(
+                    "the chain of chunk " + request.chunk().id() + " leads back to this node");
         }
         CompletableFuture<?> passed = passOn(request, bytes);
         CompletableFuture<?> stored = completedFuture(bytes.duplicate())
-                .thenCompose(own -> chunks.storeNew(from, request.chunk(), request.pin(), own))
+                .thenCompose(own -> chunks.storeNew(request.coordinator(), request.chunk(), request.pin(), own))
                 .thenCompose(receipt -> sendReceipt(request, receipt));
         return CompletableFuture.allOf(passed, stored).handle((both, failure) -> new WireWriter().toMessage());
     }

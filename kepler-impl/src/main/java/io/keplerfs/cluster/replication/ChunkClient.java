@@ -21,7 +21,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
@@ -44,13 +43,12 @@ record ChunkClient(Rpc rpc, long stage) {
     /**
      * Pins the chunk at the node, and sends the bytes if the node lacks them. Completes when both are durable there.
      *
-     * @param chunk computed from this very buffer, because this node does not hash its own copy again
      * @param onlyCopy whether a copy that the node has is read first, because no other node could replace a damaged one
      */
-    CompletableFuture<Void> store(NodeId to, ChunkId chunk, Pin pin, ByteBuffer bytes, boolean onlyCopy) {
-        return pin(to, new ChunkRef(chunk, bytes.remaining()), pin, true)
-                .thenCompose(have -> have && onlyCopy ? isWhole(to, chunk) : completedFuture(have))
-                .thenCompose(whole -> whole ? completedFuture(null) : put(to, chunk, Optional.of(pin), bytes));
+    CompletableFuture<Void> store(NodeId to, HashedChunk chunk, Pin pin, ByteBuffer bytes, boolean onlyCopy) {
+        return pin(to, new ChunkRef(chunk.id(), bytes.remaining()), pin, true)
+                .thenCompose(have -> have && onlyCopy ? isWhole(to, chunk.id()) : completedFuture(have))
+                .thenCompose(whole -> whole ? completedFuture(null) : put(to, chunk, pin, bytes));
     }
 
     private CompletableFuture<Boolean> isWhole(NodeId at, ChunkId chunk) {
@@ -107,13 +105,20 @@ record ChunkClient(Rpc rpc, long stage) {
                         .toList());
     }
 
-    /**
-     * Sends the bytes of a chunk. Fails with {@link NoRoomException} if the disk is full.
-     *
-     * @param pin empty for a copy, whose reference the owner has recorded before
-     */
-    CompletableFuture<Void> put(NodeId to, ChunkId chunk, Optional<Pin> pin, ByteBuffer bytes) {
-        WireWriter head = MessageKind.CHUNK_PUT.request().chunk(chunk).optional(pin, WireWriter::pin);
+    /** Sends a new chunk with its pin. Fails with {@link NoRoomException} if the disk is full. */
+    CompletableFuture<Void> put(NodeId to, HashedChunk chunk, Pin pin, ByteBuffer bytes) {
+        WireWriter head =
+                MessageKind.CHUNK_PUT.request().chunk(chunk.id()).bool(true).pin(pin);
+        chunk.writeCrc(head);
+        return send(to, head, chunk.id(), bytes);
+    }
+
+    /** The same for a copy, whose reference the owner has recorded before. The owner hashes it. */
+    CompletableFuture<Void> putCopy(NodeId to, ChunkId chunk, ByteBuffer bytes) {
+        return send(to, MessageKind.CHUNK_PUT.request().chunk(chunk).bool(false), chunk, bytes);
+    }
+
+    private CompletableFuture<Void> send(NodeId to, WireWriter head, ChunkId chunk, ByteBuffer bytes) {
         return rpc.call(to, Lane.BULK, new Message(head.toBuffer(), bytes.duplicate()), BULK_SILENCE)
                 .thenCompose(answer -> stored(to, new ChunkRef(chunk, bytes.remaining()), answer));
     }

@@ -27,7 +27,6 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -256,8 +255,8 @@ public final class ChunkHandoff {
     /** The timeout ends only a later stage, because the call still reads the buffer after it. */
     private CompletableFuture<Void> putAndRelease(NodeId target, ChunkRef chunk, ChunkFetcher.Copy copy) {
         LentBuffer buffer = copy.bytes();
-        CompletableFuture<Void> put = client.put(target, chunk.id(), Optional.empty(), buffer.bytes())
-                .whenComplete((done, failure) -> buffer.release());
+        CompletableFuture<Void> put =
+                client.putCopy(target, chunk.id(), buffer.bytes()).whenComplete((done, failure) -> buffer.release());
         return loop.withTimeout(LONGEST_STEP, "the put", put.thenRun(() -> count(copy.source(), target, chunk)));
     }
 

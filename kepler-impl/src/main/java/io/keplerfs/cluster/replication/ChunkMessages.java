@@ -10,7 +10,8 @@ import io.keplerfs.spi.Message;
  * pin      u8 kind | chunk | uint size | bool new | pin                -> u8 1 have it, 0 send it, 2 the upload was released,
  *                                                                            3 pinned, but there is no room for the bytes
  * pin stored u8 kind | pin | list of chunk                            -> for each chunk u8 1, 0 or 2, as above
- * put      u8 kind | chunk | bool new | pin if new  body: the bytes    -> u8 1 stored, 2 or 3 as above
+ * put      u8 kind | chunk | bool new | if new: pin | crc              -> u8 1 stored, 2 or 3 as above
+ *          body: the bytes
  * get      u8 kind | chunk | uint offset | uint length | bool verify   -> u8 0 here (body: the bytes), 1 missing,
  *                                                                            2 read error
  * unpin    u8 kind | list of uuid upload                               -> for each u8 0 all are released, 1 more are left: ask again
@@ -21,6 +22,7 @@ import io.keplerfs.spi.Message;
  * <p>New bytes belong to an upload that is still running. Others are copies of acknowledged chunks, for which more room is
  * kept. The put of new bytes repeats their pin, so an owner that answers "send it" need not have recorded that pin.
  * From level 2 on, a small chunk comes without a pin before it. So a put checks all that a pin checks.
+ * {@link HashedChunk} has the format of {@code crc}.
  *
  * <p>The answers to pin, pin stored and put are <em>receipts</em>. They end with {@code long stage}, which the node had entered when
  * all was durable. Releases up to 9536aa84 neither send nor read it.

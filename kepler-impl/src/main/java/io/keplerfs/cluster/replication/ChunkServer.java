@@ -38,6 +38,7 @@ public final class ChunkServer {
 
     private final Rpc rpc;
     private final Store store;
+    private final ChunkVerifier verifier;
     private final UploadRetention retention;
     private final Consumer<ChunkId> copied;
     private final LongSupplier stage;
@@ -60,6 +61,7 @@ public final class ChunkServer {
         this.copied = copied;
         this.rpc = rpc;
         this.store = store;
+        this.verifier = new ChunkVerifier(rpc, store);
         this.retention = retention;
     }
 
@@ -149,12 +151,16 @@ public final class ChunkServer {
 
     private CompletableFuture<Message> put(NodeId from, WireReader head, ByteBuffer body) {
         ChunkId chunk = head.chunk();
-        return head.bool() ? storeNew(from, chunk, head.pin(), body) : receiptOf(writeCopy(chunk, body));
+        if (!head.bool()) {
+            return receiptOf(writeCopy(chunk, body));
+        }
+        Pin pin = head.pin();
+        return storeNew(from, HashedChunk.readCrc(chunk, head), pin, body);
     }
 
     /** Stores a chunk of a running upload with its reference. Completes with the receipt. */
-    CompletableFuture<Message> storeNew(NodeId from, ChunkId chunk, Pin pin, ByteBuffer bytes) {
-        return receiptOf(pinAndWrite(from, chunk, pin, bytes));
+    CompletableFuture<Message> storeNew(NodeId coordinator, HashedChunk chunk, Pin pin, ByteBuffer bytes) {
+        return receiptOf(pinAndWrite(coordinator, chunk, pin, bytes));
     }
 
     private CompletableFuture<Message> receiptOf(CompletableFuture<Integer> stored) {
@@ -179,7 +185,8 @@ public final class ChunkServer {
      * <p>The write may rely on a copy that is collected just before the pin. The pin then finds it in the trash, and the bytes are
      * written again. It may also rely on an old copy, which counts only if it is whole.
      */
-    private CompletableFuture<Integer> pinAndWrite(NodeId from, ChunkId chunk, Pin pin, ByteBuffer bytes) {
+    private CompletableFuture<Integer> pinAndWrite(NodeId coordinator, HashedChunk hashed, Pin pin, ByteBuffer bytes) {
+        ChunkId chunk = hashed.id();
         if (room(bytes.remaining(), true) != NEEDED) {
             return pinNow(chunk, pin, bytes.remaining(), true).thenCompose(code -> writeIfNeeded(code, chunk, bytes));
         }
@@ -188,8 +195,7 @@ public final class ChunkServer {
             case HAVE -> Found.LIVE_COPY;
             default -> tables.chunk(chunk).isEmpty() ? Found.NOTHING : Found.DISCARDED_COPY;
         });
-        CompletableFuture<Void> written =
-                from.equals(rpc.self()) ? store.writeHashedChunk(chunk, bytes) : store.writeChunk(chunk, bytes);
+        CompletableFuture<Void> written = verifier.write(coordinator, hashed, bytes);
         return CompletableFuture.allOf(pinned, written)
                 .thenCompose(both -> switch (pinned.join()) {
                     case NOTHING -> completedFuture(HAVE);

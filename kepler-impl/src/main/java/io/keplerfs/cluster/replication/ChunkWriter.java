@@ -11,7 +11,6 @@ import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.TransportException;
-import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.Measure;
 import io.keplerfs.values.NodeId;
 import java.nio.ByteBuffer;
@@ -21,7 +20,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -104,8 +102,13 @@ public final class ChunkWriter {
      *     at least a sixteenth
      */
     public ChunkWrite write(
-            ChunkId chunk, ByteBuffer bytes, int fullChunkBytes, Pin pin, Durability durability, Ownership ownership) {
-        int partition = ownership.newest().ring().partitionOf(chunk);
+            HashedChunk chunk,
+            ByteBuffer bytes,
+            int fullChunkBytes,
+            Pin pin,
+            Durability durability,
+            Ownership ownership) {
+        int partition = ownership.newest().ring().partitionOf(chunk.id());
         List<List<NodeId>> sets = ownership.ownerSets(partition);
         // A fast write is stored on this node only, even if it is no owner. The queue serves the owners.
         List<List<NodeId>> asked = durability == Durability.FAST ? List.of(List.of(rpc.self())) : sets;
@@ -118,9 +121,9 @@ public final class ChunkWriter {
         // No owner is counted for a fast write, so it needs no fence.
         ChunkClient client = durability == Durability.FAST ? new ChunkClient(rpc) : new ChunkClient(rpc, write.stage());
         Function<NodeId, CompletableFuture<Void>> direct = target -> unasked && !withoutRoom.contains(target)
-                ? client.put(target, chunk, Optional.of(pin), bytes)
+                ? client.put(target, chunk, pin, bytes)
                 : client.store(target, chunk, pin, bytes, receivers.size() == 1);
-        ChunkRef ref = new ChunkRef(chunk, bytes.remaining());
+        ChunkRef ref = new ChunkRef(chunk.id(), bytes.remaining());
         // A lone small chunk finds the link free.
         boolean chained = ownership.newest().level().has(FormatLevel.FOUR)
                 && bytes.remaining() >= Math.min(LEAST_CHAINED_BYTES, fullChunkBytes / 16)
@@ -131,7 +134,7 @@ public final class ChunkWriter {
         Predicate<NodeId> isHeldUp = owner -> false;
         if (links.size() > 1) {
             ChainSender.Transfer transfer =
-                    chains.send(new ChainSender.Cargo(client, ref, pin, bytes, fullChunkBytes), links, !unasked);
+                    chains.send(new ChainSender.Cargo(client, ref, chunk, pin, bytes, fullChunkBytes), links, !unasked);
             write.keepBufferUntil(transfer.unread());
             request = target -> links.contains(target) ? transfer.outcomeAt(target) : direct.apply(target);
             isHeldUp = transfer::isHeldUp;

@@ -5,7 +5,7 @@
  * reference to it. A double arrow is a call to another node.
  *
  * <pre>
- * put      Upload (package files) → ChunkWriter → ChunkClient.store ⇒ ChunkServer.pin, then put → Store
+ * put      Upload (package files) → ChunkWriter → ChunkClient.store ⇒ ChunkServer.pin, then put → ChunkVerifier → Store
  * chain    ChunkWriter → ChainSender (Chain, ChainSpeeds) ⇒ ChainServer → ChunkServer.storeNew, and ⇒ the next ChainServer.
  *            Each owner ⇒ ChainSender with its receipt
  * copy     Upload (package files) → StoredChunkPins → ChunkClient.pinStored ⇒ ChunkServer.pinStored → Store

@@ -6,6 +6,7 @@ import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.cluster.replication.ChunkWrite;
+import io.keplerfs.cluster.replication.HashedChunk;
 import io.keplerfs.files.admission.ChunkBufferPool;
 import io.keplerfs.files.admission.UploadWait;
 import io.keplerfs.files.admission.UploadWindow;
@@ -51,7 +52,7 @@ public final class StreamChunker {
     private final UploadSource source;
     private final UploadWait wait;
     private final UploadWindow.Place place;
-    private final Function<ByteBuffer, ChunkId> hash;
+    private final Function<ByteBuffer, HashedChunk> hash;
 
     /** The ids of the chunks in their order: 32 bytes each, 8 MB for a terabyte. */
     private final WireWriter dataIds = new WireWriter();
@@ -65,10 +66,10 @@ public final class StreamChunker {
     private long sizeBytes;
 
     /** One chunk from the moment it was read until it is durable. */
-    private record SentChunk(CompletableFuture<ChunkWrite> write, CompletableFuture<ChunkId> id, int bytes) {}
+    private record SentChunk(CompletableFuture<ChunkWrite> write, CompletableFuture<HashedChunk> hashed, int bytes) {}
 
     /** @param hash runs on a worker. Tests replace it, because they cannot hash a terabyte */
-    public StreamChunker(NodeContext node, Upload upload, UploadSource source, Function<ByteBuffer, ChunkId> hash) {
+    public StreamChunker(NodeContext node, Upload upload, UploadSource source, Function<ByteBuffer, HashedChunk> hash) {
         this.loop = node.loop();
         this.disk = node.disk();
         this.workers = node.workers();
@@ -212,13 +213,14 @@ public final class StreamChunker {
 
     private CompletableFuture<ChunkWrite> send(ByteBuffer buffer) {
         int bytes = buffer.remaining();
-        CompletableFuture<ChunkId> id = CompletableFuture.supplyAsync(() -> hash.apply(buffer), workers.hashing());
-        CompletableFuture<ChunkWrite> write = upload.send(id, buffer);
+        CompletableFuture<HashedChunk> hashed =
+                CompletableFuture.supplyAsync(() -> hash.apply(buffer), workers.hashing());
+        CompletableFuture<ChunkWrite> write = upload.send(hashed, buffer);
         CompletableFuture<Void> sent = write.thenCompose(ChunkWrite::finished).handle((done, failure) -> null);
         write.thenCompose(ChunkWrite::awaited).whenComplete((done, failure) -> buffers.replace(buffer, sent));
 
         write.thenCompose(ChunkWrite::durable).thenRun(() -> buffers.noteProgress(loop));
-        window.add(new SentChunk(write, id, bytes));
+        window.add(new SentChunk(write, hashed, bytes));
         return write;
     }
 
@@ -227,7 +229,7 @@ public final class StreamChunker {
         SentChunk chunk = window.remove();
         after(chunk.write().thenCompose(write -> write.durable().thenApply(enough -> write)), write -> {
             if (!stored.isDone()) {
-                ChunkId id = chunk.id().join();
+                ChunkId id = chunk.hashed().join().id();
                 upload.note(new ChunkRef(id, chunk.bytes()), write);
                 list.chunk(id);
                 then.run();

@@ -15,6 +15,7 @@ import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.LentBuffer;
 import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.cluster.replication.ChunkWrite;
+import io.keplerfs.cluster.replication.HashedChunk;
 import io.keplerfs.cluster.replication.ReplicationQueue;
 import io.keplerfs.cluster.replication.StoredChunkPins;
 import io.keplerfs.cluster.replication.UploadReleasedException;
@@ -84,37 +85,41 @@ public final class Upload {
 
     /** Stores a stream to its end. Thread-safe. */
     public CompletableFuture<Manifest> store(UploadSource source) {
-        return new StreamChunker(node, this, source, ChunkId::of).store();
+        return new StreamChunker(node, this, source, HashedChunk::of).store();
     }
 
     /** Stores one chunk. Completes when it is durable. Thread-safe. */
     public CompletableFuture<ChunkRef> store(ByteBuffer bytes) {
         return CompletableFuture.supplyAsync(
-                        () -> new ChunkRef(ChunkId.of(bytes), bytes.remaining()),
-                        node.workers().hashing())
+                        () -> HashedChunk.of(bytes), node.workers().hashing())
                 .thenCompose(chunk -> store(chunk, bytes));
     }
 
-    /** The same for bytes that are hashed. */
+    /** The same for the bytes of a known chunk, which this node has not hashed. Its owners hash them. */
     public CompletableFuture<ChunkRef> store(ChunkRef chunk, ByteBuffer bytes) {
-        return completedFuture(chunk.id())
+        return store(HashedChunk.withoutCrc(chunk.id()), bytes);
+    }
+
+    private CompletableFuture<ChunkRef> store(HashedChunk hashed, ByteBuffer bytes) {
+        ChunkRef chunk = new ChunkRef(hashed.id(), bytes.remaining());
+        return completedFuture(hashed)
                 .thenComposeAsync(
-                        id -> send(completedFuture(id), bytes)
+                        same -> send(completedFuture(same), bytes)
                                 .thenCompose(write -> write.durable().thenRun(() -> note(chunk, write))),
                         loop::execute)
                 .thenApply(noted -> chunk);
     }
 
     /** Sends a chunk to its owners once it is hashed. The caller passes it to {@link #note} when it is durable. */
-    CompletableFuture<ChunkWrite> send(CompletableFuture<ChunkId> id, ByteBuffer bytes) {
-        CompletableFuture<ChunkWrite> write = id.thenCompose(hash -> write(hash, bytes));
+    CompletableFuture<ChunkWrite> send(CompletableFuture<HashedChunk> hashed, ByteBuffer bytes) {
+        CompletableFuture<ChunkWrite> write = hashed.thenCompose(chunk -> write(chunk, bytes));
         senders.removeIf(CompletableFuture::isDone);
         senders.add(write.thenCompose(ChunkWrite::finished).handle((done, failure) -> null));
         return write;
     }
 
     /** Completes with the last attempt, when that is durable or has failed. */
-    private CompletableFuture<ChunkWrite> write(ChunkId chunk, ByteBuffer bytes) {
+    private CompletableFuture<ChunkWrite> write(HashedChunk chunk, ByteBuffer bytes) {
         int fullBytes = node.uploadBuffers().sizeBytes();
         return withOwnership(ownership -> {
             ChunkWrite write = noteAsked(node.chunkWriter().write(chunk, bytes, fullBytes, pin, durability, ownership));

@@ -97,7 +97,7 @@ class ChainTest {
         for (NodeId owner : List.of(A, B, C)) {
             Store store = new MemoryStore(owner, Runnable::run, () -> 1);
             Store troubled = Reflection.newProxy(Store.class, (proxy, method, given) -> {
-                if (method.getName().equals("writeChunk") && hanging.contains(owner)) {
+                if (method.getName().matches("write(Hashed)?Chunk") && hanging.contains(owner)) {
                     return disksGoOn.thenCompose(go -> store.writeChunk((ChunkId) given[0], (ByteBuffer) given[1]));
                 }
                 return method.getName().equals("usage") && full.contains(owner)
@@ -130,7 +130,7 @@ class ChainTest {
 
     private ChunkWrite write(Pin pin) {
         ByteBuffer bytes = freshBytes();
-        return writer.write(ChunkId.of(bytes), bytes, CHUNK_BYTES, pin, Durability.QUORUM, OWNERSHIP);
+        return writer.write(HashedChunk.of(bytes), bytes, CHUNK_BYTES, pin, Durability.QUORUM, OWNERSHIP);
     }
 
     /** The first chunk finds all owners alike, so its chain is A, B, C. The change comes after their answers to the pin. */
@@ -157,7 +157,7 @@ class ChainTest {
         return answer;
     }
 
-    private CompletableFuture<Message> sendChain(ChunkId chunk, ByteBuffer bytes, NodeId... behind) {
+    private CompletableFuture<Message> sendChain(HashedChunk chunk, ByteBuffer bytes, NodeId... behind) {
         WireWriter head = MessageKind.CHUNK_CHAIN.request();
         new ChainRequest(chunk, PIN, COORDINATOR, 1, List.of(behind)).write(head);
         return call(COORDINATOR, A, head, bytes);
@@ -270,7 +270,7 @@ class ChainTest {
 
         List<CompletableFuture<Message>> answers = IntStream.range(0, 20)
                 .mapToObj(number -> freshBytes())
-                .map(bytes -> sendChain(ChunkId.of(bytes), bytes, B))
+                .map(bytes -> sendChain(HashedChunk.of(bytes), bytes, B))
                 .toList();
 
         assertThat(passedTo).hasSize(passing);
@@ -279,7 +279,7 @@ class ChainTest {
         disksGoOn.complete(null);
         pass(100);
         ByteBuffer later = freshBytes();
-        var unused = sendChain(ChunkId.of(later), later, B);
+        var unused = sendChain(HashedChunk.of(later), later, B);
         assertThat(passedTo).hasSize(passing + 1);
     }
 
@@ -297,7 +297,7 @@ class ChainTest {
     void eachOwnerChecksTheHashItself() {
         startOwners();
 
-        var unused = sendChain(ChunkId.of(freshBytes()), freshBytes(), B, C);
+        var unused = sendChain(HashedChunk.of(freshBytes()), freshBytes(), B, C);
 
         assertThat(passedTo).containsExactly(B, C);
         assertThat(network.bytes(MessageKind.CHUNK_RECEIPT)).isZero();
@@ -308,7 +308,12 @@ class ChainTest {
     @Test
     void theMessagesKeepTheirBytes() {
         String zeros = "00".repeat(32);
-        ChainRequest request = new ChainRequest(ChunkId.ofHash(new byte[32]), PIN, COORDINATOR, 7, List.of(B));
+        ChainRequest request = new ChainRequest(
+                new HashedChunk(ChunkId.ofHash(new byte[32]), Optional.of(0xcafef00dL)),
+                PIN,
+                COORDINATOR,
+                7,
+                List.of(B));
         WireWriter chain = MessageKind.CHUNK_CHAIN.request();
         request.write(chain);
         List<String> receipts = new ArrayList<>();
@@ -319,12 +324,16 @@ class ChainTest {
                     receipts.add(HexFormat.of().formatHex(head.raw(head.remaining())));
                 });
         ByteBuffer bytes = freshBytes();
-        var unused = sendChain(ChunkId.of(bytes), bytes);
+        var unused = sendChain(HashedChunk.of(bytes), bytes);
 
         String upload = "00000000000000050000000000000006";
         assertThat(HexFormat.of().formatHex(chain.toBytes()))
                 .isEqualTo("5a" + zeros + upload + "0162" + "016b" + "00".repeat(15) + "09" + "0000000000000007" + "01"
-                        + "00".repeat(15) + "02");
+                        + "00".repeat(15) + "02" + "01" + "00000000cafef00d");
+        ByteBuffer ofEarlierRelease = chain.toBuffer().slice(1, chain.size() - 10);
+        assertThat(ChainRequest.read(new WireReader(ofEarlierRelease)))
+                .isEqualTo(new ChainRequest(
+                        HashedChunk.withoutCrc(request.chunk().id()), PIN, COORDINATOR, 7, List.of(B)));
         assertThat(ChainRequest.read(new WireReader(chain.toBuffer().position(1))))
                 .isEqualTo(request);
         assertThat(MessageKind.CHUNK_RECEIPT.code()).isEqualTo(91);

@@ -5,10 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.reflect.Reflection;
 import io.keplerfs.backend.memory.MemoryStore;
+import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.sim.SimLoop;
 import io.keplerfs.sim.SimNetwork;
 import io.keplerfs.sim.SimProcess;
+import io.keplerfs.spi.Lane;
+import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Pin;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
@@ -18,10 +22,11 @@ import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
@@ -35,6 +40,7 @@ class ChunkServerTest {
     private static final Pin PIN = new Pin(new VersionId(new UUID(5, 6)), "files", "key");
     private static final ByteBuffer BYTES = ByteBuffer.wrap(new byte[] {1, 2, 3});
     private static final ChunkId CHUNK = ChunkId.of(BYTES);
+    private static final HashedChunk HASHED = HashedChunk.of(BYTES);
 
     private final SimLoop world = new SimLoop(1);
     private final SimNetwork network = new SimNetwork(world, SimNetwork.Weather.FINE);
@@ -78,9 +84,9 @@ class ChunkServerTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"write,writeChunk", "writeChunk,write"})
+    @CsvSource({"write,writeHashedChunk", "writeHashedChunk,write"})
     void pinAndBytesAreWrittenTogetherAndTheAnswerWaitsForBoth(String first, String second) {
-        CompletableFuture<Void> stored = other.store(OWNER, CHUNK, PIN, BYTES, false);
+        CompletableFuture<Void> stored = other.store(OWNER, HASHED, PIN, BYTES, false);
         allow(first);
         assertThat(stored).isNotDone();
         allow(second);
@@ -91,20 +97,20 @@ class ChunkServerTest {
 
     @Test
     void aFailedPinDoesNotFreeTheBufferThatTheDiskStillReads() {
-        CompletableFuture<Void> stored = other.store(OWNER, CHUNK, PIN, BYTES, false);
+        CompletableFuture<Void> stored = other.store(OWNER, HASHED, PIN, BYTES, false);
         settle();
         waiting.remove("write").completeExceptionally(new IOException("overloaded"));
         settle();
         assertThat(stored).isNotDone();
-        allow("writeChunk");
+        allow("writeHashedChunk");
 
         assertThat(stored).isCompletedExceptionally();
     }
 
     @Test
     void bytesThatWereCollectedBeforeThePinAreWrittenAgain() {
-        CompletableFuture<Void> stored = other.store(OWNER, CHUNK, PIN, BYTES, false);
-        allow("writeChunk");
+        CompletableFuture<Void> stored = other.store(OWNER, HASHED, PIN, BYTES, false);
+        allow("writeHashedChunk");
         assertThat(store.collect(List.of(CHUNK)).join()).isOne();
         allow("write");
         assertThat(stored).isNotDone();
@@ -117,7 +123,7 @@ class ChunkServerTest {
     @Test
     void newBytesThatNobodyAskedForLeaveTheRoomOfCopies() {
         usage = new Store.Usage(0, 0, usage.newBytesFloor());
-        CompletableFuture<Void> stored = other.put(OWNER, CHUNK, Optional.of(PIN), BYTES);
+        CompletableFuture<Void> stored = other.put(OWNER, HASHED, PIN, BYTES);
         allow("write");
 
         assertThatThrownBy(() -> stored.getNow(null)).hasCauseInstanceOf(NoRoomException.class);
@@ -128,7 +134,7 @@ class ChunkServerTest {
     void aFullOwnerConfirmsTheCopyThatItHas() {
         store.writeChunk(CHUNK, BYTES).join();
         usage = new Store.Usage(0, 0, 0);
-        CompletableFuture<Void> stored = other.put(OWNER, CHUNK, Optional.of(PIN), BYTES);
+        CompletableFuture<Void> stored = other.put(OWNER, HASHED, PIN, BYTES);
         allow("write");
 
         assertThat(stored).isCompleted();
@@ -139,23 +145,51 @@ class ChunkServerTest {
     void bytesThatNobodyAskedForDoNotReviveAReleasedUpload() {
         store.write(tables -> tables.pin(CHUNK, PIN)).join();
         store.write(tables -> UploadReferences.release(tables, PIN.upload(), 1)).join();
-        CompletableFuture<Void> stored = other.put(OWNER, CHUNK, Optional.of(PIN), BYTES);
+        CompletableFuture<Void> stored = other.put(OWNER, HASHED, PIN, BYTES);
         allow("write");
-        allow("writeChunk");
+        allow("writeHashedChunk");
 
         assertThatThrownBy(() -> stored.getNow(null)).hasCauseInstanceOf(UploadReleasedException.class);
         assertThat(store.collect(List.of(CHUNK)).join()).isOne();
     }
 
     @Test
-    void onlyTheOwnUploadsOfANodeAreNotHashedAgain() {
-        new ChunkClient(owner).put(OWNER, CHUNK, Optional.empty(), BYTES);
-        other.store(OWNER, CHUNK, PIN, BYTES, false);
+    void copiesAndChunksWithoutACrcAreHashed() {
+        for (ChunkClient sender : List.of(other, new ChunkClient(owner))) {
+            var unusedCopy = sender.putCopy(OWNER, CHUNK, BYTES);
+            var unusedNew = sender.put(OWNER, HashedChunk.withoutCrc(CHUNK), PIN, BYTES);
+        }
         settle();
-        assertThat(waiting).doesNotContainKey("writeHashedChunk");
 
-        new ChunkClient(owner).store(OWNER, CHUNK, PIN, BYTES, false);
+        assertThat(waiting).containsOnlyKeys("write", "writeChunk");
+    }
+
+    @Test
+    void theChunkOfAnEarlierReleaseIsHashed() {
+        WireWriter head =
+                MessageKind.CHUNK_PUT.request().chunk(CHUNK).bool(true).pin(PIN);
+        CompletableFuture<Message> answer = other.rpc()
+                .call(OWNER, Lane.BULK, new Message(head.toBuffer(), BYTES.duplicate()), Duration.ofMinutes(1));
+        allow("write");
+        allow("writeChunk");
+
+        assertThat(answer).isCompleted();
+    }
+
+    @Test
+    void thePutKeepsItsBytes() {
+        List<String> heads = new ArrayList<>();
+        NodeId listener = new NodeId(new UUID(0, 3));
+        network.attach(listener, new SimProcess(world, 0)).serve(MessageKind.CHUNK_PUT, (from, head, body, to) -> {
+            heads.add(HexFormat.of().formatHex(head.raw(head.remaining())));
+        });
+        var unusedNew = other.put(listener, HASHED, PIN, BYTES);
         settle();
-        assertThat(waiting).containsKey("writeHashedChunk");
+        var unusedCopy = other.putCopy(listener, CHUNK, BYTES);
+        settle();
+
+        String id = "039058c6f2c0cb492c533b0a4d14ef77cc0f78abccced5287d84a1a2011cfb81";
+        String pin = "00000000000000050000000000000006" + "0566696c6573" + "036b6579";
+        assertThat(heads).containsExactly(id + "01" + pin + "01" + "00000000f46dc86a", id + "00");
     }
 }

@@ -7,6 +7,7 @@ import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /** Gives the disk of an instance a size. Each simulated chunk counts as a real one of 4 MiB, so that the product's reserves apply. */
 final class Volume extends ForwardingStore {
@@ -52,8 +53,17 @@ final class Volume extends ForwardingStore {
 
     @Override
     public CompletableFuture<Void> writeChunk(ChunkId id, ByteBuffer bytes) {
+        return ifRoom(bytes, () -> disk.writeChunk(id, bytes));
+    }
+
+    @Override
+    public CompletableFuture<Void> writeHashedChunk(ChunkId id, ByteBuffer bytes) {
+        return ifRoom(bytes, () -> disk.writeHashedChunk(id, bytes));
+    }
+
+    private CompletableFuture<Void> ifRoom(ByteBuffer bytes, Supplier<CompletableFuture<Void>> write) {
         return !platform.limitsDisks || usage().hasRoomForCopy(bytes.remaining() * SCALE)
-                ? disk.writeChunk(id, bytes)
+                ? write.get()
                 : CompletableFuture.failedFuture(new DiskFullException("disk full"));
     }
 }

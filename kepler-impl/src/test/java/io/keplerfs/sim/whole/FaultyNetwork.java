@@ -63,6 +63,11 @@ public final class FaultyNetwork {
         boolean holds(NodeId from, NodeId to, int kind);
     }
 
+    /** Sees each request as it leaves its caller, also for the caller's own node. The body is still the caller's buffer. */
+    public interface Departures {
+        void leaves(NodeId from, NodeId to, int kind, ByteBuffer body);
+    }
+
     private record Link(NodeId from, NodeId to) implements Comparable<Link> {
         @Override
         public int compareTo(Link other) {
@@ -80,6 +85,7 @@ public final class FaultyNetwork {
     private final Map<NodeId, Double> slowMillis = new TreeMap<>();
     public final NetworkFaults networkFaults = new NetworkFaults();
     public Watcher watcher = (to, kind, isAnswer, message) -> {};
+    public Departures departures = (from, to, kind, body) -> {};
     public Gate gate = (from, to, kind) -> false;
     public long messages;
     /** When a call fails that finds no process. The real transport needs a second at an address that swallows packets. */
@@ -156,6 +162,7 @@ public final class FaultyNetwork {
                 return;
             }
             courier.delayMillis(id, id, kind);
+            departures.leaves(id, id, code, body);
             bytes.merge(kind, 1L + head.remaining(), Long::sum);
             process.whenAwake(() -> server.handle(id, head, body, new Transport.Responder() {
                 @Override
@@ -303,8 +310,9 @@ public final class FaultyNetwork {
                     refuse(answer, request, true, "no answer within " + timeout.toMillis() + " ms");
                 }
             });
-            Message sent = copy(request);
             NodeId to = machineAt(peer.host());
+            departures.leaves(id, to, request.head().get(request.head().position()), request.body());
+            Message sent = copy(request);
             if (random.nextDouble() < networkFaults.reset) {
                 world.count("connections reset");
                 life.schedule(Duration.ofMillis(random.nextInt(1, 400)), () -> refuse(answer, request, true, "reset"));

@@ -261,11 +261,21 @@ public final class SimDisk implements Store {
 
     @Override
     public CompletableFuture<Void> writeChunk(ChunkId id, ByteBuffer bytes) {
+        return writeChunk(id, bytes, true);
+    }
+
+    /** Trusts the id, as the store on disk does. */
+    @Override
+    public CompletableFuture<Void> writeHashedChunk(ChunkId id, ByteBuffer bytes) {
+        return writeChunk(id, bytes, false);
+    }
+
+    private CompletableFuture<Void> writeChunk(ChunkId id, ByteBuffer bytes, boolean verifyHash) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         writing.put(id, copy(bytes));
         later(random.nextLong(20_000, diskFaults.maxSyncNanos + 20_001), () -> {
             writing.remove(id);
-            store(id, copy(bytes), done);
+            store(id, copy(bytes), verifyHash, done);
         });
         return done;
     }
@@ -276,8 +286,8 @@ public final class SimDisk implements Store {
         return copy;
     }
 
-    private void store(ChunkId id, byte[] bytes, CompletableFuture<Void> done) {
-        if (!ChunkId.of(ByteBuffer.wrap(bytes)).equals(id) && bug != PlantedNodeBug.READS_NOT_VERIFIED) {
+    private void store(ChunkId id, byte[] bytes, boolean verifyHash, CompletableFuture<Void> done) {
+        if (verifyHash && !ChunkId.of(ByteBuffer.wrap(bytes)).equals(id) && bug != PlantedNodeBug.READS_NOT_VERIFIED) {
             done.completeExceptionally(new IllegalArgumentException("chunk " + id + ": the bytes hash to another"));
         } else if (failed != null) {
             done.completeExceptionally(new IOException(failed));

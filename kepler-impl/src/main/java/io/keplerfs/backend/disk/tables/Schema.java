@@ -36,7 +36,7 @@ import java.util.List;
  * have special values:
  *
  * <ul>
- *   <li>{@code chunks.verified_at} is the time of the last full hash check, or 0 after a read error.
+ *   <li>{@code chunks.verified_at} is the time of the write or of the last full hash check, or 0 after a read error.
  *   <li>{@code files.value} is empty above 512 bytes, except in a backup. The row with an empty key has the floor of
  *       its shard as its promise. {@code files.cell} is 64 times the partition, plus the cell's number.
  *   <li>{@code intents.checksum} has the length and the CRC-32C of the body of its log entry.
