@@ -53,6 +53,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** Serves a bucket from this node. Thread-safe. */
@@ -209,15 +210,35 @@ final class EmbeddedBucket extends OwnHandle
     }
 
     @Override
+    public FileSnapshot snapshot(String key, GetOptions options) throws KeplerException {
+        CallerThread caller = new CallerThread();
+        return caller.waitForRead(snapshot(async.direct(), key, options, async.waiterFor(caller)));
+    }
+
+    @Override
     public CompletableFuture<FileSnapshot> snapshotAsync(String key, GetOptions options) {
+        return snapshot(async, key, options, async.loop()::execute);
+    }
+
+    private CompletableFuture<FileSnapshot> snapshot(AsyncCalls calls, String key, GetOptions options, Executor waiter) {
         Demand demand = Demand.of(Demand.Kind.GET, options).named("get", name, key);
-        return async.read(demand, call -> services.get(async, options, call).run(name, key, Optional.empty()));
+        return calls.read(demand, call -> services.get(calls, options, call, waiter).run(name, key, Optional.empty()));
+    }
+
+    @Override
+    public FileInfo head(String key, GetOptions options) throws KeplerException {
+        CallerThread caller = new CallerThread();
+        return caller.waitForRead(head(async.direct(), key, options, async.waiterFor(caller)));
     }
 
     @Override
     public CompletableFuture<FileInfo> headAsync(String key, GetOptions options) {
+        return head(async, key, options, async.loop()::execute);
+    }
+
+    private CompletableFuture<FileInfo> head(AsyncCalls calls, String key, GetOptions options, Executor waiter) {
         Demand demand = Demand.of(Demand.Kind.HEAD, options).named("get", name, key);
-        return async.read(demand, call -> services.get(async, options, call).head(name, key));
+        return calls.read(demand, call -> services.get(calls, options, call, waiter).head(name, key));
     }
 
     @Override

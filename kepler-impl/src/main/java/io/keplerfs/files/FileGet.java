@@ -29,10 +29,15 @@ import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** One get of a file, up to the snapshot from which the caller reads. The snapshot has the whole timeout for each later read. */
+/**
+ * One get of a file, up to the snapshot from which the caller reads. The snapshot has the whole timeout for each later read.
+ *
+ * @param waiter runs the stages after the owners have agreed: the thread of a blocking caller, or the loop
+ */
 record FileGet(
         BucketCatalog buckets,
         CurrentVersionReader versions,
@@ -41,7 +46,8 @@ record FileGet(
         FileEncryption encryption,
         AsyncCalls async,
         GetOptions options,
-        Deadline deadline) {
+        Deadline deadline,
+        Executor waiter) {
 
     /**
      * The stages of a get, in order. A small file is complete after them. For each chunk of a larger one, {@link
@@ -65,7 +71,7 @@ record FileGet(
         return inBucket(
                 bucket,
                 key,
-                register -> versions.summary(register, options.consistency(), deadline.left())
+                register -> versions.summary(register, options.consistency(), deadline.left(), waiter)
                         .thenCompose(value -> requireFile(register, Optional.empty(), StoredVersion.listed(value)))
                         .thenApply(version -> version.info(register)));
     }
@@ -107,7 +113,7 @@ record FileGet(
     }
 
     private CompletableFuture<Optional<StoredVersion>> readVersion(RegisterKey register, Optional<VersionId> name) {
-        return versions.read(register, options.consistency(), deadline.left())
+        return versions.read(register, options.consistency(), deadline.left(), waiter)
                 .thenCompose(value -> versions.find(register, value, name));
     }
 

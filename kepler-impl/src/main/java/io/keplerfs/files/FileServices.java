@@ -68,6 +68,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -215,7 +216,11 @@ public final class FileServices {
     }
 
     FileGet get(AsyncCalls async, GetOptions options, CallContext call) {
-        return new FileGet(buckets, versions, chunks, partLists, encryption, async, options, call.deadline);
+        return get(async, options, call, async.loop()::execute);
+    }
+
+    FileGet get(AsyncCalls async, GetOptions options, CallContext call, Executor waiter) {
+        return new FileGet(buckets, versions, chunks, partLists, encryption, async, options, call.deadline, waiter);
     }
 
     /** See {@link FastWrites#deliverFirst}. */

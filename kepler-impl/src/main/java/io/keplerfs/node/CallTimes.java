@@ -57,6 +57,11 @@ final class CallTimes implements CallWatcher {
         };
     }
 
+    @Override
+    public boolean hasListeners() {
+        return !listeners.isEmpty();
+    }
+
     private static @Nullable FileInfo fileOf(@Nullable Object result) {
         if (result instanceof FileSnapshot snapshot) {
             return snapshot.info();

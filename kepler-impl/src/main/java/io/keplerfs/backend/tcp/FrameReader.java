@@ -54,6 +54,11 @@ final class FrameReader {
         return FrameHeader.read(buffer, lane);
     }
 
+    /** How many bytes can be read without waiting for the channel. */
+    int buffered() {
+        return buffer.remaining();
+    }
+
     /** @throws MalformedMessageException if the checksum is wrong */
     byte[] head(FrameHeader header) throws IOException {
         byte[] head = new byte[header.headBytes()];

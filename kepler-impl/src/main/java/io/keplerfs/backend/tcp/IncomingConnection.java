@@ -23,6 +23,9 @@ import org.slf4j.LoggerFactory;
  * Serves the requests on one connection that a peer opened. The thread that greeted the peer reads requests and runs the
  * handler, a second one sends the answers. Thread-safe.
  *
+ * <p>The reading thread itself sends the small control answers that its handler gives at once, which saves a thread switch. It does so
+ * before it waits for anything. It never waits for the second thread: while that one writes, it gets these answers too.
+ *
  * <p>Back-pressure: when too many requests are in progress, no further one is read. Then the socket fills up, and after it the
  * caller's queue.
  */
@@ -35,6 +38,11 @@ final class IncomingConnection {
     static final int MAX_BULK = 32;
     /** Bytes of heads, and of the bodies of control messages, of all requests in progress. */
     static final long MAX_KEPT_BYTES = 16L << 20;
+
+    /** The reading thread sends no longer frame, because it reads no request meanwhile. */
+    static final int MAX_OWN_FRAME_BYTES = 16 << 10;
+    /** Requests that have arrived together share the system call for their answers. The first answer waits for at most so many. */
+    private static final int MAX_HELD_REQUESTS = 32;
 
     private final TransportContext context;
     private final Transport.Handler handler;
@@ -58,6 +66,18 @@ final class IncomingConnection {
 
     @GuardedBy("this")
     private boolean reads = true;
+
+    /** Whether one of the two threads uses the writer of the connection. */
+    @GuardedBy("this")
+    private boolean writing;
+
+    private volatile @Nullable Thread readingThread;
+
+    /** Whether the reading thread has queued answers without waking the sending one. Confined to the reading thread. */
+    private boolean holdsAnswers;
+
+    /** The requests that were handled since then. Confined to the reading thread. */
+    private int heldRequests;
 
     private volatile boolean receiving;
     private volatile boolean sending;
@@ -114,9 +134,13 @@ final class IncomingConnection {
         String reason = "its reader ended";
         try {
             context.threads().start("tcp-answer-" + from.toString().substring(0, 8), this::send);
+            readingThread = Thread.currentThread();
             FrameReader reader = connection.reader();
             for (FrameHeader header = reader.next(); header != null; header = reader.next()) {
                 receive(reader, header);
+                if (holdsAnswers && (++heldRequests >= MAX_HELD_REQUESTS || reader.buffered() < FrameHeader.BYTES)) {
+                    sendHeld();
+                }
             }
             reason = "the peer closed it";
         } catch (MalformedMessageException garbage) {
@@ -140,6 +164,9 @@ final class IncomingConnection {
         }
         boolean bulk = lane == Lane.BULK;
         int kept = header.headBytes() + (bulk ? 0 : header.bodyBytes());
+        if (holdsAnswers && (reader.buffered() < kept || !hasRoom(kept))) {
+            sendHeld();
+        }
         awaitRoom(kept);
         BodyPool.Buffer body =
                 bulk ? bodies.take(header.bodyBytes(), connection::ended) : bodies.unpooled(header.bodyBytes());
@@ -156,9 +183,30 @@ final class IncomingConnection {
         deliver(request, new Message(ByteBuffer.wrap(head), body.bytes()));
     }
 
-    private synchronized void awaitRoom(int bytes) throws IOException, InterruptedException {
+    /** Sends the small answers at the front of the queue, and leaves all others to the sending thread. */
+    private void sendHeld() throws IOException {
+        holdsAnswers = false;
+        heldRequests = 0;
+        List<Answer> batch;
+        synchronized (this) {
+            if (writing) {
+                return;
+            }
+            batch = takeBatch(MAX_OWN_FRAME_BYTES);
+        }
+        // If the first answer is large, whoever has queued it has woken the sending thread.
+        if (!batch.isEmpty()) {
+            send(batch);
+        }
+    }
+
+    private synchronized boolean hasRoom(int bytes) {
         int limit = lane == Lane.CONTROL ? MAX_CONTROL : MAX_BULK;
-        while (inProgress.size() >= limit || (keptBytes > 0 && keptBytes + bytes > MAX_KEPT_BYTES)) {
+        return inProgress.size() < limit && (keptBytes == 0 || keptBytes + bytes <= MAX_KEPT_BYTES);
+    }
+
+    private synchronized void awaitRoom(int bytes) throws IOException, InterruptedException {
+        while (!hasRoom(bytes)) {
             if (!sends) {
                 throw new IOException(connection.endReason());
             }
@@ -206,10 +254,15 @@ final class IncomingConnection {
 
     /** Queues an answer, or drops it if the connection has ended. */
     void answer(IncomingRequest request, FrameHeader.Type type, Message message) {
+        Answer answer = new Answer(request, type, message);
         synchronized (this) {
             if (sends) {
-                answers.add(new Answer(request, type, message));
-                notifyAll();
+                answers.add(answer);
+                if (isReadingThread() && lane == Lane.CONTROL && answer.frameBytes() <= MAX_OWN_FRAME_BYTES) {
+                    holdsAnswers = true;
+                } else {
+                    notifyAll();
+                }
                 return;
             }
         }
@@ -222,8 +275,15 @@ final class IncomingConnection {
         synchronized (this) {
             inProgress.remove(request);
             keptBytes -= request.keptBytes();
-            notifyAll();
+            // Only the reading thread waits for room.
+            if (!isReadingThread()) {
+                notifyAll();
+            }
         }
+    }
+
+    private boolean isReadingThread() {
+        return Thread.currentThread() == readingThread;
     }
 
     /** Ends the connection and its threads. */
@@ -241,6 +301,7 @@ final class IncomingConnection {
     boolean tick() {
         if (!connection.ended()) {
             endIfStalled();
+            wakeSenderIfDue();
             return false;
         }
         boolean abandoned = context.passed(context.timings().abandoned(), connection.endedNanos());
@@ -254,6 +315,13 @@ final class IncomingConnection {
         }
         discarded.forEach(IncomingRequest::discard);
         return !isReading();
+    }
+
+    /** The ticker calls it too, because a handler that blocks would keep the reading thread from sending earlier answers. */
+    private synchronized void wakeSenderIfDue() {
+        if (!writing && !answers.isEmpty()) {
+            notifyAll();
+        }
     }
 
     private void endIfStalled() {
@@ -296,17 +364,26 @@ final class IncomingConnection {
     }
 
     private synchronized List<Answer> next() throws InterruptedException {
-        while (sends && answers.isEmpty()) {
+        while (sends && (answers.isEmpty() || writing)) {
             wait();
         }
+        return takeBatch(Integer.MAX_VALUE);
+    }
+
+    // Both threads.
+
+    /** Takes the oldest answers, up to the first one that is too long. The caller must send them, unless there are none. */
+    @GuardedBy("this")
+    private List<Answer> takeBatch(int longestFrameBytes) {
         List<Answer> batch = new ArrayList<>();
         int room = FrameWriter.BUFFER_BYTES;
         while (sends && !answers.isEmpty()) {
             int bytes = answers.element().frameBytes();
-            if (!batch.isEmpty() && bytes > room) {
+            if (bytes > longestFrameBytes || (!batch.isEmpty() && bytes > room)) {
                 break;
             }
             batch.add(answers.remove());
+            writing = true;
             room -= bytes;
         }
         return batch;
@@ -320,8 +397,13 @@ final class IncomingConnection {
                 connection.writer().add(answer.type(), answer.request().callId(), answer.message());
             }
             connection.writer().flush();
+            synchronized (this) {
+                // After a failure nobody may write any more, because a frame may be cut short.
+                writing = false;
+                sending = false;
+                wakeSenderIfDue();
+            }
         } finally {
-            sending = false;
             batch.forEach(answer -> finish(answer.request(), answer.message()));
         }
     }

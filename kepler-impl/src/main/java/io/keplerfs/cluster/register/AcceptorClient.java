@@ -80,7 +80,15 @@ record AcceptorClient(Loop loop, Rpc rpc, OwnerLookup ownerLookup, Duration roun
             Message request,
             long deadline,
             BiConsumer<@Nullable RegisterAnswer, @Nullable Throwable> action) {
-        loop.when(call(owner, request, deadline), (answer, failure) -> {
+        await(owner, call(owner, request, deadline), action);
+    }
+
+    /** As {@link #ask}, for a request that was sent with {@link #call}. */
+    void await(
+            NodeId owner,
+            CompletableFuture<RegisterAnswer> sent,
+            BiConsumer<@Nullable RegisterAnswer, @Nullable Throwable> action) {
+        loop.when(sent, (answer, failure) -> {
             if (answer instanceof Stale stale) {
                 ownerLookup.peerIsAhead(owner, stale.stage());
             } else if (answer instanceof Behind behind) {

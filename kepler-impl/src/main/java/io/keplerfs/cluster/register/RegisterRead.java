@@ -26,12 +26,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads one register so that the result is linearizable. The nearest owner sends the value, the others send only their
  * ballots. If a majority has the newest ballot, the read ends after one round trip. Otherwise the read first writes the
- * newest value back to a majority, because a reader must not show a value that may vanish. Confined to the loop. See
+ * newest value back to a majority, because a reader must not show a value that may vanish. Confined to the loop, but {@link
+ * QuickReads} may have sent its first queries. See
  * docs/internals/protocol.md#reads.
  */
 final class RegisterRead {
     /** How long a read waits for the {@link FastestOwners}, before it asks the other owners too. Also the least wait for a late value. */
-    private static final Duration HEDGE_AFTER = Duration.ofMillis(25);
+    static final Duration HEDGE_AFTER = Duration.ofMillis(25);
 
     private final AcceptorClient acceptors;
     private final FastestOwners fastest;
@@ -64,10 +65,9 @@ final class RegisterRead {
      * @return empty if only a round can tell the result
      */
     static CompletableFuture<Optional<ReadResult>> alone(
-            AcceptorClient acceptors, RegisterKey key, boolean onlySummary, long deadline) {
-        OwnerSets ownerSets = acceptors.ownersOf(key);
+            AcceptorClient acceptors, OwnerSets ownerSets, RegisterKey key, boolean onlySummary, long deadline) {
         NodeId self = acceptors.self();
-        if (!ownerSets.isMajority(self::equals) || !acceptors.reachable(self)) {
+        if (!acceptors.reachable(self)) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
         return acceptors
@@ -82,11 +82,17 @@ final class RegisterRead {
         return result;
     }
 
+    /** As {@link #start}, for a read whose first queries are under way or answered. */
+    CompletableFuture<ReadResult> takeOver(QuickReads.Sent sent) {
+        new Queries(sent.ownerSets(), sent.sentNanos()).takeOver(sent.answers());
+        return result;
+    }
+
     private void attempt() {
         OwnerSets ownerSets = acceptors.ownersOf(key);
         String unavailable = acceptors.whyUnavailable(ownerSets, false);
         if (unavailable == null) {
-            new Queries(ownerSets).start();
+            new Queries(ownerSets, acceptors.loop().nanoTime()).start();
         } else if (ownerSets.equals(OwnerSets.UNKNOWN)) {
             retryLater(unavailable);
         } else {
@@ -99,14 +105,15 @@ final class RegisterRead {
         private final OwnerSets ownerSets;
         private final Round round;
         private final Set<NodeId> unasked;
-        private final long begunNanos = acceptors.loop().nanoTime();
+        private final long begunNanos;
 
         /** The answer of the owner that was asked for the value, or null if the call has failed. */
         private final CompletableFuture<@Nullable RegisterAnswer> value = new CompletableFuture<>();
 
         private Loop.Timer hedge = () -> {};
 
-        Queries(OwnerSets ownerSets) {
+        Queries(OwnerSets ownerSets, long begunNanos) {
+            this.begunNanos = begunNanos;
             this.ownerSets = ownerSets;
             this.round = new Round(acceptors::nameOf, ownerSets, Found.class, RegisterRead::isDecided, this::ended);
             this.unasked = ownerSets.owners();
@@ -118,8 +125,20 @@ final class RegisterRead {
             for (NodeId owner : first) {
                 ask(owner, owner.equals(nearest));
             }
+            hedgeAfter(HEDGE_AFTER);
+        }
+
+        void takeOver(Map<NodeId, CompletableFuture<RegisterAnswer>> sent) {
+            unasked.removeAll(sent.keySet());
+            sent.forEach((owner, call) -> acceptors.await(
+                    owner, call, (answer, failure) -> count(owner, owner.equals(acceptors.self()), answer, failure)));
+            long waitedNanos = acceptors.loop().nanoTime() - begunNanos;
+            hedgeAfter(Duration.ofNanos(Math.max(0, HEDGE_AFTER.toNanos() - waitedNanos)));
+        }
+
+        private void hedgeAfter(Duration silence) {
             if (!unasked.isEmpty()) {
-                hedge = acceptors.loop().schedule(HEDGE_AFTER, this::askOthers);
+                hedge = acceptors.loop().schedule(silence, this::askOthers);
             }
         }
 
@@ -129,14 +148,19 @@ final class RegisterRead {
             PeerLatencies.Read read = acceptors.latencies().begin(owner, 0);
             acceptors.ask(owner, query.encode(), deadline, (answer, failure) -> {
                 read.end(answer instanceof Found);
-                if (withValue) {
-                    value.complete(answer);
-                }
-                round.add(owner, answer, failure);
-                if (!round.isOver() && round.waiting().size() == unasked.size()) {
-                    askOthers();
-                }
+                count(owner, withValue, answer, failure);
             });
+        }
+
+        private void count(
+                NodeId owner, boolean withValue, @Nullable RegisterAnswer answer, @Nullable Throwable failure) {
+            if (withValue) {
+                value.complete(answer);
+            }
+            round.add(owner, answer, failure);
+            if (!round.isOver() && round.waiting().size() == unasked.size()) {
+                askOthers();
+            }
         }
 
         private void ended(Round over) {
@@ -262,6 +286,10 @@ final class RegisterRead {
     }
 
     private void complete(Found answer, List<NodeId> behind) {
+        complete(result, answer, behind);
+    }
+
+    static void complete(CompletableFuture<ReadResult> result, Found answer, List<NodeId> behind) {
         try {
             result.complete(new ReadResult(RegisterValue.decode(answer.value()), answer.accepted(), behind));
         } catch (RuntimeException malformed) {
@@ -289,11 +317,15 @@ final class RegisterRead {
     }
 
     private static boolean isAgreed(Round round, Ballot newest) {
-        Map<NodeId, Found> found = round.answers(Found.class);
-        return round.ownerSets().isMajority(owner -> votesFor(found.get(owner), newest));
+        return isAgreed(round.ownerSets(), round.answers(Found.class), newest);
     }
 
-    private static boolean votesFor(@Nullable Found found, Ballot ballot) {
+    /** The rule of every read: it may return a value once a majority of each set of owners votes for its ballot. */
+    static boolean isAgreed(OwnerSets ownerSets, Map<NodeId, Found> found, Ballot ballot) {
+        return ownerSets.isMajority(owner -> votesFor(found.get(owner), ballot));
+    }
+
+    static boolean votesFor(@Nullable Found found, Ballot ballot) {
         return found != null && found.accepted().equals(ballot) && found.voted();
     }
 }

@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -96,6 +97,7 @@ public final class Registers {
     private final FeedWakeups wakeups;
     private final PromiseCache promiseCache = new PromiseCache();
     private final FastestOwners fastest = new FastestOwners();
+    private final QuickReads quickReads;
 
     public Registers(Loop loop, Rpc rpc, HybridClock clock, OwnerLookup ownerLookup) {
         this(loop, rpc, clock, ownerLookup, ROUND_TIMEOUT);
@@ -106,6 +108,7 @@ public final class Registers {
         this.clock = clock;
         this.acceptors =
                 new AcceptorClient(loop, rpc, ownerLookup, roundTimeout, new PeerLatencies(loop, rpc, Lane.CONTROL));
+        this.quickReads = new QuickReads(acceptors, fastest);
         this.queues = new WriteQueues(loop, roundTimeout, this::propose);
         this.wakeups = new FeedWakeups(loop, rpc);
     }
@@ -211,27 +214,49 @@ public final class Registers {
         return readInRounds(key, false, acceptors.deadline(timeout));
     }
 
-    /** As {@link #read}, but completes on any thread. So a sole owner answers at once if its store has the register in memory. */
+    /**
+     * As {@link #read}, but an owner begins on the caller's thread. A sole owner completes on any thread, and at once if its store has the
+     * register in memory. No read completes on a thread of the transport.
+     */
     public CompletableFuture<ReadResult> readOnAnyThread(RegisterKey key, Duration timeout) {
-        return readOnAnyThread(key, false, timeout);
+        return readOnAnyThread(key, timeout, loop::execute);
+    }
+
+    /** @param waiter completes a read in place of the loop, if the fastest owners agree. It must not run the task itself, and may refuse it */
+    public CompletableFuture<ReadResult> readOnAnyThread(RegisterKey key, Duration timeout, Executor waiter) {
+        return readOnAnyThread(key, false, timeout, waiter);
     }
 
     /** As {@link #readOnAnyThread}. The payload may end with its {@link io.keplerfs.cluster.register.value.Summary}, so it must not be written. */
     public CompletableFuture<ReadResult> readSummary(RegisterKey key, Duration timeout) {
-        return readOnAnyThread(key, acceptors.ownerLookup().level().has(FormatLevel.TWO), timeout);
+        return readSummary(key, timeout, loop::execute);
     }
 
-    private CompletableFuture<ReadResult> readOnAnyThread(RegisterKey key, boolean onlySummary, Duration timeout) {
+    public CompletableFuture<ReadResult> readSummary(RegisterKey key, Duration timeout, Executor waiter) {
+        return readOnAnyThread(key, acceptors.ownerLookup().level().has(FormatLevel.TWO), timeout, waiter);
+    }
+
+    private CompletableFuture<ReadResult> readOnAnyThread(RegisterKey key, boolean onlySummary, Duration timeout, Executor waiter) {
         long deadline = acceptors.deadline(timeout);
-        return RegisterRead.alone(acceptors, key, onlySummary, deadline)
+        OwnerSets ownerSets = acceptors.ownersOf(key);
+        if (ownerSets.isMajority(acceptors.self()::equals)) {
+            return RegisterRead.alone(acceptors, ownerSets, key, onlySummary, deadline)
                 .thenCompose(found -> found.map(CompletableFuture::completedFuture)
                         .orElseGet(() -> readInRounds(key, onlySummary, deadline)));
+        }
+        return quickReads
+                .start(ownerSets, key, onlySummary, deadline, waiter, () -> newRead(key, onlySummary, deadline))
+                .orElseGet(() -> readInRounds(key, onlySummary, deadline));
     }
 
     private CompletableFuture<ReadResult> readInRounds(RegisterKey key, boolean onlySummary, long deadline) {
+        return onLoop(newRead(key, onlySummary, deadline)::start);
+    }
+
+    private RegisterRead newRead(RegisterKey key, boolean onlySummary, long deadline) {
         Terms terms = Terms.quorum(BallotWindow.ANY, Duration.ofNanos(deadline - loop.nanoTime()));
         RegisterWrite finisher = propose(new WriteTask(key, VersionId.NONE, KEEP, terms, false, deadline, List.of()));
-        return onLoop(new RegisterRead(acceptors, fastest, finisher, onlySummary)::start);
+        return new RegisterRead(acceptors, fastest, finisher, onlySummary);
     }
 
     /**

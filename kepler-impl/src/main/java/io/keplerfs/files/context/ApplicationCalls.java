@@ -106,6 +106,10 @@ public final class ApplicationCalls {
         return hasFailed() ? Optional.of(closed()) : refusal.get().map(UnavailableException::new);
     }
 
+    boolean hasListeners() {
+        return watcher.hasListeners();
+    }
+
     /** Starts a call, and tells the watcher of its end before any callback of the application can delay that. */
     <T> CompletableFuture<T> watched(Demand demand, Futures.Checked<T> call) {
         var end = demand.name().isEmpty() ? null : watcher.begin(demand.name(), demand.bucket(), demand.key());

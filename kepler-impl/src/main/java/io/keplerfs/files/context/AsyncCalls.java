@@ -61,6 +61,11 @@ public record AsyncCalls(
         return new AsyncCalls(running, loop, registers, callbacks, callbacks, patience, startup, gate);
     }
 
+    /** Returns who runs the last steps of a blocking read. Listeners hear of its end, and expect that on a thread of the node. */
+    public Executor waiterFor(CallerThread caller) {
+        return running.hasListeners() ? loop::execute : caller;
+    }
+
     /** Starts a call whose steps share its deadline, or refuses its arguments. */
     public interface Stages<T> {
         CompletableFuture<T> start(CallContext call) throws KeplerException;

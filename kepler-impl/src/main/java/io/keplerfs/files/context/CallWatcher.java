@@ -16,4 +16,9 @@ public interface CallWatcher {
      */
     @Nullable
     BiConsumer<@Nullable Object, @Nullable Throwable> begin(String call, String bucket, String key);
+
+    /** Whether the end of a call runs code of the application. */
+    default boolean hasListeners() {
+        return false;
+    }
 }

@@ -11,7 +11,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the reads of a blocking put on the thread that waits for it. Thread-safe. */
+/** Runs steps of a blocking call on the thread that waits for it: the reads of a put, and the end of a get. Thread-safe. */
 public final class CallerThread implements Executor {
     private final LinkedBlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
 
@@ -31,12 +31,7 @@ public final class CallerThread implements Executor {
         // The refusal of an overloaded node must cost no stack trace.
         boolean endedAtOnce = put.isDone();
         try {
-            CompletableFuture<@Nullable Throwable> ended = put.handle((result, failure) -> failure);
-            ended.thenRun(() -> tasks.add(() -> {}));
-            while (!ended.isDone()) {
-                Interrupts.await(tasks::take).run();
-            }
-            Throwable failure = ended.join();
+            Throwable failure = runTasksUntil(put);
             if (failure instanceof IOException thrown && (endedAtOnce || !(failure instanceof KeplerException))) {
                 throw thrown;
             }
@@ -47,6 +42,28 @@ public final class CallerThread implements Executor {
         } finally {
             close();
         }
+    }
+
+    /** Blocks until the get has ended, and returns or fails as {@link Waiting#forResult} does. */
+    public <T> T waitForRead(CompletableFuture<T> read) throws KeplerException {
+        try {
+            runTasksUntil(read);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        } finally {
+            close();
+        }
+        return Waiting.forResult(read);
+    }
+
+    /** Returns the failure of the call, or null. */
+    private @Nullable Throwable runTasksUntil(CompletableFuture<?> call) throws InterruptedException {
+        CompletableFuture<@Nullable Throwable> ended = call.handle((result, failure) -> failure);
+        ended.thenRun(() -> tasks.add(() -> {}));
+        while (!ended.isDone()) {
+            Interrupts.await(tasks::take).run();
+        }
+        return ended.join();
     }
 
     /** A read that is left finds its put cancelled, and frees what it holds. */

@@ -21,6 +21,7 @@ import io.keplerfs.values.VersionId;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 
 /** Reads the current version of a register. Thread-safe. */
@@ -52,11 +53,26 @@ public record CurrentVersionReader(
         return isLocal(consistency) ? local(key) : newest(key, timeout, registers::readOnAnyThread);
     }
 
+    /** @param waiter see {@link Registers#readOnAnyThread(RegisterKey, Duration, Executor)} */
+    public CompletableFuture<RegisterValue> read(
+            RegisterKey key, Consistency consistency, Duration timeout, Executor waiter) {
+        return isLocal(consistency)
+                ? local(key)
+                : newest(key, timeout, (same, left) -> registers.readOnAnyThread(same, left, waiter));
+    }
+
     /** As {@link #read}, but the value may lack all behind its summary. {@link StoredVersion#listed} reads it. */
     public CompletableFuture<RegisterValue> summary(RegisterKey key, Consistency consistency, Duration timeout) {
         return isLocal(consistency)
                 ? disk.readSummary(key, tables -> localValue(tables, key))
                 : newest(key, timeout, registers::readSummary);
+    }
+
+    public CompletableFuture<RegisterValue> summary(
+            RegisterKey key, Consistency consistency, Duration timeout, Executor waiter) {
+        return isLocal(consistency)
+                ? summary(key, consistency, timeout)
+                : newest(key, timeout, (same, left) -> registers.readSummary(same, left, waiter));
     }
 
     /** A quick guess whether the register has no value. An owner asks only itself. False if there is no answer. */
