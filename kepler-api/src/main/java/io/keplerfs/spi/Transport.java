@@ -10,7 +10,8 @@ import java.util.concurrent.ThreadFactory;
 /**
  * Carries calls between nodes. Each has one request and one answer.
  *
- * <p><b>Threads.</b> {@link #call} is thread-safe and never blocks. Futures complete and handlers run on threads of the
+ * <p><b>Threads.</b> {@link #call} is thread-safe and never blocks. It may run on a thread of the application, which may be
+ * interrupted. Futures complete and handlers run on threads of the
  * transport, which must not be blocked for long. Only the handler of a bulk request may take its time, because nothing but
  * further bulk requests of that peer wait for it.
  *

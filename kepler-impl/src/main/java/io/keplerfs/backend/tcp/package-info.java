@@ -14,7 +14,8 @@
  * </pre>
  *
  * <p>Each connection has a thread that writes, because a socket can block and the node's loop must not. The thread
- * sends all waiting frames with one system call. The price is a thread switch, which makes small gets slightly slower.
+ * sends all waiting frames with one system call. The price is a thread switch. Only a small control answer that is ready at
+ * once avoids it, because the thread that has read the request sends it.
  *
  * <p>Two nodes prove to each other that they know the cluster secret. These proofs cover both TLS certificates, so no
  * CA is needed. A node never falls back to an older handshake, because a man in the middle could force that.
