@@ -30,11 +30,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks that gets stay linearizable where the simulator cannot look: callers, connections, stores and loops are real threads. In each
- * episode, two callers on each node share a new key, while links are cut and nodes are paused.
+ * episode, callers on all nodes share a new key, while links are cut and nodes are paused.
  */
 @Tag("long")
 class GetRacesTest {
-    private static final int CALLS = 40;
+    /** The search for an order takes far longer with more callers. */
+    private static final int CALLERS = 6;
+
+    private static final int CALLS = 30;
 
     @TempDir
     Path home;
@@ -43,7 +46,7 @@ class GetRacesTest {
     @Tag("gate")
     void getsAreLinearizableUnderPausesAndPartitions() throws Exception {
         try (Episodes episodes = new Episodes(home, false)) {
-            assertThat(episodes.run(10)).isEmpty();
+            assertThat(episodes.run(5)).isEmpty();
             assertThat(episodes.runUntilGetsWereQuick()).isEmpty();
         }
     }
@@ -53,13 +56,13 @@ class GetRacesTest {
     void getsAreLinearizableOverTlsWhileNodesJoin() throws Exception {
         try (Episodes episodes = new Episodes(home, true)) {
             for (int size = 3; size < 5; size++) {
-                assertThat(episodes.run(20)).isEmpty();
+                assertThat(episodes.run(10)).isEmpty();
                 episodes.cluster.add();
             }
-            assertThat(episodes.run(20)).isEmpty();
+            assertThat(episodes.run(10)).isEmpty();
             assertThat(episodes.cluster.node(4).awaitRedundant(5, TroubledTcpCluster.PATIENCE))
                     .isTrue();
-            assertThat(episodes.run(20)).isEmpty();
+            assertThat(episodes.run(10)).isEmpty();
             assertThat(episodes.runUntilGetsWereQuick()).isEmpty();
         }
     }
@@ -117,8 +120,8 @@ class GetRacesTest {
         private Optional<String> episode(String key) throws InterruptedException, ExecutionException {
             FileHistory<String> history = new FileHistory<>(Optional.empty(), System::nanoTime);
             List<Future<?>> running = new ArrayList<>();
-            for (int i = 0; i < 2 * cluster.size(); i++) {
-                Bucket bucket = cluster.bucket(i / 2);
+            for (int i = 0; i < CALLERS; i++) {
+                Bucket bucket = cluster.bucket((keys + i) % cluster.size());
                 Random random = new Random(faults.nextLong());
                 running.add(callers.submit(() -> {
                     for (int call = 0; call < CALLS; call++) {

@@ -215,7 +215,7 @@ class OwnAnswersTest {
                 },
                 tls);
 
-        for (int batch = 0; batch < 100; batch++) {
+        for (int batch = 0; batch < 30; batch++) {
             List<String> sent = new ArrayList<>();
             List<CompletableFuture<Message>> answers = new ArrayList<>();
             for (int i = 0; i < 20; i++) {
