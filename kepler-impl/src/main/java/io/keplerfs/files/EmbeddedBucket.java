@@ -220,9 +220,11 @@ final class EmbeddedBucket extends OwnHandle
         return snapshot(async, key, options, async.loop()::execute);
     }
 
-    private CompletableFuture<FileSnapshot> snapshot(AsyncCalls calls, String key, GetOptions options, Executor waiter) {
+    private CompletableFuture<FileSnapshot> snapshot(
+            AsyncCalls calls, String key, GetOptions options, Executor waiter) {
         Demand demand = Demand.of(Demand.Kind.GET, options).named("get", name, key);
-        return calls.read(demand, call -> services.get(calls, options, call, waiter).run(name, key, Optional.empty()));
+        return calls.read(
+                demand, call -> services.get(calls, options, call, waiter).run(name, key, Optional.empty()));
     }
 
     @Override
@@ -238,7 +240,8 @@ final class EmbeddedBucket extends OwnHandle
 
     private CompletableFuture<FileInfo> head(AsyncCalls calls, String key, GetOptions options, Executor waiter) {
         Demand demand = Demand.of(Demand.Kind.HEAD, options).named("get", name, key);
-        return calls.read(demand, call -> services.get(calls, options, call, waiter).head(name, key));
+        return calls.read(
+                demand, call -> services.get(calls, options, call, waiter).head(name, key));
     }
 
     @Override

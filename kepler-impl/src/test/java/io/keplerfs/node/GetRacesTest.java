@@ -160,7 +160,8 @@ class GetRacesTest {
 
         private void call(Bucket bucket, String key, FileHistory<String> history, int choice) throws IOException {
             String version = "v" + versions.incrementAndGet();
-            FileHistory<String>.Call call = choice < 2 ? history.put(version) : choice < 3 ? history.delete() : history.read();
+            FileHistory<String>.Call call =
+                    choice < 2 ? history.put(version) : choice < 3 ? history.delete() : history.read();
             try {
                 if (choice < 2) {
                     bucket.put(key, version.getBytes(UTF_8));

@@ -97,23 +97,26 @@ class GetThreadsTest {
                 .atMost(PATIENCE)
                 .until(() -> GetRacesTest.endedOnItsCaller(
                                 catchThrowableOfType(NotFoundException.class, () -> bucket.get("missing")))
-                        && GetRacesTest.endedOnItsCaller(
-                                catchThrowableOfType(NotFoundException.class, () -> bucket.head("missing", GetOptions.defaults()))));
+                        && GetRacesTest.endedOnItsCaller(catchThrowableOfType(
+                                NotFoundException.class, () -> bucket.head("missing", GetOptions.defaults()))));
     }
 
     @Test
     void aCallbackRunsOnAThreadForCallbacksAndMayBlockInAnotherGet() {
         Runnable note = noteOtherThread();
-        untilQueries(200, () -> {}, () -> bucket.snapshotAsync("file", GetOptions.defaults())
-                .thenRun(() -> {
-                    note.run();
-                    try {
-                        assertThat(bucket.get("file")).isEqualTo(CONTENT);
-                    } catch (KeplerException failed) {
-                        throw new CompletionException(failed);
-                    }
-                })
-                .join());
+        untilQueries(
+                200,
+                () -> {},
+                () -> bucket.snapshotAsync("file", GetOptions.defaults())
+                        .thenRun(() -> {
+                            note.run();
+                            try {
+                                assertThat(bucket.get("file")).isEqualTo(CONTENT);
+                            } catch (KeplerException failed) {
+                                throw new CompletionException(failed);
+                            }
+                        })
+                        .join());
 
         assertThat(threads).isNotEmpty().allMatch(name -> name.startsWith("kepler-n0-callback"));
     }
@@ -122,10 +125,13 @@ class GetThreadsTest {
     @Test
     void aGetWithoutTheCallbackExecutorEndsOnTheLoop() {
         Runnable note = noteOtherThread();
-        untilQueries(200, () -> {}, () -> Waiting.withoutCallbackExecutor(bucket)
-                .snapshotAsync("file", GetOptions.defaults())
-                .thenRun(note)
-                .join());
+        untilQueries(
+                200,
+                () -> {},
+                () -> Waiting.withoutCallbackExecutor(bucket)
+                        .snapshotAsync("file", GetOptions.defaults())
+                        .thenRun(note)
+                        .join());
 
         assertThat(threads).isNotEmpty().allMatch(name -> name.startsWith("kepler-n0-loop"));
     }

@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.UnavailableException;
-import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.register.value.ReadResult;
+import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.sim.SimNetwork.Courier;
 import io.keplerfs.values.NodeId;
 import java.lang.ref.WeakReference;
@@ -133,7 +133,8 @@ class QuickReadsTest {
     void whileTheRegisterMovesAMajorityOfBothSetsMustAgree() {
         cluster.put(4, 1);
         cluster.pass(Duration.ofSeconds(1));
-        IntStream.rangeClosed(1, 5).forEach(node -> cluster.node(node).ownership().enter(SimOwnership.BOTH));
+        IntStream.rangeClosed(1, 5)
+                .forEach(node -> cluster.node(node).ownership().enter(SimOwnership.BOTH));
         cluster.pass(Duration.ofMillis(50));
         choosePartner(1);
 
@@ -152,7 +153,8 @@ class QuickReadsTest {
     void aPartnerInALaterStageGivesNoVoteAndTheReaderFollowsIt() {
         cluster.put(4, 1);
         choosePartner(1);
-        IntStream.rangeClosed(2, 4).forEach(node -> cluster.node(node).ownership().enter(SimOwnership.BOTH));
+        IntStream.rangeClosed(2, 4)
+                .forEach(node -> cluster.node(node).ownership().enter(SimOwnership.BOTH));
         cluster.pass(Duration.ofMillis(20));
 
         assertThat(read(1).value().id()).isEqualTo(version(1));

@@ -9,6 +9,7 @@ import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.RegisterAnswer.Accepted;
 import io.keplerfs.cluster.register.RegisterAnswer.Refused;
+import io.keplerfs.cluster.register.RegisterRead.QuickReads;
 import io.keplerfs.cluster.register.RegisterRequest.Accept;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeFunction;
@@ -236,13 +237,14 @@ public final class Registers {
         return readOnAnyThread(key, acceptors.ownerLookup().level().has(FormatLevel.TWO), timeout, waiter);
     }
 
-    private CompletableFuture<ReadResult> readOnAnyThread(RegisterKey key, boolean onlySummary, Duration timeout, Executor waiter) {
+    private CompletableFuture<ReadResult> readOnAnyThread(
+            RegisterKey key, boolean onlySummary, Duration timeout, Executor waiter) {
         long deadline = acceptors.deadline(timeout);
         OwnerSets ownerSets = acceptors.ownersOf(key);
         if (ownerSets.isMajority(acceptors.self()::equals)) {
             return RegisterRead.alone(acceptors, ownerSets, key, onlySummary, deadline)
-                .thenCompose(found -> found.map(CompletableFuture::completedFuture)
-                        .orElseGet(() -> readInRounds(key, onlySummary, deadline)));
+                    .thenCompose(found -> found.map(CompletableFuture::completedFuture)
+                            .orElseGet(() -> readInRounds(key, onlySummary, deadline)));
         }
         return quickReads
                 .start(ownerSets, key, onlySummary, deadline, waiter, () -> newRead(key, onlySummary, deadline))

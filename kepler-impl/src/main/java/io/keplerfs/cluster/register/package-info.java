@@ -3,7 +3,7 @@
  * records of buckets and the views of the cluster.
  *
  * <pre>
- * proposer (any node):   Registers → RegisterWrite (AtMostOnce), RegisterRead (QuickReads), Listing → AcceptorClient → owners
+ * proposer (any node):   Registers → RegisterWrite (AtMostOnce), RegisterRead, Listing → AcceptorClient → owners
  *                          WriteQueues (turns of one key) → WriteTask, WriteRoute (lets another node take over)
  *                          HybridClock (makes ballots), PromiseCache, OwnPromise (save a round trip), Round (counts answers),
  *                          AcceptSender (sends a value or its delta)

@@ -138,7 +138,8 @@ class OwnAnswersTest {
         SocketChannel connection = raw.visit(called.peer(), Lane.CONTROL);
         FrameReader reader = readerOf(connection);
         int allButOne = IncomingConnection.MAX_CONTROL - 1;
-        connection.write(frames(IntStream.range(0, allButOne).mapToObj(i -> sized(1)).toList()));
+        connection.write(
+                frames(IntStream.range(0, allButOne).mapToObj(i -> sized(1)).toList()));
         await().until(() -> unanswered.size() == allButOne);
 
         await().pollInSameThread().until(() -> {
@@ -173,7 +174,8 @@ class OwnAnswersTest {
         });
         SocketChannel connection = raw.visit(called.peer(), Lane.CONTROL);
         int large = 16;
-        connection.write(frames(IntStream.range(0, large).mapToObj(i -> sized(1)).toList()));
+        connection.write(
+                frames(IntStream.range(0, large).mapToObj(i -> sized(1)).toList()));
         await().until(() -> handled.size() == large);
         handled.clear();
 
