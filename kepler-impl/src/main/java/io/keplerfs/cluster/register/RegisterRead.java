@@ -488,7 +488,9 @@ final class RegisterRead {
         }
 
         private static @Nullable Found voteIn(CompletableFuture<RegisterAnswer> done) {
-            return !done.isCompletedExceptionally() && done.join() instanceof Found found && found.voted() ? found : null;
+            return !done.isCompletedExceptionally() && done.join() instanceof Found found && found.voted()
+                    ? found
+                    : null;
         }
 
         /** An owner that is behind needs read repair, even if the others are a majority. The round reports it. */

@@ -154,7 +154,7 @@ class OwnAnswersTest {
         CountDownLatch answered = new CountDownLatch(1);
         TcpNodes.Node called = nodes.start((from, request, responder) -> {
             responder.respond(request);
-            Uninterruptibles.awaitUninterruptibly(answered, TIMEOUT);
+            Uninterruptibles.awaitUninterruptibly(answered);
         });
         SocketChannel connection = raw.visit(called.peer(), Lane.CONTROL);
 
