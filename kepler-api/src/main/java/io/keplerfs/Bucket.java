@@ -400,7 +400,7 @@ public interface Bucket {
     /**
      * Finds the current version of a file, for reading parts of it or reading it several times. When the file is replaced or
      * deleted, reads of this version go on if the bucket keeps it. Otherwise they go on until its chunks are garbage collected,
-     * usually for a day. The snapshot of a file of up to 64 KiB may hold its content.
+     * usually for a day. The snapshot of a file within the {@linkplain KeplerOptions.Builder#inlineLimitBytes inline limit} may hold its content.
      *
      * @throws NotFoundException if the file does not exist
      */

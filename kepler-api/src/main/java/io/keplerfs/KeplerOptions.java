@@ -191,7 +191,8 @@ public final class KeplerOptions {
 
     /** See {@link Builder#inlineLimitBytes}. */
     public int inlineLimitBytes() {
-        return Settings.inlineLimit(settings);
+        return Settings.inlineLimit(
+                settings, storeFactory().isPresent() || chunkStorage().isPresent());
     }
 
     /** See {@link Builder#compress}. */
@@ -409,6 +410,7 @@ public final class KeplerOptions {
     @Override
     public String toString() {
         Map<String, Object> lines = Settings.toShow(settings);
+        lines.put(Settings.INLINE_LIMIT.option(), inlineLimitBytes());
         lines.put("seeds", String.join(",", seeds()));
         lines.put("httpTls", httpTls().map(TlsFiles::toString).orElse("(none)"));
         lines.put("nodeTls", nodeTls().map(TlsFiles::toString).orElse("(none)"));
@@ -650,9 +652,14 @@ public final class KeplerOptions {
         }
 
         /**
-         * Sets the largest file that is stored inside its manifest, 0 to 64 KiB. It needs one fsync instead of three, and is not
-         * deduplicated. Default 64 KiB, at most a quarter of a chunk, and 16 KiB for fast writes. In buckets with versions it is
-         * 16 KiB too, except for the first put of a key.
+         * Sets the largest file that is stored inside its manifest, 0 to 256 KiB. It needs one fsync instead of three, and is not
+         * deduplicated. A copy, a move or a change of its notes writes it again.
+         *
+         * <p>The default is 128 KiB, and at most a quarter of a chunk. It is 64 KiB with {@link #compress}, a {@link #chunkStorage}, or
+         * another store than the built-in one, as in memory. It is 16 KiB for fast writes, and in buckets with versions except for the
+         * first put of a key.
+         *
+         * <p>Only a put goes beyond 64 KiB, and only if it is not fast and its bucket keeps no versions. Such a file is never compressed.
          */
         public Builder inlineLimitBytes(int value) {
             return set(Settings.INLINE_LIMIT, value);

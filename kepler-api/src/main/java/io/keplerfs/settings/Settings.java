@@ -43,7 +43,13 @@ public final class Settings {
     /** The default of {@link #INLINE_LIMIT} for fast writes and for later versions of a key. */
     public static final int SMALL_INLINE_BYTES = 16 * 1024;
 
-    private static final int MOST_INLINE_BYTES = 64 * 1024;
+    /** The largest file that an append, a join or a put into a versioned bucket stores inline. */
+    public static final int MEDIUM_INLINE_BYTES = 64 * 1024;
+
+    /** A larger file would be put faster too, but its copies and changes of notes would take twice as long as with a chunk. */
+    private static final int DEFAULT_INLINE_BYTES = 128 * 1024;
+
+    private static final int MOST_INLINE_BYTES = 256 * 1024;
     private static final List<Setting<?>> ALL = new ArrayList<>();
     private static final String NONE = "";
     private static final int MEBIBYTE = 1 << 20;
@@ -135,10 +141,11 @@ public final class Settings {
                     "chunk-size-bytes", "CHUNK_SIZE_MB", CHUNK_BYTES, 4 * MEBIBYTE)
             .means("Largest chunk, 64 KiB to 64 MiB", "In MiB");
     public static final Setting<Integer> INLINE_LIMIT = declare(
-                    "inline-limit-bytes", NONE, number(0, MOST_INLINE_BYTES), null)
+                    "inline-limit-bytes", number(0, MOST_INLINE_BYTES), null)
             .means(
-                    "Largest file that is stored inside its manifest, up to 64 KiB. By default 64 KiB, at most a quarter of a"
-                            + " chunk, and 16 KiB for fast writes and for later versions of a key in a versioned bucket");
+                    "Largest file that is stored inside its manifest, up to 256 KiB. By default 128 KiB, or 64 KiB with compression or"
+                            + " a storage plugin, and at most a quarter of a chunk. Appends, joins and versioned buckets stop at 64 KiB."
+                            + " Fast writes and later versions of a key stop at 64 KiB too, and by default at 16 KiB");
     public static final Setting<Boolean> COMPRESS = declare("compress", BOOLEAN, false)
             .means(
                     "Whether the node compresses new small files, and the chunks on its disk. The cluster must be at format level 3 or higher");
@@ -322,13 +329,18 @@ public final class Settings {
         }
         shown.put(CLUSTER_SECRET.option(), CLUSTER_SECRETS.get(values).isEmpty() ? "(none)" : "(set)");
         shown.putIfAbsent(MINIMUM_OWNERS.option(), "(as many as copies)");
-        shown.putIfAbsent(INLINE_LIMIT.option(), inlineLimit(values));
         return shown;
     }
 
-    /** The largest inline file of an ordinary put. Whoever chooses small chunks wants small content to be deduplicated. */
-    public static int inlineLimit(Map<Setting<?>, Object> values) {
-        return INLINE_LIMIT.find(values).orElse(Math.min(MOST_INLINE_BYTES, CHUNK_SIZE.get(values) / 4));
+    /**
+     * The largest inline file of an ordinary put. Whoever chooses small chunks wants small content to be deduplicated. Larger inline
+     * files than medium ones cannot be compressed.
+     *
+     * @param hasOwnStorage whether the node has a store or a storage of chunks whose owner has planned where the bytes go
+     */
+    public static int inlineLimit(Map<Setting<?>, Object> values, boolean hasOwnStorage) {
+        int usual = hasOwnStorage || COMPRESS.get(values) ? MEDIUM_INLINE_BYTES : DEFAULT_INLINE_BYTES;
+        return INLINE_LIMIT.find(values).orElse(Math.min(usual, CHUNK_SIZE.get(values) / 4));
     }
 
     /** Names the variable after the property: {@code HTTP_PORT} for {@code http-port}, and with {@code _S} for a time. */

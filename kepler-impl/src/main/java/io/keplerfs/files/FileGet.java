@@ -10,6 +10,7 @@ import io.keplerfs.base.async.Deadline;
 import io.keplerfs.base.encryption.DecryptedSnapshot;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.base.wire.MalformedMessageException;
+import io.keplerfs.files.admission.Demand;
 import io.keplerfs.files.content.EmbeddedFileSnapshot;
 import io.keplerfs.files.content.FileEncryption;
 import io.keplerfs.files.content.PartLists;
@@ -79,7 +80,10 @@ record FileGet(
     /** The version of a snapshot as bytes. Its metadata is left out, because no read needs it. */
     static byte[] save(FileSnapshot file) {
         FileSnapshot stored = file instanceof DecryptedSnapshot decrypted ? decrypted.stored() : file;
-        Manifest manifest = ((EmbeddedFileSnapshot) stored).manifest().withMetadata(Map.of());
+        Manifest manifest = ((EmbeddedFileSnapshot) stored)
+                .wholeManifest()
+                .orElseThrow(() -> new IllegalStateException("the heap had no room for the content of " + file))
+                .withMetadata(Map.of());
         return HistoryFormat.pageToBytes(
                 List.of(new StoredVersion(file.info().version(), file.info().versioned(), manifest)));
     }
@@ -127,8 +131,25 @@ record FileGet(
     }
 
     private EmbeddedFileSnapshot openSnapshot(RegisterKey register, StoredVersion version) {
-        Supplier<CompletableFuture<?>> recheck = () -> versions.requireKept(register, version.id(), options.timeout());
-        return new EmbeddedFileSnapshot(
-                chunks, partLists, version.info(register), version.manifest(), options, async, recheck);
+        VersionId id = version.id();
+        Manifest manifest = version.manifest();
+        chunks.budget().calls.noteContent(manifest.inlineBytes());
+        Supplier<CompletableFuture<?>> recheck = () -> versions.requireKept(register, id, options.timeout());
+        return new EmbeddedFileSnapshot(chunks, partLists, version.info(register), manifest, options, async, recheck)
+                .withinBudget(() -> reread(register, id));
+    }
+
+    private CompletableFuture<Manifest> reread(RegisterKey register, VersionId id) {
+        return async.direct()
+                .read(
+                        Demand.of(Demand.Kind.GET, options),
+                        call -> versions.read(register, options.consistency(), call.left())
+                                .thenCompose(value -> versions.requireIn(register, value, id))
+                                .thenApply(version -> {
+                                    chunks.budget()
+                                            .calls
+                                            .noteContent(version.manifest().inlineBytes());
+                                    return version.manifest();
+                                }));
     }
 }

@@ -150,7 +150,8 @@ public final class FileServices {
         committer = new ManifestCommitter(views, registers, node.rpc(), disk, catchUp);
         uploads = new RunningUploads(node, clock);
         date = new AgreedDate(loop, node.rpc(), views);
-        historyWriter = new HistoryWriter(loop, date, committer, historyReader, uploads, views::level);
+        historyWriter =
+                new HistoryWriter(loop, date, committer, historyReader, uploads, views::level, limits.budget().calls);
         bucketChanges = new BucketChanges(node, clock, buckets, bucketCopies, committer, otherNodes);
 
         bucketRemoval = new BucketRemoval(node, buckets, bucketChanges, committer, versions);
@@ -184,6 +185,7 @@ public final class FileServices {
         InlineFiles inline = new InlineFiles(
                 limits.smallBytes(),
                 limits.mediumBytes(),
+                limits.largeBytes(),
                 bucket -> buckets.known(bucket).keepsVersions(),
                 (bucket, key) -> versions.seemsAbsent(
                         buckets.known(bucket).registerOf(bucket, key),

@@ -4,16 +4,17 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.net.SeedHistory;
 import io.keplerfs.base.notes.ReservedNotes;
+import io.keplerfs.cluster.repair.context.RegisterPage;
 import io.keplerfs.cluster.view.ClusterFounding;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.inner.UploadPath;
 import io.keplerfs.node.backup.NodeBackup;
 import io.keplerfs.spi.RegisterKey;
-import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -114,11 +115,9 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry,
             return CompletableFuture.completedFuture(hasFiles);
         }
         return store.read(tables -> {
-            List<RegisterRow> page = tables.registersAfter(cursor, PAGE);
-            cursor = page.size() < PAGE
-                    ? BEFORE_FILES
-                    : page.get(page.size() - 1).key();
-            if (page.stream().anyMatch(row -> row.live() && isFileOfApplication(row.key()))) {
+            RegisterPage page = RegisterPage.read(tables, cursor, PAGE);
+            cursor = Objects.requireNonNullElse(page.last(), BEFORE_FILES);
+            if (page.rows().stream().anyMatch(row -> row.live() && isFileOfApplication(row.key()))) {
                 hasFiles = true;
             }
             return hasFiles;

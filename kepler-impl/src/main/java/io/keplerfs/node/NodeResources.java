@@ -86,8 +86,10 @@ record NodeResources(KeplerOptions options, RetentionTimes retention, NodeThread
     }
 
     NodeContext.Limits limits(NodeBudget budget) {
+        int mediumBytes = Math.min(Settings.MEDIUM_INLINE_BYTES, options.inlineLimitBytes());
         return new NodeContext.Limits(
-                options.find(Settings.INLINE_LIMIT).orElse(Settings.SMALL_INLINE_BYTES),
+                options.find(Settings.INLINE_LIMIT).isPresent() ? mediumBytes : Settings.SMALL_INLINE_BYTES,
+                mediumBytes,
                 options.inlineLimitBytes(),
                 options.compress() ? OptionalInt.of(COMPRESS_FROM_BYTES) : OptionalInt.empty(),
                 budget,

@@ -16,6 +16,7 @@ import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
@@ -119,6 +120,25 @@ class BulkCatchUpTest {
         assertCaughtUp();
         assertThat(requests).doesNotContain(MessageKind.ACCEPT);
         assertThat(requests.count(MessageKind.BULK_ACCEPT)).isEqualTo(13);
+    }
+
+    @Test
+    void singleDeliveriesOfLargeInlineFilesHoldNoMoreBytesThanThoseOfMediumOnes() {
+        miss(70, 250_000);
+        List<Long> sentNanos = new ArrayList<>();
+        comeBack((from, to, kind) -> {
+            if (kind == MessageKind.ACCEPT) {
+                sentNanos.add(cluster.loop.nowNanos());
+                return 1000;
+            }
+            return kind == MessageKind.BULK_QUERY ? Courier.LOST : 0;
+        });
+
+        assertCaughtUp();
+        assertThat(sentNanos).hasSizeGreaterThanOrEqualTo(70);
+        for (int i = 16; i < sentNanos.size(); i++) {
+            assertThat(sentNanos.get(i) - sentNanos.get(i - 16)).isGreaterThan(900_000_000);
+        }
     }
 
     @Test

@@ -130,6 +130,7 @@ class HugeFileTest {
         NodeContext.Limits large = new NodeContext.Limits(
                 small.smallBytes(),
                 small.mediumBytes(),
+                small.largeBytes(),
                 OptionalInt.empty(),
                 TestCalls.budget(CHUNK, 8),
                 small.longestUpload(),

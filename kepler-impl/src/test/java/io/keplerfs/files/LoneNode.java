@@ -48,6 +48,7 @@ public final class LoneNode {
                 new NodeContext.Limits(
                         10,
                         10,
+                        10,
                         OptionalInt.empty(),
                         TestCalls.budget(VirtualCluster.CHUNK, 1),
                         VirtualCluster.DAY,

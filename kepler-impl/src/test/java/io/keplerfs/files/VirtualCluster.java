@@ -108,6 +108,9 @@ public final class VirtualCluster {
         /** The same for a later version of a key, and the size of a chunk. */
         int smallBytes = 10;
 
+        /** The same for an ordinary put, if it is above {@link #inlineBytes}. */
+        int largeBytes;
+
         int chunkBytes = VirtualCluster.CHUNK;
 
         SimProcess process;
@@ -138,6 +141,7 @@ public final class VirtualCluster {
             return new NodeContext.Limits(
                     smallBytes,
                     inlineBytes,
+                    Math.max(inlineBytes, largeBytes),
                     OptionalInt.empty(),
                     TestCalls.budget(chunkBytes, 64),
                     longestUpload,

@@ -82,7 +82,7 @@ class LayersTest {
             entry("cluster.view.policy", "Autopilot Candidacy DiskRules"),
             entry("cluster.repair.audit", "ManifestAudit PeriodicWalk Scrub VersionChunks"),
             entry("cluster.repair.compare", "AntiEntropy"),
-            entry("cluster.repair.context", "RepairContext RetentionTimes UploadNeedCheck"),
+            entry("cluster.repair.context", "RegisterPage RepairContext RetentionTimes UploadNeedCheck"),
             entry(
                     "cluster.repair.control",
                     "ChunkExplainer ForcedViewRelay RepairControlClient RepairControlServer ReplicationQueueControl"),

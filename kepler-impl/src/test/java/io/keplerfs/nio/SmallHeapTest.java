@@ -6,11 +6,13 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -29,11 +31,13 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,6 +65,13 @@ class SmallHeapTest {
     @Tag("long")
     void aMappingThatExceedsTheDirectMemoryNamesTheLimit(@TempDir Path directory) throws Exception {
         assertThat(run(directory, "map")).contains("-XX:MaxDirectMemorySize");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"embedded and inline", "remote and inline"})
+    @Tag("long")
+    void burstsOfUploadsAndAThousandReadersOfLargeInlineFilesFit(String job, @TempDir Path directory) throws Exception {
+        assertThat(run(directory, job)).contains("all reads are right");
     }
 
     private static String run(Path directory, String job) throws Exception {
@@ -92,10 +103,12 @@ class SmallHeapTest {
         private Program() {}
 
         public static void main(String[] arguments) throws Exception {
-            try (KeplerNode node = KeplerNode.start(KeplerOptions.local("a", Path.of(arguments[1]))
-                    .fsync(false)
-                    .httpPort(0)
-                    .build())) {
+            KeplerOptions.Builder options =
+                    KeplerOptions.local("a", Path.of(arguments[1])).fsync(false).httpPort(0);
+            if (arguments[0].endsWith("inline")) {
+                options.inlineLimitBytes(256 << 10);
+            }
+            try (KeplerNode node = KeplerNode.start(options.build())) {
                 node.awaitReady(Duration.ofMinutes(1));
                 try (KeplerCluster remote = KeplerCluster.connect(
                                 node.httpUri().orElseThrow().toString());
@@ -103,6 +116,9 @@ class SmallHeapTest {
                                 (arguments[0].startsWith("remote") ? remote : node.cluster()).createBucket("files"))) {
                     if (arguments[0].equals("map")) {
                         map(files.getPath("/large"));
+                    } else if (arguments[0].endsWith("inline")) {
+                        putAndReadInline(
+                                (arguments[0].startsWith("remote") ? remote : node.cluster()).bucket("files"), files);
                     } else if (arguments[0].endsWith("large")) {
                         readLarge(node.cluster().bucket("files"), files.getPath("/large"));
                     } else {
@@ -119,6 +135,35 @@ class SmallHeapTest {
             } catch (FileSystemException refused) {
                 System.out.println(refused.getMessage());
             }
+        }
+
+        /** The open files have twice the size of the heap. */
+        private static void putAndReadInline(Bucket bucket, FileSystem files) throws IOException {
+            byte[] content = TestFiles.random(250_000);
+            // A remote upload waits unread while the node hashes those before it.
+            PutOptions patient = PutOptions.defaults().withTimeout(Duration.ofMinutes(5));
+            for (byte[] each : List.of(TestFiles.random(5_000_000), content)) {
+                IntStream.range(0, 200)
+                        .mapToObj(number -> number % 2 == 0
+                                ? bucket.putAsync("file-" + number, each, patient)
+                                : bucket.putAsync("file-" + number, new ByteArrayInputStream(each), patient))
+                        .toList()
+                        .forEach(CompletableFuture::join);
+            }
+            List<InputStream> readers = new ArrayList<>();
+            while (readers.size() < 1000) {
+                String key = "file-" + readers.size() % 200;
+                InputStream reader = readers.size() % 3 == 0
+                        ? Channels.newInputStream(FileChannel.open(files.getPath("/" + key)))
+                        : bucket.snapshot(key, GetOptions.defaults()).stream();
+                assertThat(reader.read()).isEqualTo(content[0] & 0xFF);
+                readers.add(reader);
+            }
+            byte[] rest = Arrays.copyOfRange(content, 1, content.length);
+            for (InputStream reader : readers) {
+                assertThat(Arrays.mismatch(reader.readAllBytes(), rest)).isEqualTo(-1);
+            }
+            System.out.println("all reads are right");
         }
 
         /** Each channel reads far enough in a row to be left with the rest of a response. */

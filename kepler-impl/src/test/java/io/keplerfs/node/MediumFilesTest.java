@@ -3,6 +3,7 @@ package io.keplerfs.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.primitives.Bytes;
+import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.BucketSettings.Versioning;
@@ -15,9 +16,12 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
+import io.keplerfs.admin.ClusterAdmin;
+import io.keplerfs.spi.ChunkStorage;
 import io.keplerfs.spi.Store;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -27,6 +31,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -35,6 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MediumFilesTest {
     private static final int SMALL = 16 * 1024;
     private static final int MEDIUM = 64 * 1024;
+    private static final int LARGE = 256 * 1024;
     private static final PutOptions PLAIN = PutOptions.defaults();
     private static final PutOptions FAST = PLAIN.withDurability(Durability.FAST);
 
@@ -99,6 +105,65 @@ class MediumFilesTest {
                 assertLimit(MEDIUM, bucket, PLAIN);
             }
         }
+    }
+
+    private static KeplerOptions.Builder onDisk(Path directory) {
+        return KeplerOptions.local("a", directory).fsync(false);
+    }
+
+    @Test
+    void theBuiltInStoreTakesPutsOf128KibInline(@TempDir Path directory) throws IOException {
+        node = KeplerNode.start(onDisk(directory).build());
+        Bucket bucket = node.cluster().createBucket("plain");
+        byte[] content = new byte[2 * MEDIUM + 1];
+
+        bucket.put("array", Arrays.copyOf(content, 2 * MEDIUM));
+        bucket.put("stream", new ByteArrayInputStream(content, 0, 2 * MEDIUM));
+        bucket.put("chunk", content);
+
+        assertThat(List.of("array", "stream", "chunk"))
+                .map(key -> ClusterAdmin.of(node.cluster())
+                        .chunks("plain", key, 0, 9)
+                        .size())
+                .containsExactly(0, 0, 1);
+    }
+
+    @Test
+    void compressionAndPluginsKeepTheDefaultOf64Kib(@TempDir Path directory) throws IOException {
+        start(options -> options);
+        ChunkStorage unused = Reflection.newProxy(ChunkStorage.class, (storage, method, arguments) -> null);
+
+        assertThat(List.of(
+                        onDisk(directory).compress(true),
+                        onDisk(directory).chunkStorage(unused),
+                        onDisk(directory).store(() -> store)))
+                .allSatisfy(options -> {
+                    assertThat(options.build().inlineLimitBytes()).isEqualTo(MEDIUM);
+                    assertThat(options.inlineLimitBytes(LARGE).build().inlineLimitBytes())
+                            .isEqualTo(LARGE);
+                });
+    }
+
+    @Test
+    void onlyAnOrdinaryPutGoesBeyond64Kib() throws IOException {
+        start(options -> options.inlineLimitBytes(LARGE).httpPort(0));
+
+        try (KeplerCluster remote =
+                KeplerCluster.connect(node.httpUri().orElseThrow().toString())) {
+            assertLimit(LARGE, remote.bucket("plain"), PLAIN);
+        }
+        assertLimit(LARGE, plain, PLAIN);
+        assertLimit(MEDIUM, plain, FAST);
+        assertLimit(MEDIUM, versioned, PLAIN);
+        byte[] large = putRandom("large", LARGE);
+        assertThat(chunksOfJoin(plain, large, Piece.of("plain", "large"))).isZero();
+        assertThat(chunksOfJoin(versioned, large, Piece.of("plain", "large"))).isOne();
+        assertThat(chunksOfJoin(
+                        plain, Arrays.copyOf(large, MEDIUM + 1), piece("large", 0, MEDIUM), piece("large", MEDIUM, 1)))
+                .isOne();
+        long before = store.usage().chunks();
+        plain.append("log", Arrays.copyOfRange(large, 1, MEDIUM + 2));
+        assertThat(store.usage().chunks()).isEqualTo(before + 1);
     }
 
     @Test

@@ -59,6 +59,7 @@ class NodeSettingsTest {
         assertThat(options.seeds()).isEmpty();
         assertThat(options.replicationFactor()).isEqualTo(3);
         assertThat(options.chunkSizeBytes()).isEqualTo(4 << 20);
+        assertThat(options.inlineLimitBytes()).isEqualTo(128 << 10);
         assertThat(options.rebalanceBytesPerSecond()).isEqualTo(50_000_000);
         assertThat(options.dataDirectory()).isEqualTo(Path.of("data/node-a"));
         assertThat(options.bindHost()).isEqualTo("127.0.0.1");
@@ -100,6 +101,7 @@ class NodeSettingsTest {
         environment.put("EXPECTED_NODES", "4");
         environment.put("REPLICATION_FACTOR", "5");
         environment.put("CHUNK_SIZE_MB", "8");
+        environment.put("INLINE_LIMIT_BYTES", "65536");
         environment.put("REBALANCE_BANDWIDTH_MBPS", "20");
         environment.put("DATA_DIR", "/srv/kepler");
         environment.put("BIND_HOST", "0.0.0.0");
@@ -164,6 +166,7 @@ class NodeSettingsTest {
         assertThat(options.expectedNodes()).isEqualTo(4);
         assertThat(options.replicationFactor()).isEqualTo(5);
         assertThat(options.chunkSizeBytes()).isEqualTo(8 << 20);
+        assertThat(options.inlineLimitBytes()).isEqualTo(65_536);
         assertThat(options.rebalanceBytesPerSecond()).isEqualTo(20_000_000);
         assertThat(options.dataDirectory()).isEqualTo(Path.of("/srv/kepler"));
         assertThat(options.bindHost()).isEqualTo("0.0.0.0");

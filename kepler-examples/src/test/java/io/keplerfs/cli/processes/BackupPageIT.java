@@ -211,7 +211,7 @@ class BackupPageIT {
 
     /** The first file has two chunks, and each third one has one. */
     private static long sizeOf(int seed) {
-        return (seed == 1 ? 5_000_000L : 0) + (seed % 3 == 0 ? 100_000 : 0) + seed;
+        return (seed == 1 ? 5_000_000L : 0) + (seed % 3 == 0 ? 200_000 : 0) + seed;
     }
 
     /** Waits until the mirror has all changes up to this time, and returns up to when it has them. */

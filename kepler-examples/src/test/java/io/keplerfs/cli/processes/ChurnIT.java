@@ -36,7 +36,7 @@ class ChurnIT {
     private static final String BUCKET = "churn";
     private static final int CLIENTS = 8;
     private static final int CONTENTS = 100;
-    private static final int CHUNK_BYTES = 70_000;
+    private static final int CHUNK_BYTES = 140_000;
     private static final long SECONDS = Long.getLong("kepler.it.churn.seconds", 15);
     private static final int ATTEMPTS = 10;
     private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -151,7 +151,7 @@ class ClusterPageIT {
     private static void damageAllCopies(Browser browser, Daemons nodes) throws IOException {
         try (KeplerCluster cluster = nodes.a().connect()) {
             Bucket box = cluster.createBucket("box");
-            box.put("doomed", new byte[100_000], PutOptions.defaults().withDurability(Durability.ALL));
+            box.put("doomed", new byte[200_000], PutOptions.defaults().withDurability(Durability.ALL));
             for (Daemon node : nodes.all()) {
                 try (Stream<Path> files = Files.walk(node.dataDirectory().resolve("chunks"))) {
                     Files.writeString(

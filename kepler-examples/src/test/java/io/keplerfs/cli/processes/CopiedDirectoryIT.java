@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class CopiedDirectoryIT {
     private static final String BUCKET = "copies";
-    private static final long BYTES = 100_000;
+    private static final long BYTES = 200_000;
 
     @TempDir
     private static Path home;

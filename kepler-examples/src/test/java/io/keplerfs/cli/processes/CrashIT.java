@@ -202,7 +202,7 @@ class CrashIT {
 
     @Test
     void withTwoOfThreeDownQuorumIsRefusedAtOnceAndLocalAndFastGoOn() throws Exception {
-        http.putSeeded(daemons.a(), BUCKET, "before", 61, 70_000);
+        http.putSeeded(daemons.a(), BUCKET, "before", 61, 140_000);
         daemons.awaitSettled();
         daemons.b().kill();
         daemons.c().kill();
@@ -216,7 +216,7 @@ class CrashIT {
         assertThat(unread.statusCode()).isEqualTo(503);
         assertThat(unread.headers().firstValue("Retry-After")).isPresent();
 
-        http.assertSeeded(daemons.a(), BUCKET, "before?consistency=local", 61, 70_000);
+        http.assertSeeded(daemons.a(), BUCKET, "before?consistency=local", 61, 140_000);
         HttpResponse<String> fast =
                 http.put(daemons.a(), BUCKET, "fast?durability=fast", () -> new SeededStream(62, 5_000_000));
         assertThat(fast.statusCode()).as(fast.body()).isBetween(200, 201);

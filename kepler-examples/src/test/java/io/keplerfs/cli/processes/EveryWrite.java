@@ -54,7 +54,7 @@ final class EveryWrite implements AutoCloseable {
     private static final String VAULT = "vault";
     private static final String OBJECTS = "objects";
     private static final int INLINE = 2_000;
-    private static final int CHUNKED = 70_000;
+    private static final int CHUNKED = 140_000;
     private static final Hold HOLD =
             Hold.NONE.withRetention(Hold.Mode.COMPLIANCE, Instant.parse("2200-01-01T00:00:00Z"));
 

@@ -46,7 +46,7 @@ class HealIT {
     private static final long LARGEST_SMALL = 200_000;
     private static final long LARGEST = Math.min(500_000_000, MEGABYTES * 1_000_000 / 4);
     /** Files up to this size have no chunks. */
-    private static final long INLINE = 64 * 1024;
+    private static final long INLINE = 128 * 1024;
 
     private static final int CLIENTS = 4;
     /** True for the size of a release. */
@@ -292,11 +292,11 @@ class HealIT {
                 String key = "probe-" + i % 10;
                 long seed = name.hashCode() + i;
                 long before = System.nanoTime();
-                http.putSeeded(one, BUCKET, key, seed, 100_000);
+                http.putSeeded(one, BUCKET, key, seed, 200_000);
                 long put = System.nanoTime();
                 HttpResponse<byte[]> got = http.get(daemons.all().get((i + 1) % 4), BUCKET, key);
                 assertThat(got.statusCode()).isEqualTo(200);
-                assertThat(got.body()).hasSize(100_000);
+                assertThat(got.body()).hasSize(200_000);
                 puts.add(put - before);
                 gets.add(System.nanoTime() - put);
             }

@@ -104,7 +104,7 @@ class NonOwnersIT {
     }
 
     private static int sizeOf(int seed) {
-        return seed % 4 == 0 ? 100_000 : 1_000;
+        return seed % 4 == 0 ? 200_000 : 1_000;
     }
 
     /** Returns after the first calls. */

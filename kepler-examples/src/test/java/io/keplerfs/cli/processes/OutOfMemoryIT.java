@@ -31,7 +31,7 @@ class OutOfMemoryIT {
             Http http = new Http();
             http.createBucket(daemons.a(), "box");
 
-            assertThatThrownBy(() -> http.putSeeded(daemons.a(), "box", "k", 1, 100_000))
+            assertThatThrownBy(() -> http.putSeeded(daemons.a(), "box", "k", 1, 200_000))
                     .isInstanceOf(IOException.class);
 
             assertThat(daemons.a().awaitExit()).isEqualTo(70);

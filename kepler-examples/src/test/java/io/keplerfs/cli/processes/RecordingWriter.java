@@ -97,9 +97,9 @@ final class RecordingWriter {
 
     private int nextSize() {
         if (chunked) {
-            // Two chunks, one chunk with direct I/O, or one through the page cache.
+            // Two chunks, one chunk with direct I/O, one through the page cache, or a large inline file.
             int kind = random.nextInt(20);
-            return (kind == 0 ? 1_100_000 : kind < 6 ? 270_000 : 70_000) + random.nextInt(10_000);
+            return (kind == 0 ? 1_100_000 : kind < 6 ? 270_000 : kind < 17 ? 140_000 : 70_000) + random.nextInt(10_000);
         }
         return 1 + random.nextInt(random.nextInt(5) == 0 ? 200 : 16_000);
     }

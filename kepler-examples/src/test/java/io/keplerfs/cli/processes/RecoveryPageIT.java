@@ -61,11 +61,11 @@ class RecoveryPageIT {
     private void fill(KeplerCluster cluster) throws IOException {
         Bucket bucket = cluster.createBucket(BUCKET);
         for (int i = 0; i < FILES; i++) {
-            put(bucket, "dir/" + i, i, i % 4 == 0 ? 100_000 + i : i * 97);
+            put(bucket, "dir/" + i, i, i % 4 == 0 ? 200_000 + i : i * 97);
         }
         put(bucket, "large", 777, 2 * CHUNK_BYTES + 12_345);
         for (int i = 0; i < FILES; i += 5) {
-            put(bucket, "dir/" + i, 1_000 + i, i % 2 == 0 ? 70_000 : 10);
+            put(bucket, "dir/" + i, 1_000 + i, i % 2 == 0 ? 140_000 : 10);
         }
         for (int i = 0; i < FILES; i += 7) {
             bucket.delete("dir/" + i);
@@ -150,7 +150,7 @@ class RecoveryPageIT {
 
     private void putThrough(Daemon daemon, String key) throws IOException {
         try (KeplerCluster cluster = daemon.connect()) {
-            put(cluster.createBucket(BUCKET), key, 5, 70_000);
+            put(cluster.createBucket(BUCKET), key, 5, 140_000);
         }
     }
 

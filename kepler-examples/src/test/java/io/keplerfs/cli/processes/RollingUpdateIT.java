@@ -34,7 +34,7 @@ class RollingUpdateIT {
     /** The longest time for which the cluster may refuse a write during an update. */
     private static final Duration LONGEST_REFUSAL = Duration.ofSeconds(10);
 
-    private static final int LARGEST = 100_000;
+    private static final int LARGEST = 200_000;
 
     @TempDir
     private static Path home;

@@ -90,7 +90,7 @@ class SiegeIT {
             }
             for (Socket upload : uploads) {
                 // More than an inline file, so that the upload wants a chunk buffer.
-                upload.getOutputStream().write(new byte[66_000]);
+                upload.getOutputStream().write(new byte[132_000]);
             }
             Future<?> dripped = timer.schedule(() -> drip(uploads), 20, TimeUnit.SECONDS);
             siege.flood(

@@ -92,8 +92,8 @@ class ThreeDaemonsIT {
         int rounds = 0;
         while (!done.get()) {
             String key = "meanwhile-" + rounds;
-            http.putSeeded(daemons.b(), BUCKET, key, rounds, 70_000);
-            http.assertSeeded(daemons.c(), BUCKET, key, rounds, 70_000);
+            http.putSeeded(daemons.b(), BUCKET, key, rounds, 140_000);
+            http.assertSeeded(daemons.c(), BUCKET, key, rounds, 140_000);
             rounds++;
         }
         return rounds;
@@ -220,8 +220,8 @@ class ThreeDaemonsIT {
         }
 
         for (Daemon daemon : daemons.all()) {
-            http.putSeeded(daemon, BUCKET, "after-garbage-" + daemon.label(), 5, 100_000);
-            http.assertSeeded(daemon, BUCKET, "after-garbage-" + daemon.label(), 5, 100_000);
+            http.putSeeded(daemon, BUCKET, "after-garbage-" + daemon.label(), 5, 200_000);
+            http.assertSeeded(daemon, BUCKET, "after-garbage-" + daemon.label(), 5, 200_000);
         }
         daemons.awaitSettled();
     }

@@ -24,6 +24,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -90,6 +91,39 @@ class UpgradeIT {
         } catch (Exception | AssertionError failure) {
             System.out.println(nodes.logs());
             throw failure;
+        }
+    }
+
+    /** No format level guards inline files above 64 KiB. So each release must work with those of a new node, also after the way back. */
+    @ParameterizedTest
+    @MethodSource("releases")
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    void anOlderNodeServesAndChangesLargeInlineFiles(String name) throws Exception {
+        ReleasedJar old = ReleasedJar.of(name);
+        Path keys = Files.writeString(
+                home.resolve("s3.keys"), "default " + Base64.getEncoder().encodeToString(new byte[32]) + "\n");
+        try (Daemons mixed = Daemons.prepare(home, 3, Map.of("NETWORK", "local", "S3_KEY_FILE", keys.toString()))) {
+            mixed.all().forEach(old::install);
+            mixed.a().with("COMPRESS", "true");
+            mixed.startAll();
+            mixed.awaitRedundant();
+            mixed.c().terminate();
+            ReleasedJar.uninstall(mixed.c())
+                    .with("INLINE_LIMIT_BYTES", "262144")
+                    .start();
+            mixed.awaitRedundant();
+            LargeInlineFiles files = LargeInlineFiles.putThrough(mixed.c());
+            assertThat(ChunkFiles.of(mixed.all()).files()).isZero();
+
+            files.changeThrough(
+                    mixed.a(), call(mixed.c(), ClusterUpgrade::status).level());
+            files.verifyThrough(mixed.c());
+            mixed.c().terminate();
+            old.install(mixed.c()).start();
+            mixed.awaitRedundant();
+
+            files.verifyThrough(mixed.c());
+            assertThat(mixed.logs()).doesNotContain(" ERROR ");
         }
     }
 

@@ -1,5 +1,6 @@
 package io.keplerfs.backend.tcp;
 
+import com.google.common.collect.Iterables;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
@@ -14,7 +15,6 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +35,8 @@ final class PendingCalls {
     static final int LARGE_HEAD_BYTES = 20 << 10;
     /** Each may hold its value. A slow peer must not fill the heap with them. */
     static final int MAX_PENDING_LARGE = 512;
+    /** The limit is for calls of this size, which holds a medium file and its manifest. Of larger ones, as many bytes may be pending. */
+    private static final int LARGE_UNIT_BYTES = 65 << 10;
 
     static final int MAX_SILENT_TIMEOUTS = 20;
 
@@ -65,7 +67,7 @@ final class PendingCalls {
     /** Queues a request. Returns null if too many calls are pending. */
     synchronized @Nullable PendingCall offer(Message request, long nowNanos, long timeoutNanos) {
         if (queued.size() + started.size() >= capacity()
-                || (request.head().remaining() > LARGE_HEAD_BYTES && hasMostLargeCalls())) {
+                || (request.head().remaining() > LARGE_HEAD_BYTES && !hasRoomForLarge(request))) {
             return null;
         }
         PendingCall call = new PendingCall(nextId++, request, nowNanos, timeoutNanos);
@@ -75,12 +77,16 @@ final class PendingCalls {
     }
 
     @GuardedBy("this")
-    private boolean hasMostLargeCalls() {
-        return queued.size() + started.size() >= MAX_PENDING_LARGE
-                && Stream.concat(queued.stream(), started.values().stream())
-                                .filter(call -> call.headBytes > LARGE_HEAD_BYTES)
-                                .count()
-                        >= MAX_PENDING_LARGE;
+    private boolean hasRoomForLarge(Message request) {
+        long bytes = weightOf(request.head().remaining());
+        for (PendingCall call : Iterables.concat(queued, started.values())) {
+            bytes += weightOf(call.headBytes);
+        }
+        return bytes <= (long) MAX_PENDING_LARGE * LARGE_UNIT_BYTES;
+    }
+
+    private static int weightOf(int headBytes) {
+        return headBytes > LARGE_HEAD_BYTES ? Math.max(LARGE_UNIT_BYTES, headBytes) : 0;
     }
 
     synchronized TransportException full() {

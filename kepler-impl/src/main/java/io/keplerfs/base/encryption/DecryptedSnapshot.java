@@ -4,9 +4,12 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.PartInfo;
 import io.keplerfs.base.async.CompletionFailures;
+import io.keplerfs.base.wire.HeldContent;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -14,7 +17,19 @@ import java.util.concurrent.CompletableFuture;
  *
  * @param saltedParts those of the stored file
  */
-public record DecryptedSnapshot(FileSnapshot stored, DataKey key, List<PartInfo> saltedParts) implements FileSnapshot {
+public record DecryptedSnapshot(FileSnapshot stored, DataKey key, List<PartInfo> saltedParts)
+        implements FileSnapshot, HeldContent {
+    @Override
+    public boolean hasContent() {
+        return HeldContent.isHeld(stored);
+    }
+
+    /** The held bytes are encrypted, so there is no view of the content. */
+    @Override
+    public Optional<CompletableFuture<ByteBuffer>> held(long offset, int length) {
+        return Optional.empty();
+    }
+
     @Override
     public FileInfo info() {
         return stored.info();

@@ -22,7 +22,7 @@ final class PromiseCache {
     static final Duration LIFETIME = Duration.ofSeconds(2);
 
     private static final int MAX_ENTRIES = 4_096;
-    /** Enough for 250 keys with 64 KiB, the largest inline content of a file. */
+    /** Enough for 250 keys with 64 KiB of inline content. */
     private static final long MAX_BYTES = 16 << 20;
     /** Each takes up to 100 KB. */
     private static final int MAX_BUSY_KEYS = 16;

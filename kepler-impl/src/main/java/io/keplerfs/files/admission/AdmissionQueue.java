@@ -47,6 +47,9 @@ public final class AdmissionQueue implements NodeBudget.Limit {
 
     private static final int STARTS_PER_TASK = 16;
 
+    /** {@link #unitsPerCall} is an average over about so many calls. */
+    private static final int AVERAGED_CALLS = 16;
+
     private static final Comparator<Turn> BY_ARRIVAL = Comparator.comparingLong(turn -> turn.number);
 
     private final int leastRunning;
@@ -78,7 +81,12 @@ public final class AdmissionQueue implements NodeBudget.Limit {
     /** No waiting call expires sooner. */
     private long nextExpiryNanos;
 
+    /** How many calls may run if none reads more than a unit of content. */
     private int limit;
+
+    /** What the recent calls have read. A call learns its size only when the bytes have arrived, so it counts as an average one. */
+    private double unitsPerCall = 1;
+
     private int waiting;
     private long arrivals;
     private long refused;
@@ -211,6 +219,20 @@ public final class AdmissionQueue implements NodeBudget.Limit {
         }
     }
 
+    /** Notes that a running call has read a register with so much inline content. Fewer calls run while such files are large. */
+    public void noteContent(int sizeBytes) {
+        if (sizeBytes > NodeBudget.UNIT_BYTES) {
+            double units = (double) sizeBytes / NodeBudget.UNIT_BYTES;
+            synchronized (this) {
+                unitsPerCall = Math.max(unitsPerCall, Math.min(units, unitsPerCall + (units - 1) / AVERAGED_CALLS));
+            }
+        }
+    }
+
+    private boolean hasRoom() {
+        return (int) (running.size() * unitsPerCall) < limit;
+    }
+
     /** Tells under overload whether the call would be refused, before it has cost more. */
     public boolean refusesAtOnce(Loop loop, Demand demand, Deadline deadline) {
         if (!(isRefusing || flood.isOn()) || demand.kind() == Demand.Kind.EXEMPT) {
@@ -284,7 +306,7 @@ public final class AdmissionQueue implements NodeBudget.Limit {
         }
         Lane lane = turn.laneKey == null ? null : lanes.get(turn.laneKey);
         boolean fitsLane = lane == null || lane.inside < LANE_WIDTH;
-        boolean runs = fitsLane && running.size() < limit;
+        boolean runs = fitsLane && hasRoom();
         turn.number = arrivals++;
         if (turn.laneKey != null) {
             turn.lane = lanes.computeIfAbsent(turn.laneKey, key -> new Lane());
@@ -374,6 +396,7 @@ public final class AdmissionQueue implements NodeBudget.Limit {
     private synchronized void end(Loop loop, Turn turn) {
         if (running.remove(turn)) {
             flood.served();
+            unitsPerCall -= (unitsPerCall - 1) / AVERAGED_CALLS;
             if (!lines.isEmpty()) {
                 boolean quick = loop.nanoTime() - turn.sinceNanos < QUICK_NANOS;
                 limit = quick ? Math.min(mostRunning, limit + 1) : Math.max(leastRunning, limit - 1);
@@ -394,7 +417,7 @@ public final class AdmissionQueue implements NodeBudget.Limit {
     }
 
     private void grantFreeTurns(Loop loop) {
-        while (running.size() < limit && !lines.isEmpty()) {
+        while (hasRoom() && !lines.isEmpty()) {
             long nowNanos = loop.nanoTime();
             Line line = lines.values().iterator().next();
             Turn next = line.takeNext(nowNanos);
@@ -455,6 +478,6 @@ public final class AdmissionQueue implements NodeBudget.Limit {
 
     @Override
     public synchronized NodeBudget.Load load() {
-        return new NodeBudget.Load(Math.min(1, (double) running.size() / limit), waiting, refused);
+        return new NodeBudget.Load(Math.min(1, running.size() * unitsPerCall / limit), waiting, refused);
     }
 }

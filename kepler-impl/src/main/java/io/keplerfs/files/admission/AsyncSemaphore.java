@@ -64,8 +64,13 @@ public final class AsyncSemaphore implements NodeBudget.Limit {
     }
 
     /** Takes a permit if one is free now. */
-    public synchronized boolean tryAcquire() {
-        boolean taken = tryTake(1);
+    public boolean tryAcquire() {
+        return tryAcquire(1);
+    }
+
+    /** Takes all these permits if they are free now, or none. */
+    public synchronized boolean tryAcquire(int permits) {
+        boolean taken = tryTake(permits);
         refused += taken ? 0 : 1;
         return taken;
     }
@@ -188,7 +193,7 @@ public final class AsyncSemaphore implements NodeBudget.Limit {
         release(1);
     }
 
-    private void release(int permits) {
+    public void release(int permits) {
         int freed = permits;
         for (var next = takeNext(freed); next != null; next = takeNext(freed)) {
             freed = next.acquired.complete(null) ? 0 : next.permits;

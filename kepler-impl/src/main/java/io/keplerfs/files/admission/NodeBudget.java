@@ -1,5 +1,7 @@
 package io.keplerfs.files.admission;
 
+import io.keplerfs.cluster.register.Registers;
+import io.keplerfs.settings.Settings;
 import io.keplerfs.values.Measure;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,6 +24,9 @@ public final class NodeBudget {
     static final int MOST_JOINS = 16;
     public static final int MOST_WORKERS = 64;
 
+    /** The limits on inline content count in units of this size. A larger file takes several. */
+    public static final int UNIT_BYTES = Settings.MEDIUM_INLINE_BYTES;
+
     /** A call that waits takes about a quarter of this. */
     static final int HEAP_PER_WAITING_CALL = 4 << 10;
 
@@ -36,6 +41,8 @@ public final class NodeBudget {
     public final AsyncSemaphore workers;
     public final AsyncSemaphore mediumStreams;
     public final AsyncSemaphore mediumCommits;
+    public final UploadWindow inlineWindow;
+    public final HeldArrays heldContent;
     public final ChunkBufferPool uploadBuffers;
     public final AsyncSemaphore joins;
     public final AsyncSemaphore readChunks;
@@ -68,11 +75,18 @@ public final class NodeBudget {
         streams = add("streams", new AdmissionQueue(MOST_STREAMS, MOST_STREAMS, mostWaiting));
         // An async put whose stream or progress function may block holds a thread.
         workers = share("workers", MOST_WORKERS, "too many async puts of streams run on this node");
-        // Up to 64 KiB that were read to see whether a stream fits into its manifest. Further streams become chunks.
+        // A unit that was read to see whether a stream fits into its manifest. Further streams become chunks.
         mediumStreams = optionalShare("medium_streams", MOST_STREAMS);
-        // The register of a put holds some six copies of up to 64 KiB.
+        // A unit of content, of which the register of a put holds some six copies.
         mediumCommits = share(
                 "medium_commits", MOST_MEDIUM_COMMITS, "too many puts run on this node, or other nodes are too slow");
+        // An accept must cross the links within its round, whereas a chunk has as long as bytes move.
+        inlineWindow = add(
+                "inline_window",
+                new UploadWindow(
+                        2 * UNIT_BYTES, Registers.ROUND_TIMEOUT.dividedBy(2), (long) MOST_MEDIUM_COMMITS * UNIT_BYTES));
+        // A unit of the large inline files that readers have open.
+        heldContent = new HeldArrays(optionalShare("held_content", heapBytes / 16 / UNIT_BYTES));
         // A chunk that is read or sent, and a spare one for each that only slow owners still need.
         uploadBuffers = new ChunkBufferPool(
                 chunkBytes,
@@ -108,6 +122,11 @@ public final class NodeBudget {
                 "too many listings run on this node, or other nodes are too slow");
         // Megabytes of parts, while the index chunks of a joined file are read.
         partLists = share("part_lists", 2, "too many lists of parts are being read");
+    }
+
+    /** The number of units that content of this size takes. */
+    public static int unitsOf(int sizeBytes) {
+        return Math.max(1, (sizeBytes + UNIT_BYTES - 1) / UNIT_BYTES);
     }
 
     private AsyncSemaphore share(String name, long permits, String overload) {

@@ -12,11 +12,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the uploads of a node read their streams no faster than their chunks leave. The window holds the chunks that are being read or
- * are not yet durable, and is as large as what the owners store in {@link #HORIZON}. So a put ends soon after its last byte was read.
+ * are not yet durable, and is as large as what the owners store within its horizon. So a put ends soon after its last byte was read.
  * Confined to the loop.
  *
  * <p>The oldest upload is served first. An upload whose caller's time already runs goes before it.
@@ -43,6 +44,8 @@ public final class UploadWindow implements NodeBudget.Limit {
     private static final long LOOK_NANOS = Duration.ofMillis(200).toNanos();
 
     private final int chunkBytes;
+    private final Duration horizon;
+    private final long mostBytes;
     private final NavigableSet<Place> waiting = new TreeSet<>(Comparator.comparingLong(place -> place.number));
     private final Set<Place> reading = new LinkedHashSet<>();
 
@@ -65,7 +68,14 @@ public final class UploadWindow implements NodeBudget.Limit {
     private volatile NodeBudget.Load load = new NodeBudget.Load(0, 0, 0);
 
     UploadWindow(int chunkBytes) {
+        this(chunkBytes, HORIZON, Long.MAX_VALUE);
+    }
+
+    /** @param mostBytes the size beyond which the window does not grow, however fast the owners are */
+    UploadWindow(int chunkBytes, Duration horizon, long mostBytes) {
         this.chunkBytes = chunkBytes;
+        this.horizon = horizon;
+        this.mostBytes = mostBytes;
         this.limitBytes = (long) FIRST_CHUNKS * chunkBytes;
     }
 
@@ -81,6 +91,24 @@ public final class UploadWindow implements NodeBudget.Limit {
      */
     public Place enter(Loop loop, PutOptions options, UploadWait wait, LongSupplier readBytes) {
         return new Place(loop, options, wait, readBytes);
+    }
+
+    /**
+     * Runs an upload that has all its bytes and sends them at once. Thread-safe.
+     *
+     * @param upload starts on the loop when the window has room, and must not throw
+     */
+    public <T> CompletableFuture<T> inTurn(
+            Loop loop, PutOptions options, UploadWait wait, int bytes, Supplier<CompletableFuture<T>> upload) {
+        Place place = enter(loop, options, wait, () -> bytes);
+        return CompletableFuture.completedFuture(place)
+                .thenComposeAsync(
+                        entered -> place.awaitRoom().thenCompose(room -> {
+                            CompletableFuture<T> stored = upload.get();
+                            place.sent(bytes, stored);
+                            return stored;
+                        }),
+                        loop::execute);
     }
 
     /** What one chunk takes of the window. */
@@ -222,8 +250,8 @@ public final class UploadWindow implements NodeBudget.Limit {
         }
     }
 
-    private static long perHorizon(long bytes, long nanos) {
-        return (long) ((double) bytes * HORIZON.toNanos() / Math.max(1, nanos));
+    private long perHorizon(long bytes, long nanos) {
+        return (long) ((double) bytes * horizon.toNanos() / Math.max(1, nanos));
     }
 
     /**
@@ -231,7 +259,8 @@ public final class UploadWindow implements NodeBudget.Limit {
      * because one chunk may have been quick by chance.
      */
     private void adapt(int bytes, long bytesMeanwhile, long takenNanos) {
-        long grown = limitBytes + (waiting.isEmpty() ? bytes : Math.min(limitBytes, Integer.MAX_VALUE));
+        long grown =
+                Math.min(mostBytes, limitBytes + (waiting.isEmpty() ? bytes : Math.min(limitBytes, Integer.MAX_VALUE)));
         limitBytes =
                 Math.max((long) LEAST_CHUNKS * chunkBytes, Math.min(grown, perHorizon(bytesMeanwhile, takenNanos)));
     }

@@ -7,6 +7,7 @@ import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.TombstoneRemovalRpc;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.cluster.repair.context.RegisterPage;
 import io.keplerfs.files.context.ManifestCommitter;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.format.BucketRecord;
@@ -82,7 +83,7 @@ public final class DeletedBucketSweep {
         // Below level 2, the next bucket with the name uses the same space.
         CompletableFuture<Optional<RegisterKey>> step = node.views().level().has(FormatLevel.TWO)
                 ? node.disk()
-                        .read(tables -> tables.registersAfter(cursor, PAGE))
+                        .read(tables -> RegisterPage.read(tables, cursor, PAGE).rows())
                         .thenCompose(this::sweep)
                 : completedFuture(Optional.empty());
         node.loop().when(step, (next, failure) -> {

@@ -142,6 +142,8 @@ final class HistoryCommit implements ChangeFunction {
             "ReferenceEquality") // a delete of nothing makes an equal history, and must still write its tombstone
     public Decision apply(RegisterValue current) {
         History history = History.of(current);
+        history.newest()
+                .ifPresent(newest -> writer.calls.noteContent(newest.manifest().inlineBytes()));
         Optional<Supplier<CompletableFuture<?>>> preparation = edit.preparation(history);
         if (preparation.isPresent()) {
             return decline(new ChangeResult.NeedsPreparation(preparation.get()));

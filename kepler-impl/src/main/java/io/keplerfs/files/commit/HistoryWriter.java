@@ -14,6 +14,7 @@ import io.keplerfs.cluster.register.Terms;
 import io.keplerfs.cluster.register.value.BallotWindow;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
+import io.keplerfs.files.admission.AdmissionQueue;
 import io.keplerfs.files.content.RunningUploads;
 import io.keplerfs.files.content.UploadCommit;
 import io.keplerfs.files.context.ManifestCommitter;
@@ -50,6 +51,7 @@ public final class HistoryWriter {
     public final ManifestCommitter committer;
     public final HistoryReader reader;
     final Supplier<FormatLevel> level;
+    final AdmissionQueue calls;
     private final RunningUploads uploads;
 
     private final WriteTurns turns;
@@ -60,7 +62,9 @@ public final class HistoryWriter {
             ManifestCommitter committer,
             HistoryReader reader,
             RunningUploads uploads,
-            Supplier<FormatLevel> level) {
+            Supplier<FormatLevel> level,
+            AdmissionQueue calls) {
+        this.calls = calls;
         this.level = level;
         this.loop = loop;
         this.date = date;

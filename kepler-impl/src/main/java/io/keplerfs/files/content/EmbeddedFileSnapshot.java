@@ -7,6 +7,7 @@ import io.keplerfs.PartInfo;
 import io.keplerfs.base.wire.HeldContent;
 import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.files.admission.Demand;
+import io.keplerfs.files.admission.NodeBudget;
 import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.files.context.ChunkReader;
 import io.keplerfs.files.format.Manifest;
@@ -23,6 +24,7 @@ import java.util.function.Supplier;
  * Serves one version of a file from this node. Thread-safe.
  *
  * @param recheck asked when no node has a chunk. Fails if the version is gone, so that nothing is damaged
+ * @param reclaimable has the inline content if the manifest lacks it
  */
 public record EmbeddedFileSnapshot(
         ChunkReader reader,
@@ -31,13 +33,57 @@ public record EmbeddedFileSnapshot(
         Manifest manifest,
         GetOptions options,
         AsyncCalls calls,
-        Supplier<CompletableFuture<?>> recheck)
+        Supplier<CompletableFuture<?>> recheck,
+        Optional<ReclaimableContent> reclaimable)
         implements FileSnapshot, HeldContent {
+
+    public EmbeddedFileSnapshot(
+            ChunkReader reader,
+            PartLists partLists,
+            FileInfo info,
+            Manifest manifest,
+            GetOptions options,
+            AsyncCalls calls,
+            Supplier<CompletableFuture<?>> recheck) {
+        this(reader, partLists, info, manifest, options, calls, recheck, Optional.empty());
+    }
+
+    /**
+     * Returns the snapshot for a caller that may keep it. Beyond the budget, the heap can take the content of a large inline file back.
+     *
+     * @param reread finds the manifest of this version again. It must not refer to the content
+     */
+    @SuppressWarnings("ByteBufferBackingArray") // the whole array is held
+    public EmbeddedFileSnapshot withinBudget(Supplier<CompletableFuture<Manifest>> reread) {
+        if (!(manifest.content() instanceof Manifest.Inline inline)
+                || inline.sizeBytes() <= NodeBudget.UNIT_BYTES
+                || reader.budget().heldContent.tryHold(inline.unchecked().array())) {
+            return this;
+        }
+        EmbeddedFileSnapshot bare = with(manifest.withContent(new Manifest.Inline(new byte[0])), Optional.empty());
+        return with(
+                bare.manifest,
+                Optional.of(new ReclaimableContent(
+                        this, () -> reread.get().thenApply(again -> bare.with(again, Optional.empty())))));
+    }
+
+    private EmbeddedFileSnapshot with(Manifest other, Optional<ReclaimableContent> content) {
+        return new EmbeddedFileSnapshot(reader, partLists, info, other, options, calls, recheck, content);
+    }
+
+    /** The manifest with its inline content. Empty if the heap has taken that back. */
+    public Optional<Manifest> wholeManifest() {
+        return reclaimable.isEmpty()
+                ? Optional.of(manifest)
+                : reclaimable.get().ifKept().map(EmbeddedFileSnapshot::manifest);
+    }
 
     @Override
     public InputStream stream(long offset, long length) {
         check(offset, length);
-        if (manifest.content() instanceof Manifest.Inline inline) {
+        if (reclaimable.isPresent()) {
+            return reclaimable.get().stream(offset, length);
+        } else if (manifest.content() instanceof Manifest.Inline inline) {
             return asAsked(inline).stream(info, (int) offset, (int) length);
         }
         long end = offset + length;
@@ -55,6 +101,9 @@ public record EmbeddedFileSnapshot(
     @Override
     public Optional<CompletableFuture<ByteBuffer>> held(long offset, int length) {
         check(offset, length);
+        if (reclaimable.isPresent()) {
+            return Optional.of(reclaimable.get().whole().thenCompose(whole -> HeldContent.view(whole, offset, length)));
+        }
         return manifest.content() instanceof Manifest.Inline inline
                 ? Optional.of(asAsked(inline)
                         .verified(info)
@@ -62,9 +111,16 @@ public record EmbeddedFileSnapshot(
                 : Optional.empty();
     }
 
+    @Override
+    public boolean hasContent() {
+        return manifest.content() instanceof Manifest.Inline;
+    }
+
     /** Reads a range into memory, for callers that must not block. Fails like {@link #stream}. */
     private CompletableFuture<byte[]> read(long offset, int length) {
-        if (manifest.content() instanceof Manifest.Inline inline) {
+        if (reclaimable.isPresent()) {
+            return reclaimable.get().whole().thenCompose(whole -> whole.read(offset, length));
+        } else if (manifest.content() instanceof Manifest.Inline inline) {
             return asAsked(inline).read(info, (int) offset, length);
         }
         return reader.budget()

@@ -3,7 +3,6 @@ package io.keplerfs.files.context;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.base.Preconditions;
-import com.google.common.collect.Lists;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.base.wire.FormatLevel;
@@ -17,6 +16,7 @@ import io.keplerfs.cluster.register.value.ReadResult;
 import io.keplerfs.cluster.replication.ChunkHandoff;
 import io.keplerfs.cluster.replication.ReplicationQueue;
 import io.keplerfs.cluster.view.Views;
+import io.keplerfs.files.admission.NodeBudget;
 import io.keplerfs.spi.QueueRow;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.NodeId;
@@ -29,6 +29,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 
 /**
@@ -60,7 +62,7 @@ public record ManifestCatchUp(
         queue.batchForOthers(() -> sendsInBulk() ? Registers.MAX_BULK_KEYS : ReplicationQueue.SMALL_BATCH);
         queue.handleWithoutTimeout(MANIFEST, task -> {
             RegisterKey key = new WireReader(task.id()).register();
-            return sendsInBulk() ? collect(batches, key, task.target()) : deliver(key, task.target());
+            return sendsInBulk() ? collect(batches, key, task.target()) : deliver(key, task.target(), bytes -> {});
         });
     }
 
@@ -103,17 +105,31 @@ public record ManifestCatchUp(
                 loop.schedule(BULK_PAUSE, () -> deliverBatch(left, target, attempt + 1));
                 return;
             }
-            // Each of these holds its value in memory.
-            var unused = loop.forEach(
-                    Lists.partition(left, ReplicationQueue.SMALL_BATCH),
-                    some -> Futures.all(some, hint -> deliverAlone(hint, target)));
+            deliverEach(left, target, FEW);
         });
     }
 
+    /** Each delivery holds its value in memory. So the largest value of one group decides how many hints the next one has. */
+    private void deliverEach(List<Hint> hints, NodeId target, int atOnce) {
+        int count = Math.min(atOnce, hints.size());
+        AtomicInteger largestBytes = new AtomicInteger();
+        CompletableFuture<?> group = Futures.all(
+                hints.subList(0, count),
+                hint -> deliverAlone(hint, target, bytes -> largestBytes.accumulateAndGet(bytes, Math::max)));
+        if (count < hints.size()) {
+            loop.when(
+                    group,
+                    (done, failure) -> deliverEach(
+                            hints.subList(count, hints.size()),
+                            target,
+                            ReplicationQueue.SMALL_BATCH / NodeBudget.unitsOf(largestBytes.get())));
+        }
+    }
+
     /** Never fails. The hint gets the failure. */
-    private CompletableFuture<?> deliverAlone(Hint hint, NodeId target) {
+    private CompletableFuture<?> deliverAlone(Hint hint, NodeId target, IntConsumer valueBytes) {
         return completedFuture(hint.key())
-                .thenCompose(key -> deliver(key, target))
+                .thenCompose(key -> deliver(key, target, valueBytes))
                 .handle((done, failure) -> failure == null
                         ? hint.delivered().complete(null)
                         : hint.delivered().completeExceptionally(failure));
@@ -172,12 +188,13 @@ public record ManifestCatchUp(
         return new EarlyHints(queue, down, durable);
     }
 
-    private CompletableFuture<Void> deliver(RegisterKey key, NodeId target) {
+    private CompletableFuture<Void> deliver(RegisterKey key, NodeId target, IntConsumer valueBytes) {
         // This node's own copy may be older than the value that the owner lacks.
         return reader.read(key).thenCompose(found -> {
             if (found.ballot().isZero()) {
                 return completedFuture(null);
             }
+            valueBytes.accept(found.value().payload().length);
             return found.value().payload().length <= ChunkHandoff.UNLIMITED_VALUE_BYTES
                     ? offer(key, found, target)
                     : offerInTurn(key, found, target);

@@ -55,7 +55,8 @@ public record NodeContext(
      * Sizes and retention times.
      *
      * @param smallBytes largest file that is always stored within its manifest
-     * @param mediumBytes largest file that an ordinary put stores within its manifest
+     * @param mediumBytes largest file that an append, a join or the first version of a key stores within its manifest
+     * @param largeBytes largest file that an ordinary put stores within its manifest
      * @param compressFromBytes smallest such file that is compressed. Empty if none is
      * @param budget the limits on calls and their memory
      * @param longestUpload time after which an upload can no longer be committed. It must be the same on every node
@@ -66,6 +67,7 @@ public record NodeContext(
     public record Limits(
             int smallBytes,
             int mediumBytes,
+            int largeBytes,
             OptionalInt compressFromBytes,
             NodeBudget budget,
             Duration longestUpload,

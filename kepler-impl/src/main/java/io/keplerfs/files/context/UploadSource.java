@@ -63,6 +63,8 @@ public final class UploadSource {
     /** What {@link #first} has read and {@link #fill} has not yet taken. */
     private ByteBuffer ahead = ByteBuffer.allocate(0);
 
+    private volatile CompletableFuture<Boolean> aheadTaken = CompletableFuture.completedFuture(true);
+
     /** Only the running read changes it. */
     private volatile long readBytes;
 
@@ -163,15 +165,28 @@ public final class UploadSource {
      * or another call of this method takes.
      */
     public CompletableFuture<byte[]> first(int bytes) {
-        ByteArrayOutputStream first = new ByteArrayOutputStream();
+        // Most streams are short. One that is read further would outgrow its budget if the array doubled.
+        ByteArrayOutputStream first =
+                ahead.hasRemaining() ? new ByteArrayOutputStream(bytes) : new ByteArrayOutputStream();
         return new Read<>(bytes, first::write, read -> {
                     if (read < bytes) {
                         progress.onProgress(read, read);
                     }
                     ahead = ByteBuffer.wrap(first.toByteArray());
+                    aheadTaken = new CompletableFuture<>();
                     return ahead.array();
                 })
                 .start();
+    }
+
+    /** Completes when a later read has taken the bytes of the last {@link #first}, so that they need no memory here. */
+    public CompletableFuture<?> firstTaken() {
+        return aheadTaken;
+    }
+
+    /** False if the content is known to be longer. */
+    public boolean mayEndWithin(int bytes) {
+        return totalBytes <= bytes;
     }
 
     /**
@@ -313,6 +328,7 @@ public final class UploadSource {
         ByteBuffer taken = ahead.slice(ahead.position(), Math.min(most, ahead.remaining()));
         if (!ahead.position(ahead.position() + taken.remaining()).hasRemaining()) {
             ahead = ByteBuffer.allocate(0);
+            aheadTaken.complete(true);
         }
         return taken;
     }

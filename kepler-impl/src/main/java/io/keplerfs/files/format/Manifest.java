@@ -479,7 +479,12 @@ public record Manifest(
         return new Manifest(upload, sizeBytes, fencingToken, written, contentType, metadata, other, content);
     }
 
-    Manifest withContent(Content other) {
+    /** The size of the content if that lies within this manifest, and otherwise 0. */
+    public int inlineBytes() {
+        return content instanceof Inline inline ? inline.sizeBytes() : 0;
+    }
+
+    public Manifest withContent(Content other) {
         return new Manifest(upload, sizeBytes, fencingToken, written, contentType, metadata, notes, other);
     }
 

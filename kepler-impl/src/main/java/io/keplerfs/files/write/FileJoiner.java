@@ -308,12 +308,14 @@ public final class FileJoiner {
             CallContext call) {
         PutTarget to =
                 forCommit(new PutTarget(register, target.options(), call, credit), register.equals(source.register()));
+        String bucket = BucketNames.bucketOf(register.bucket());
         if (source.manifest().content() instanceof Manifest.Inline inline
+                && put.inline().keepsCopyInline(bucket, source.length(), to.options())
                 && target.key().isEmpty()
                 && !PieceReader.needsDecryption(source, given)) {
             return source.copyOf(inline).thenCompose(content -> put.putInline(to, content));
         }
-        return staysInline(BucketNames.bucketOf(register.bucket()), 0, source, to.options())
+        return staysInline(bucket, 0, source, to.options())
                 ? reader.content(source, given)
                         .thenCompose(bytes -> put.putInline(to, new Manifest.Inline(target.encrypt(bytes))))
                 : write(to, join -> recoding(join, target.keystream(), given).copy(source), CommitGate.OPEN);

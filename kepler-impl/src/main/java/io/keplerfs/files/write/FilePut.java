@@ -35,7 +35,7 @@ public record FilePut(
         QuotaGuard quotas,
         FileEncryption encryption) {
 
-    /** An array that fits into its manifest needs no reader. All other content is read as a stream. */
+    /** A small or medium array waits with the other calls. All other content waits as an upload. */
     public Demand demandOf(String bucket, String key, PutContent content, PutOptions options) {
         return content instanceof PutContent.Bytes bytes
                         && !PutContent.runsApplicationCode(options)
@@ -49,7 +49,7 @@ public record FilePut(
      *
      * <ol>
      *   <li>Check the arguments.
-     *   <li>Wait for admission. A stream is then read as far as it may fit into a manifest.
+     *   <li>Wait for admission. A stream is then read as far as it may fit into a manifest. A large inline file waits for its window.
      *   <li>Find the bucket, and take its rules: {@link #underRules}.
      *   <li>Store the content, {@linkplain #putInline inline} or {@linkplain ChunkedPut#run in chunks}.
      *   <li>Check the quota, and that the bucket is still the same.
@@ -64,7 +64,12 @@ public record FilePut(
             return call.inTurn(call.demand, () -> inManifest(bucket, key, bytes.toCommit(), asked, call));
         }
         UploadSource source = new UploadSource(content, asked, call, node.workers());
-        return source.inTurn(() -> inline.read(
+        if (content instanceof PutContent.Bytes bytes
+                && !PutContent.runsApplicationCode(asked)
+                && inline.isLarge(bucket, bytes.array().length, possibleHere(asked))) {
+            return source.inTurn(() -> afterWait(bucket, key, bytes.array().length, bytes::toCommit, asked, call));
+        }
+        return source.inTurn(() -> inline.readForPut(
                 bucket,
                 key,
                 source,
@@ -84,11 +89,34 @@ public record FilePut(
     /** A stream that has ended within the size of a manifest goes on as an array does, with a new deadline. */
     private CompletableFuture<FileInfo> afterShortStream(
             String bucket, String key, byte[] content, PutOptions asked, CallContext call) {
-        return ChunkedPut.withLastNotes(asked).thenCompose(noted -> {
+        return ChunkedPut.withLastNotes(asked)
+                .thenCompose(noted -> afterWait(bucket, key, content.length, () -> content, noted, call));
+    }
+
+    /**
+     * A large inline file waits as a chunk does, for as long as the uploads before it make progress. It then leaves the loop, because
+     * its hash takes a while.
+     */
+    private CompletableFuture<FileInfo> afterWait(
+            String bucket, String key, int sizeBytes, Supplier<byte[]> content, PutOptions options, CallContext call) {
+        Supplier<CompletableFuture<FileInfo>> put = () -> {
             call.deadline.restart();
-            Demand demand = Demand.put(bucket, key, content.length, noted);
-            return call.inTurn(demand, () -> inManifest(bucket, key, content, noted, call));
-        });
+            Demand demand = Demand.put(bucket, key, sizeBytes, options);
+            return call.inTurn(demand, () -> inManifest(bucket, key, content.get(), options, call));
+        };
+        if (!inline.needsWindow(sizeBytes)) {
+            return put.get();
+        }
+        return node.limits()
+                .budget()
+                .inlineWindow
+                .inTurn(
+                        node.loop(),
+                        possibleHere(options),
+                        call.uploadWait(options.timeout()),
+                        sizeBytes,
+                        () -> CompletableFuture.completedFuture(put)
+                                .thenComposeAsync(Supplier::get, node.workers().hashing()));
     }
 
     private CompletableFuture<FileInfo> inManifest(

@@ -50,6 +50,18 @@ class PendingCallsTest {
     }
 
     @Test
+    void aSlowPeerGetsNoMoreBytesInCallsOfLargeInlineFiles() {
+        Message large = Message.of(ByteBuffer.allocate(256 << 10));
+        int taken = 0;
+        while (control.offer(large, 0, TIMEOUT) != null) {
+            taken++;
+        }
+
+        assertThat(taken).isBetween(128, 130);
+        assertThat(control.offer(message(10), 0, TIMEOUT)).isNotNull();
+    }
+
+    @Test
     void aWrittenCallKeepsNoBytesOfItsRequest() throws Exception {
         PendingCall call = control.offer(message(ROOM), 0, TIMEOUT);
 

@@ -71,6 +71,25 @@ class AdmissionQueueTest {
     }
 
     @Test
+    void fewerCallsRunWhileTheyReadLargeInlineFiles() {
+        queue = new AdmissionQueue(128, 128, 1000);
+        for (int i = 0; i < 900; i++) {
+            call("get " + i, Demand.of(Demand.Kind.GET, Duration.ofMinutes(1)));
+        }
+        for (int i = 0; i < 200; i++) {
+            queue.noteContent(256 << 10);
+            end("get " + i);
+        }
+        assertThat(started.size() - 200).isBetween(32, 36);
+
+        for (int i = 200; i < 400; i++) {
+            queue.noteContent(64 << 10);
+            end("get " + i);
+        }
+        assertThat(started.size() - 400).isEqualTo(128);
+    }
+
+    @Test
     void aRefusedRetryStaysIndeterminate() {
         call("first", GET);
         PutOptions again = PutOptions.defaults().withTimeout(GET.timeout()).retryOf(VersionId.notBefore(1, 2));

@@ -26,6 +26,7 @@ class InlineFilesTest {
     private final InlineFiles inline = new InlineFiles(
             SMALL,
             4 * SMALL,
+            16 * SMALL,
             bucket -> false,
             (bucket, key) -> CompletableFuture.completedFuture(true),
             TestCalls.budget(100, 1));
@@ -53,6 +54,42 @@ class InlineFilesTest {
         running.get(0).completeExceptionally(new IllegalStateException("failed"));
         time.runUntil(() -> false, Duration.ofSeconds(1));
         assertThat(running).hasSize(MOST_COMMITS + 2);
+    }
+
+    @Test
+    void commitsOfLargeFilesHoldNoMoreBytesThanThoseOfMediumOnes() {
+        for (int i = 0; i < MOST_COMMITS; i++) {
+            commit(16 * SMALL);
+        }
+
+        assertThat(running).hasSize(MOST_COMMITS / 4);
+    }
+
+    /** Begins the put of a stream of this size, which does not end. */
+    private UploadSource beginPut(int sizeBytes) {
+        UploadSource source = TestCalls.source(new ByteArrayInputStream(new byte[sizeBytes]), loop, Runnable::run);
+        inline.readForPut("photos", "cat", source, PutOptions.defaults(), whole -> begin());
+        return source;
+    }
+
+    @Test
+    void streamsOfLargeFilesHoldNoMoreBytesThanThoseOfMediumOnes() {
+        for (int i = 0; i < MOST_STREAMS / 4; i++) {
+            assertThat(beginPut(16 * SMALL).readBytes()).isEqualTo(16 * SMALL);
+        }
+        assertThat(beginPut(16 * SMALL).readBytes()).isEqualTo(SMALL + 1);
+
+        running.get(0).complete(true);
+        assertThat(beginPut(16 * SMALL).readBytes()).isEqualTo(16 * SMALL);
+    }
+
+    @Test
+    void aLongUploadKeepsOneUnitOnceItsFirstBytesAreTaken() {
+        for (int i = 0; i < MOST_STREAMS / 2; i++) {
+            UploadSource source = beginPut(20 * SMALL);
+            assertThat(source.readBytes()).isEqualTo(16 * SMALL + 1);
+            source.first(20 * SMALL);
+        }
     }
 
     /** Begins a put that does not end, and returns how many bytes it has read. */

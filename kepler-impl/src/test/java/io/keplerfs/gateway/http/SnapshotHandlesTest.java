@@ -181,6 +181,24 @@ class SnapshotHandlesTest {
     }
 
     @Test
+    void aLargeInlineFileNeedsNoHandle() throws Exception {
+        try (RealGateways large = new RealGateways(
+                        1, options -> options.clusterSecret(SECRET).inlineLimitBytes(256 << 10));
+                KeplerCluster client = KeplerCluster.connect(large.url(0), RealGateways.ROOT)) {
+            byte[] content = put(client.bucket("box"), "inline", 250_000);
+
+            Answer download = large.send(
+                    "GET", large.url(0) + "/v1/files/box/inline", RealGateways.ROOT, "", "X-Kepler-Handle", "wanted");
+            FileSnapshot file = client.bucket("box").snapshot("inline", GET);
+            client.bucket("box").delete("inline");
+
+            assertThat(download.body()).isEqualTo(content);
+            assertThat(download.headers().get("X-Kepler-Handle")).isNull();
+            assertRest(file.stream(), content, 0);
+        }
+    }
+
+    @Test
     void aDamagedOrMissingHandleIsRefused() throws IOException {
         put(embedded("box"), "damaged", 100_000);
         String handle = handleOf("box/damaged", ROOT);

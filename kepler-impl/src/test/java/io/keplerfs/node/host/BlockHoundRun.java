@@ -112,8 +112,8 @@ final class BlockHoundRun {
                 .withVersioning(BucketSettings.Versioning.ON)
                 .withEncryption();
         for (var kind : List.of(Map.entry("-plain", BucketSettings.DEFAULTS), Map.entry("-encrypted", encrypted))) {
-            // An inline file, and one with a chunk.
-            for (int fileBytes : List.of(100, 70_000)) {
+            // Two inline files, and one with a chunk.
+            for (int fileBytes : List.of(100, 70_000, 140_000)) {
                 String bucket = way + kind.getKey() + fileBytes;
                 await(cluster.createBucketAsync(bucket, kind.getValue()));
                 ApiCalls calls = new ApiCalls(cluster, bucket, fileBytes);

@@ -62,8 +62,8 @@ class ThreadIsolationTest {
                 for (KeplerCluster cluster : List.of(node.cluster(), remote)) {
                     cluster.onEvent(event -> {});
                     Bucket bucket = cluster.createBucket(cluster == remote ? "remote" : "embedded");
-                    bucket.put("array", new byte[100_000]);
-                    bucket.putAsync("stream", new ByteArrayInputStream(new byte[100_000]), PutOptions.defaults())
+                    bucket.put("array", new byte[200_000]);
+                    bucket.putAsync("stream", new ByteArrayInputStream(new byte[200_000]), PutOptions.defaults())
                             .get();
                     bucket.getAsync("stream").get();
                 }

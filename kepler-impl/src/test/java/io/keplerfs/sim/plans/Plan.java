@@ -105,6 +105,10 @@ public final class Plan {
         plan.clusters =
                 plan.dice("sizes").ints(count, 1, count == 1 ? 6 : 4).boxed().toList();
         plan.limits = SimLimits.draw(plan.dice("limits"));
+        SplittableRandom large = plan.dice("large inline");
+        if (large.nextInt(8) == 5 && plan.limits.mediumBytes() > plan.limits.smallBytes()) {
+            plan.limits = plan.limits.withLargeFiles(large.nextInt(1024, 2048));
+        }
         plan.cleansUp = plan.dice("clean-up").nextInt(20) == 0;
         plan.strikesMoves = plan.dice("moves").nextInt(8) == 0;
         plan.pageTime = Duration.ofSeconds(plan.draw("pages", 0, 0, 2, 8));

@@ -6,7 +6,9 @@ import com.google.common.collect.Iterables;
 import com.google.common.collect.Sets;
 import io.keplerfs.sim.Seeds;
 import io.keplerfs.sim.recorded.RecordedSeeds;
+import io.keplerfs.sim.whole.WholeNode;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.stream.Collectors;
@@ -46,6 +48,21 @@ class WorldTest {
                                 Feature.COPIES,
                                 Feature.COMPRESSION)
                         .cleaningUp()));
+    }
+
+    /** Puts store files inline that appends, joins and versions would store in chunks. */
+    @Test
+    @Tag("seeds")
+    void largeInlineFilesMeetEveryFeatureOfFiles() {
+        Seeds.each(Seeds.count(4), seed -> {
+            Plan plan = Plan.quiet(seed)
+                    .with(Feature.CONDITIONS, Feature.FAST_WRITES, Feature.COPIES, Feature.PARTS, Feature.APPENDS)
+                    .with(Feature.SETTINGS, Feature.COMPRESSION, Order.JOIN, Fault.CRASH, Fault.PARTITION)
+                    .with(List.of(Feature.PATHS, Feature.ENCRYPTION, Feature.MIRRORS, Feature.OLD_RELEASE)
+                            .get((int) (seed % 4)));
+            plan.limits = plan.limits.withLargeFiles(2 * WholeNode.CHUNK);
+            assertThat(Simulation.check(plan).files.largeInlineFiles).isPositive();
+        });
     }
 
     /** Without a lost disk, the sweep gets no excuse. */

@@ -8,10 +8,16 @@ import java.util.random.RandomGenerator;
  * The sizes and times at which the nodes of one run change their behaviour.
  *
  * @param smallBytes largest file that is always stored within its manifest
- * @param mediumBytes largest file that an ordinary put stores within its manifest
+ * @param mediumBytes largest file that an append, a join or the first version of a key stores within its manifest
+ * @param largeBytes largest file that an ordinary put stores within its manifest
  * @param evictAfter time for which a dead member stays in the view
  */
-public record SimLimits(Thresholds thresholds, int smallBytes, int mediumBytes, Duration evictAfter) {
+public record SimLimits(Thresholds thresholds, int smallBytes, int mediumBytes, int largeBytes, Duration evictAfter) {
+    /** Without large inline files. */
+    public SimLimits(Thresholds thresholds, int smallBytes, int mediumBytes, Duration evictAfter) {
+        this(thresholds, smallBytes, mediumBytes, mediumBytes, evictAfter);
+    }
+
     /** The pages and queues of a real node, without medium files and evictions. Files are as much smaller as chunks are. */
     public static final SimLimits PRODUCTION = new SimLimits(Thresholds.PRODUCTION, 64, 64, Duration.ofDays(100));
 
@@ -32,7 +38,12 @@ public record SimLimits(Thresholds thresholds, int smallBytes, int mediumBytes, 
         return random.nextBoolean() ? random.nextInt(from, below) : Integer.MAX_VALUE;
     }
 
+    /** Lets ordinary puts store files of up to so many bytes within their manifests. */
+    public SimLimits withLargeFiles(int bytes) {
+        return new SimLimits(thresholds, smallBytes, mediumBytes, Math.max(mediumBytes, bytes), evictAfter);
+    }
+
     public SimLimits evictingAfter(Duration time) {
-        return new SimLimits(thresholds, smallBytes, mediumBytes, time);
+        return new SimLimits(thresholds, smallBytes, mediumBytes, largeBytes, time);
     }
 }

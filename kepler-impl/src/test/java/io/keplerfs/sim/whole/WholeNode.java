@@ -298,6 +298,7 @@ public class WholeNode {
         return new NodeContext.Limits(
                 limits.smallBytes(),
                 limits.mediumBytes(),
+                limits.largeBytes(),
                 compresses ? OptionalInt.of(0) : OptionalInt.empty(),
                 TestCalls.budget(CHUNK, BUFFERS),
                 retention.upload(),

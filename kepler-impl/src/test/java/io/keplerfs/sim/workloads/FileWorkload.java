@@ -92,6 +92,9 @@ public final class FileWorkload implements Workload {
     /** Whether the last checks have begun, before which a lost bucket is created again. */
     private boolean hasBucket;
 
+    /** How many acknowledged files have a size at which only a put stores them inline. */
+    public int largeInlineFiles;
+
     public FileWorkload(Simulation run) {
         this.run = run;
         this.world = run.world;
@@ -407,7 +410,7 @@ public final class FileWorkload implements Workload {
         call.receipt = receipt;
         call.isKept = receipt.versioned() && !call.isFast;
         call.file.lastSeen = receipt;
-        List<ChunkId> chunks = ContentGenerator.chunksOf(call.content, run.plan.limits.mediumBytes());
+        List<ChunkId> chunks = ContentGenerator.chunksOf(call.content, run.plan.limits.largeBytes());
         boolean mayBeEncrypted = run.plan.has(Feature.ENCRYPTION) || run.plan.has(Feature.SETTINGS);
         boolean isPlain = !mayBeEncrypted || (call.isUnique && chunks.stream().anyMatch(this::isOnAnyDisk));
         if (isPlain && !call.isFast && !call.isCopy) {
@@ -415,6 +418,9 @@ public final class FileWorkload implements Workload {
             run.invariants.acknowledged(call, chunks);
         }
         int size = call.content.length;
+        if (size > run.plan.limits.mediumBytes() && chunks.isEmpty() && !call.isFast && !receipt.versioned()) {
+            largeInlineFiles++;
+        }
         reach(Feature.VERSIONS, receipt.versioned());
         reach(Feature.ENCRYPTION, call.isUnique && !chunks.isEmpty() && !isPlain);
         reach(Feature.MEDIUM_FILES, size > run.plan.limits.smallBytes() && chunks.isEmpty() && !call.isFast);

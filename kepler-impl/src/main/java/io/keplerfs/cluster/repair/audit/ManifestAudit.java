@@ -5,6 +5,7 @@ import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.wire.BucketNames;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
+import io.keplerfs.cluster.repair.context.RegisterPage;
 import io.keplerfs.cluster.repair.context.RepairContext;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.spi.RegisterKey;
@@ -81,8 +82,8 @@ public final class ManifestAudit extends PeriodicWalk<RegisterKey> {
         RegisterKey cursor = round.cursor;
         long week = round.startedMillis / roundEvery.toMillis();
         return loop.onLoop(store.read(tables ->
-                        tables.registersAfter(cursor, loop.thresholds().pageRows(PAGE))))
-                .thenCompose(rows -> audit(nextBatch(rows, view, week), view, round))
+                        RegisterPage.read(tables, cursor, loop.thresholds().pageRows(PAGE))))
+                .thenCompose(page -> audit(nextBatch(page, view, week), view, round))
                 .thenApply(done -> PAUSE);
     }
 
@@ -92,11 +93,11 @@ public final class ManifestAudit extends PeriodicWalk<RegisterKey> {
             List<VersionChunks.Version> versions,
             @Nullable RegisterKey last) {}
 
-    private Batch nextBatch(List<RegisterRow> rows, View view, long week) {
+    private Batch nextBatch(RegisterPage page, View view, long week) {
         long youngest = loop.time().millis() - node.retention().unreferenced().toMillis();
         List<VersionChunks.Version> versions = new ArrayList<>();
         List<RegisterRow> own = new ArrayList<>();
-        for (RegisterRow row : rows) {
+        for (RegisterRow row : page.rows()) {
             if (row.live() && isOwnTurn(row.key(), view, week)) {
                 own.add(row);
                 versionChunks.of(row).stream()
@@ -108,12 +109,7 @@ public final class ManifestAudit extends PeriodicWalk<RegisterKey> {
                 return new Batch(own, versions, row.key());
             }
         }
-        return new Batch(
-                own,
-                versions,
-                rows.size() < loop.thresholds().pageRows(PAGE)
-                        ? null
-                        : rows.get(rows.size() - 1).key());
+        return new Batch(own, versions, page.last());
     }
 
     private boolean isOwnTurn(RegisterKey key, View view, long week) {

@@ -13,6 +13,7 @@ import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.repair.audit.VersionChunks;
+import io.keplerfs.cluster.repair.context.RegisterPage;
 import io.keplerfs.cluster.repair.context.RepairContext;
 import io.keplerfs.cluster.repair.loss.MissingChunkCheck.Finding;
 import io.keplerfs.cluster.repair.loss.MissingFilesRpc.Answer;
@@ -325,10 +326,11 @@ public final class MissingFileSearch {
         int limit = loop.thresholds().pageRows(PAGE);
         long lineage = ownership.current().lineage();
         boolean audits = lineage != 0 && lineage != auditedLineage;
-        return loop.onLoop(node.store().read(tables -> tables.registersAfter(cursor, limit)))
-                .thenCompose(rows -> check(rows, ownership, audits).thenApply(findings -> {
-                    List<RegisterKey> keys = rows.stream().map(RegisterRow::key).toList();
-                    return new Page(keys, findings, keys.size() < limit ? null : Iterables.getLast(keys));
+        return loop.onLoop(node.store().read(tables -> RegisterPage.read(tables, cursor, limit)))
+                .thenCompose(page -> check(page.rows(), ownership, audits).thenApply(findings -> {
+                    List<RegisterKey> keys =
+                            page.rows().stream().map(RegisterRow::key).toList();
+                    return new Page(keys, findings, page.last());
                 }));
     }
 

@@ -26,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>A get with {@code ?show=snapshot} returns {@code {"file":FileInfo,"headers","encrypted","content","handle"}}. A file within its
  * manifest has its bytes in {@code content}, in Base64, and any other file has a {@code handle}. If the node cannot read those
- * bytes, both are absent. A download of more than 64 KiB returns the handle in {@code X-Kepler-Handle} if the request has that
+ * bytes, or lacks the memory for more than 64 KiB of them, both are absent. A download of a file in chunks above 64 KiB returns the handle in {@code X-Kepler-Handle} if the request has that
  * header with the value {@code wanted}. The value is {@code omitted} if the handle exceeds 1 KiB, or if the headers would exceed 3
  * KiB. A signed link gets no handle.
  *
@@ -57,20 +57,40 @@ record SnapshotHandles(GatewayContext gateway) {
      */
     void show(Exchange exchange, FileSnapshot stored, GetOptions options) throws RefusedRequestException {
         FileInfo file = stored.info();
-        if (!(stored instanceof HeldContent held) || held.held(0, 0).isEmpty()) {
+        if (!HeldContent.isHeld(stored)) {
             answer(exchange, file, Optional.empty(), handleOf(exchange, stored));
             return;
         }
-        exchange.reserve(MEMORY_PER_CONTENT_BYTE * file.sizeBytes(), ConnectionBudget.Need.REQUEST);
+        if (!reserve(exchange, file.sizeBytes())) {
+            answer(exchange, file, Optional.empty(), Optional.empty());
+            return;
+        }
         CompletableFuture<FileSnapshot> readable =
                 file.isEncrypted() && !options.storedBytes() && gateway.cluster instanceof SavedSnapshots node
-                        ? node.restore(file.bucket(), file.key(), node.save(stored), options)
+                        ? completedFuture(stored)
+                                .thenCompose(held -> node.restore(file.bucket(), file.key(), node.save(held), options))
                         : completedFuture(stored);
         // If the content is damaged or its key is missing, the first read of the client reports that.
         exchange.then(
                 readable.thenCompose(open -> open.readAsync(0, (int) file.sizeBytes()))
                         .handle((bytes, unreadable) -> Optional.ofNullable(bytes)),
                 content -> answer(exchange, file, content, Optional.empty()));
+    }
+
+    /** Returns false if there is no memory for the content of a large inline file. The client then reads that by its version. */
+    private static boolean reserve(Exchange exchange, long sizeBytes) throws RefusedRequestException {
+        boolean isLarge = sizeBytes >= LEAST_RESUMED_BYTES;
+        try {
+            exchange.reserve(
+                    MEMORY_PER_CONTENT_BYTE * sizeBytes,
+                    isLarge ? ConnectionBudget.Need.TRANSFER : ConnectionBudget.Need.REQUEST);
+            return true;
+        } catch (RefusedRequestException noRoom) {
+            if (isLarge) {
+                return false;
+            }
+            throw noRoom;
+        }
     }
 
     private static void answer(Exchange exchange, FileInfo file, Optional<byte[]> content, Optional<String> handle) {
@@ -84,6 +104,7 @@ record SnapshotHandles(GatewayContext gateway) {
         return exchange.link == null
                         && file.info().sizeBytes() >= LEAST_RESUMED_BYTES
                         && exchange.headers().contains(SnapshotJson.HEADER, SnapshotJson.WANTED, true)
+                        && !HeldContent.isHeld(file)
                 ? handleOf(exchange, file).map(handle -> fits(handle, others) ? handle : SnapshotJson.OMITTED)
                 : Optional.empty();
     }
