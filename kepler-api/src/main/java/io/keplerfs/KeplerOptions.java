@@ -657,7 +657,7 @@ public final class KeplerOptions {
          *
          * <p>The default is 128 KiB, and at most a quarter of a chunk. It is 64 KiB with {@link #compress}, a {@link #chunkStorage}, or
          * another store than the built-in one, as in memory. It is 16 KiB for fast writes, and in buckets with versions except for the
-         * first put of a key.
+         * first put of a key. A node also stops at 64 KiB by default if it owns no data, or keeps {@code chunks/} on another disk.
          *
          * <p>Only a put goes beyond 64 KiB, and only if it is not fast and its bucket keeps no versions. Such a file is never compressed.
          */

@@ -1,6 +1,7 @@
 package io.keplerfs.node;
 
 import io.keplerfs.KeplerOptions;
+import io.keplerfs.backend.disk.DiskStore;
 import io.keplerfs.base.async.ThreadState;
 import io.keplerfs.cluster.register.ChangeCursor;
 import io.keplerfs.cluster.repair.context.RetentionTimes;
@@ -87,10 +88,13 @@ record NodeResources(KeplerOptions options, RetentionTimes retention, NodeThread
 
     NodeContext.Limits limits(NodeBudget budget) {
         int mediumBytes = Math.min(Settings.MEDIUM_INLINE_BYTES, options.inlineLimitBytes());
+        boolean isChosen = options.find(Settings.INLINE_LIMIT).isPresent();
         return new NodeContext.Limits(
-                options.find(Settings.INLINE_LIMIT).isPresent() ? mediumBytes : Settings.SMALL_INLINE_BYTES,
+                isChosen ? mediumBytes : Settings.SMALL_INLINE_BYTES,
                 mediumBytes,
-                options.inlineLimitBytes(),
+                !isChosen && DiskStore.keepsChunksElsewhere(options.dataDirectory())
+                        ? mediumBytes
+                        : options.inlineLimitBytes(),
                 options.compress() ? OptionalInt.of(COMPRESS_FROM_BYTES) : OptionalInt.empty(),
                 budget,
                 retention.upload(),

@@ -21,6 +21,7 @@ import io.keplerfs.spi.ChunkStorage;
 import io.keplerfs.spi.Store;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -31,6 +32,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -126,6 +129,23 @@ class MediumFilesTest {
                         .chunks("plain", key, 0, 9)
                         .size())
                 .containsExactly(0, 0, 1);
+    }
+
+    @Test
+    @DisabledOnOs(OS.WINDOWS)
+    void aDiskOfItsOwnForTheChunksKeepsTheDefaultOf64Kib(@TempDir Path directory) throws IOException {
+        Path data = Files.createDirectory(directory.resolve("data"));
+        Files.createSymbolicLink(data.resolve("chunks"), Files.createDirectory(directory.resolve("large disk")));
+
+        assertThat(chunksOfPutAbove64Kib(onDisk(data))).isOne();
+        node.close();
+        assertThat(chunksOfPutAbove64Kib(onDisk(data).inlineLimitBytes(LARGE))).isZero();
+    }
+
+    private int chunksOfPutAbove64Kib(KeplerOptions.Builder options) throws IOException {
+        node = KeplerNode.start(options.build());
+        node.cluster().createBucket("plain").put("file", new byte[MEDIUM + 1]);
+        return ClusterAdmin.of(node.cluster()).chunks("plain", "file", 0, 9).size();
     }
 
     @Test

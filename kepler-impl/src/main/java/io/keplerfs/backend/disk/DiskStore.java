@@ -160,6 +160,11 @@ public final class DiskStore implements Store {
         return open(options, new FileDisk(options.fsync()), storage, false);
     }
 
+    /** Whether the chunks of this data directory have a disk of their own. The one for the metadata may then be small. */
+    public static boolean keepsChunksElsewhere(Path root) {
+        return DataDirectory.keepsChunksElsewhere(root);
+    }
+
     /** With {@code resetting}, a directory opens without its storage, and keeps its claim. */
     static DiskStore open(DiskOptions options, Disk disk, @Nullable ChunkStorage storage, boolean resetting)
             throws IOException {

@@ -309,6 +309,13 @@ public final class DataDirectory {
         }
     }
 
+    /** Whether an operator has mounted or linked another disk as chunks/ of this directory. */
+    public static boolean keepsChunksElsewhere(Path root) {
+        Path chunks = root.resolve(CHUNKS);
+        return Files.isSymbolicLink(chunks)
+                || (Files.isDirectory(chunks) && !Objects.equals(device(root), device(chunks)));
+    }
+
     private Devices devices() {
         return new Devices(device(root), device(chunks()));
     }
