@@ -86,7 +86,7 @@ public final class NodeBudget {
                 new UploadWindow(
                         2 * UNIT_BYTES, Registers.ROUND_TIMEOUT.dividedBy(2), (long) MOST_MEDIUM_COMMITS * UNIT_BYTES));
         // A unit of the large inline files that readers have open.
-        heldContent = new HeldArrays(optionalShare("held_content", heapBytes / 16 / UNIT_BYTES));
+        heldContent = add("held_content", new HeldArrays(count(heapBytes / 16 / UNIT_BYTES)));
         // A chunk that is read or sent, and a spare one for each that only slow owners still need.
         uploadBuffers = new ChunkBufferPool(
                 chunkBytes,

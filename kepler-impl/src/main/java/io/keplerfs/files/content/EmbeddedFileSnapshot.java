@@ -7,6 +7,7 @@ import io.keplerfs.PartInfo;
 import io.keplerfs.base.wire.HeldContent;
 import io.keplerfs.cluster.replication.ChunkRef;
 import io.keplerfs.files.admission.Demand;
+import io.keplerfs.files.admission.HeldArrays;
 import io.keplerfs.files.admission.NodeBudget;
 import io.keplerfs.files.context.AsyncCalls;
 import io.keplerfs.files.context.ChunkReader;
@@ -61,10 +62,13 @@ public record EmbeddedFileSnapshot(
             return this;
         }
         EmbeddedFileSnapshot bare = with(manifest.withContent(new Manifest.Inline(new byte[0])), Optional.empty());
-        return with(
-                bare.manifest,
-                Optional.of(new ReclaimableContent(
-                        this, () -> reread.get().thenApply(again -> bare.with(again, Optional.empty())))));
+        HeldArrays budget = reader.budget().heldContent;
+        ReclaimableContent content = new ReclaimableContent(this, () -> {
+            budget.noteLoss();
+            return reread.get().thenApply(again -> bare.with(again, Optional.empty()));
+        });
+        budget.holdLater(content, inline.unchecked().array().length);
+        return with(bare.manifest, Optional.of(content));
     }
 
     private EmbeddedFileSnapshot with(Manifest other, Optional<ReclaimableContent> content) {

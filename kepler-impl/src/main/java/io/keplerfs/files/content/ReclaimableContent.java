@@ -2,6 +2,8 @@ package io.keplerfs.files.content;
 
 import io.keplerfs.Waiting;
 import io.keplerfs.base.wire.BlockStream;
+import io.keplerfs.files.admission.HeldArrays;
+import io.keplerfs.files.format.Manifest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.ref.SoftReference;
@@ -9,14 +11,18 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the content of a large inline file for a reader, as long as the heap can spare it. Once the garbage collector has taken it, the
  * next read fetches it again. So any number of files can be open. Thread-safe.
  */
-final class ReclaimableContent {
+final class ReclaimableContent implements HeldArrays.Reader {
     private final Supplier<CompletableFuture<EmbeddedFileSnapshot>> reopen;
     private volatile SoftReference<EmbeddedFileSnapshot> kept;
+
+    /** Null until the budget has room for the content. */
+    private volatile @Nullable EmbeddedFileSnapshot held;
 
     /** @param reopen reads the same version again. It must not refer to the content */
     ReclaimableContent(EmbeddedFileSnapshot whole, Supplier<CompletableFuture<EmbeddedFileSnapshot>> reopen) {
@@ -25,7 +31,17 @@ final class ReclaimableContent {
     }
 
     Optional<EmbeddedFileSnapshot> ifKept() {
-        return Optional.ofNullable(kept.get());
+        return Optional.ofNullable(held).or(() -> Optional.ofNullable(kept.get()));
+    }
+
+    @Override
+    @SuppressWarnings("ByteBufferBackingArray") // the whole array is held
+    public Optional<byte[]> hold() {
+        EmbeddedFileSnapshot whole = kept.get();
+        held = whole;
+        return whole != null && whole.manifest().content() instanceof Manifest.Inline inline
+                ? Optional.of(inline.unchecked().array())
+                : Optional.empty();
     }
 
     /** Completes with a snapshot that holds the content. Fails as unavailable if the content is gone, and the version too. */
