@@ -180,7 +180,7 @@ public final class FileServices {
                 fastWrites,
                 versions,
                 quotas);
-        RoomCheck room = new RoomCheck(node.store(), views, node.rpc());
+        RoomCheck room = new RoomCheck(loop, node.store(), views, node.rpc());
         ChunkedPut chunked = new ChunkedPut(loop, hashing, registers, versions, uploads, files, quotas, encryption);
         InlineFiles inline = new InlineFiles(
                 limits.smallBytes(),

@@ -10,20 +10,25 @@ import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.cluster.repair.context.RegisterPage;
 import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.spi.ForwardingStore;
 import io.keplerfs.spi.RegisterKey;
+import io.keplerfs.spi.Store;
 import io.keplerfs.values.NodeId;
 import java.io.ByteArrayInputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Test;
@@ -35,7 +40,8 @@ class LargeInlineFilesTest {
     private static final int SIZE = 250_000;
     private static final PutOptions PLAIN = PutOptions.defaults();
 
-    private final VirtualCluster cluster = new VirtualCluster(3, VirtualCluster.NO_PERIODIC_JOBS);
+    private final Set<NodeId> full = new HashSet<>();
+    private final VirtualCluster cluster = new VirtualCluster(3, VirtualCluster.NO_PERIODIC_JOBS, this::fillable);
 
     LargeInlineFilesTest() {
         for (VirtualCluster.Node node : cluster.nodes) {
@@ -50,6 +56,16 @@ class LargeInlineFilesTest {
         }
         cluster.nodes.forEach(node -> node.rpc.compareRuns());
         cluster.pass(Duration.ofMinutes(1));
+    }
+
+    /** A full disk still has room for repair. */
+    private Store fillable(Store store) {
+        return new ForwardingStore(store) {
+            @Override
+            public Usage usage() {
+                return full.contains(nodeId()) ? new Usage(0, 0, 100 << 20) : super.usage();
+            }
+        };
     }
 
     private static byte[] content(int seed) {
@@ -105,6 +121,26 @@ class LargeInlineFilesTest {
     private static CompletableFuture<FileInfo> append(Bucket bucket, String key, byte[] bytes) {
         return ((EmbeddedBucket) bucket)
                 .appendAsync(key, new ByteArrayInputStream(bytes), PLAIN, AsyncAppends.Guard.OPEN);
+    }
+
+    @Test
+    void aNodeWithRoomRefusesSuchAFileWhileMostOwnersAreFull() {
+        full.add(cluster.node(2).store().nodeId());
+        cluster.put(1, "beside one full disk", content(0));
+        cluster.pass(Duration.ofSeconds(2));
+        full.add(cluster.node(3).store().nodeId());
+        cluster.put(1, "before the news", content(1));
+        cluster.pass(Duration.ofSeconds(2));
+
+        Throwable refusal = cluster.failureOf(cluster.node(1).bucket().putAsync("refused", content(2)));
+
+        assertThat(refusal)
+                .isInstanceOfSatisfying(
+                        UnavailableException.class,
+                        outcome -> assertThat(outcome.isNoSpace()).isTrue());
+        assertThat(cluster.await(cluster.node(1).bucket().findAsync("refused"))).isEmpty();
+        full.clear();
+        assertStored(cluster.node(1).bucket().putAsync("with room again", content(3)), content(3));
     }
 
     @Test
