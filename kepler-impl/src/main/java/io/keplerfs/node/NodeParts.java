@@ -663,6 +663,7 @@ public final class NodeParts {
     public NodeBackup useBackup(BackupPlan plan) {
         NodeBackup own = new NodeBackup(plan, loop, store);
         backup = Optional.of(own);
+        views.onLeave(own::leaveCluster);
         health.provisioning().waitWhile(own.gate()::obstacle);
         EmbeddedCluster files = cluster.forGateway();
         finalBackup = plan.backup()
@@ -676,9 +677,13 @@ public final class NodeParts {
         return policy.disks().equals(Optional.of(Disks.TEMPORARY));
     }
 
-    /** Restores the cluster if that is due, and declares the mirrors. It blocks, so it needs a thread of its own. */
-    public void setUpBackup(BackupEnvironment means) throws InterruptedException {
-        backup.orElseThrow()
+    /**
+     * Restores the cluster if that is due, and declares the mirrors. It blocks, so it needs a thread of its own.
+     *
+     * @return completes when it is due again, because this node has left its cluster
+     */
+    public CompletableFuture<Boolean> setUpBackup(BackupEnvironment means) throws InterruptedException {
+        return backup.orElseThrow()
                 .setUp(
                         means,
                         memory.map(NodeBackup.Predecessors.class::cast).orElse(NodeBackup.Predecessors.UNKNOWN),

@@ -70,6 +70,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -262,9 +263,13 @@ final class NodeStartup {
     private void startBackup(NodeParts parts, FollowEnvironment environment) {
         Thread setup = threads.of("backup").newThread(() -> {
             try {
-                parts.setUpBackup(environment.forBackup());
+                while (parts.setUpBackup(environment.forBackup()).get()) {
+                    log.info("this node has left its cluster, and serves no files until it knows that the next one has them");
+                }
             } catch (InterruptedException closing) {
-                log.debug("the node closes before its backup is set up");
+                log.debug("the setup of the backup ends with its node");
+            } catch (ExecutionException impossible) {
+                throw new IllegalStateException(impossible);
             }
         });
         setup.start();

@@ -24,6 +24,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -70,6 +71,7 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     private final ShardGroups shardGroups = new ShardGroups();
     private final List<Consumer<Ownership>> listeners = new ArrayList<>();
     private final List<Consumer<Ownership>> endListeners = new ArrayList<>();
+    private final List<Runnable> leaveListeners = new CopyOnWriteArrayList<>();
 
     /** The newest knowledge, perhaps not yet durable. */
     private @Nullable Ownership newest;
@@ -175,6 +177,11 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
     /** Adds a listener for durable changes. It runs on the loop. */
     public void onChange(Consumer<Ownership> listener) {
         listeners.add(listener);
+    }
+
+    /** Adds a listener that runs on the loop when {@link #changeCluster} has left a cluster, before any view of the next one. Thread-safe. */
+    public void onLeave(Runnable listener) {
+        leaveListeners.add(listener);
     }
 
     /** Adds a listener for the time in which this cluster has ended and this node is still in it. It runs on the loop. */
@@ -423,11 +430,15 @@ public final class Views implements OwnerLookup, OwnershipStageGate {
                 if (whenKnown.isDone()) {
                     whenKnown = new CompletableFuture<>();
                 }
+                boolean hadCluster = clusterId != null;
                 newest = null;
                 applied = null;
                 clusterId = otherCluster.orElse(null);
                 candidacy.forgetCluster();
                 promise.keepMarked();
+                if (hadCluster) {
+                    leaveListeners.forEach(Runnable::run);
+                }
             }
             openStage();
             storeNewest();

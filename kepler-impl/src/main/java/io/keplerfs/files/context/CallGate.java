@@ -34,13 +34,17 @@ public final class CallGate {
         return obstacle;
     }
 
-    /** Replaces the reason, unless the gate is open. Only one thread calls it and {@link #open}. */
+    /** Replaces the reason, unless the gate is open. Only one thread at a time calls it, {@link #open} or {@link #close}. */
     public void explain(String reason) {
         obstacle = obstacle.map(former -> reason);
     }
 
     public void open() {
         obstacle = Optional.empty();
+    }
+
+    public void close(String reason) {
+        obstacle = Optional.of(reason);
     }
 
     /** Refuses new writes for this time. Returns how many were ever admitted, or nothing while one of them runs. */

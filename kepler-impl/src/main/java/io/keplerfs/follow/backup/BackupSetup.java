@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides at the start of a node whether its cluster must restore, and then declares the mirrors. Each node runs it on one thread, and
- * a lease chooses the node that restores.
+ * Decides whether the cluster of a node must restore, and then declares the mirrors. Each node runs it on one thread, at its start and
+ * for each other cluster that it enters. A lease chooses the node that restores.
  *
  * <pre>
  * the cluster                  its target                         the node
@@ -68,6 +68,9 @@ public final class BackupSetup {
         /** Why nodes of a former cluster may still run. Empty if none can. */
         Optional<String> predecessor();
 
+        /** Whether the node has left the cluster for which the setup began. Its findings then count no more. */
+        boolean hasLeftCluster();
+
         /** Whether new owners are about to share the files, or this node is the founder that they still depend on. */
         boolean isClusterForming();
 
@@ -100,12 +103,12 @@ public final class BackupSetup {
     }
 
     /**
-     * Returns when the node serves and the mirrors are declared.
+     * Returns when the node serves and the mirrors are declared, or when the node has left its cluster.
      *
      * @param hasServed whether an earlier run on this disk has served calls, so that no restore can be due
      */
     public void run(boolean hasServed) throws InterruptedException {
-        while (true) {
+        while (!host.hasLeftCluster()) {
             try {
                 if (tryToOpen(hasServed)) {
                     break;
@@ -116,7 +119,7 @@ public final class BackupSetup {
                 clock.pause(isOfCluster(failure) ? LOOK_EVERY : RETRY_AFTER);
             }
         }
-        while (plan.backup().isPresent()) {
+        while (plan.backup().isPresent() && !host.hasLeftCluster()) {
             try {
                 declareMirrors(plan.backup().get());
                 host.lacksMirrors("");

@@ -2,6 +2,7 @@ package io.keplerfs.node.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.files.context.CallGate;
 import io.keplerfs.follow.backup.BackupEnvironment;
@@ -13,6 +14,7 @@ import io.keplerfs.spi.Store;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -20,8 +22,10 @@ import org.slf4j.LoggerFactory;
 
 /** Keeps the calls of a node out until its {@link BackupSetup} lets them in, and holds what that has found. Thread-safe. */
 public final class NodeBackup {
-    /** A disk has this setting once its node has served. It may then serve local calls after a restart without a majority. */
+    /** This setting is true once the node has served its present cluster. It may then serve local calls after a restart without a majority. */
     private static final String HAS_SERVED = "backup/served";
+
+    private static final String UNDECIDED = "this node has yet to learn whether its cluster must restore the backup";
 
     private static final Logger log = LoggerFactory.getLogger(NodeBackup.class);
 
@@ -46,22 +50,31 @@ public final class NodeBackup {
 
     private final BackupPlan plan;
     private final Store store;
-    private final boolean hasServed;
     private final CallGate gate;
     private volatile Optional<RestoreRecord> restore = Optional.empty();
     private volatile String lackOfMirrors = "";
+
+    @GuardedBy("this")
+    private Stay stay;
+
+    /**
+     * The time of this node in one cluster.
+     *
+     * @param hasServed whether an earlier run on this disk has served that cluster
+     * @param left completes when the node leaves it
+     */
+    private record Stay(boolean hasServed, CompletableFuture<Boolean> left) {}
 
     /** Reads the store, so do not call it on the loop. */
     public NodeBackup(BackupPlan plan, Loop loop, Store store) {
         this.plan = plan;
         this.store = store;
-        this.hasServed =
-                store.read(tables -> tables.setting(HAS_SERVED).isPresent()).join();
-        this.gate = new CallGate(
-                loop,
-                hasServed
-                        ? Optional.empty()
-                        : Optional.of("this node has yet to learn whether its cluster must restore the backup"));
+        boolean hasServed = store.read(tables -> tables.setting(HAS_SERVED)
+                        .filter(value -> Boolean.parseBoolean(new String(value, UTF_8)))
+                        .isPresent())
+                .join();
+        this.stay = new Stay(hasServed, new CompletableFuture<>());
+        this.gate = new CallGate(loop, hasServed ? Optional.empty() : Optional.of(UNDECIDED));
     }
 
     public BackupPlan plan() {
@@ -93,25 +106,39 @@ public final class NodeBackup {
                 : List.of("the backup or its restore has a problem, which the log names");
     }
 
-    /** Blocks until the node serves and the mirrors are declared. Call it once. */
-    public void setUp(BackupEnvironment environment, Predecessors predecessors, BooleanSupplier isForming)
+    /**
+     * Blocks until the node serves and the mirrors are declared.
+     *
+     * @return completes when the node has {@linkplain #leaveCluster left its cluster}. Then call this method again
+     */
+    public CompletableFuture<Boolean> setUp(BackupEnvironment environment, Predecessors predecessors, BooleanSupplier isForming)
             throws InterruptedException {
+        Stay own = currentStay();
         new BackupSetup(plan, environment, new BackupSetup.Host() {
                     @Override
                     public void waitsBecause(String reason) {
-                        gate.explain(reason);
+                        during(own, () -> gate.explain(reason));
                     }
 
                     @Override
                     public void open(Optional<RestoreRecord> ended) {
-                        restore = ended;
-                        gate.open();
-                        rememberServing();
+                        during(own, () -> {
+                            restore = ended;
+                            gate.open();
+                            if (!own.hasServed) {
+                                rememberServing(true);
+                            }
+                        });
                     }
 
                     @Override
                     public void lacksMirrors(String reason) {
-                        lackOfMirrors = reason;
+                        during(own, () -> lackOfMirrors = reason);
+                    }
+
+                    @Override
+                    public boolean hasLeftCluster() {
+                        return own.left.isDone();
                     }
 
                     @Override
@@ -134,19 +161,46 @@ public final class NodeBackup {
                         return predecessors.wayToForget();
                     }
                 })
-                .run(hasServed);
+                .run(own.hasServed);
+        return own.left;
     }
 
-    private void rememberServing() {
-        if (!hasServed) {
-            var unused = store.write(tables -> {
-                        tables.putSetting(HAS_SERVED, "true".getBytes(UTF_8));
-                        return true;
-                    })
-                    .exceptionally(failure -> {
-                        log.debug("the next start asks the cluster again whether it must restore", failure);
-                        return false;
-                    });
+    /**
+     * Keeps calls out again. A node that stores no file can outlive its cluster, and the next one may be empty. A single write of that node
+     * would then prevent the restore.
+     */
+    public void leaveCluster() {
+        Stay ended;
+        synchronized (this) {
+            ended = stay;
+            stay = new Stay(false, new CompletableFuture<>());
+            gate.close(UNDECIDED);
+            restore = Optional.empty();
+            lackOfMirrors = "";
+            rememberServing(false);
         }
+        ended.left.complete(true);
+    }
+
+    private synchronized Stay currentStay() {
+        return stay;
+    }
+
+    /** What the setup has found in one cluster must not open the gate to the next one. */
+    private synchronized void during(Stay expected, Runnable change) {
+        if (stay.equals(expected)) {
+            change.run();
+        }
+    }
+
+    private void rememberServing(boolean hasServed) {
+        var unused = store.write(tables -> {
+                    tables.putSetting(HAS_SERVED, String.valueOf(hasServed).getBytes(UTF_8));
+                    return true;
+                })
+                .exceptionally(failure -> {
+                    log.debug("the disk has not noted whether this node serves its cluster", failure);
+                    return false;
+                });
     }
 }

@@ -474,6 +474,57 @@ class BackupSettingTest {
     }
 
     @Test
+    void aJobThatOutlivesItsClusterNeitherMissesFilesNorPreventsTheRestore() {
+        PlatformRun.check(temporary(), run -> {
+            String key = run.traffic.putOne();
+            Instance job = run.platform.startJob();
+            run.world.loop.runUntil(job::servesFiles, Duration.ofMinutes(1));
+            BackupScenes scenes = new BackupScenes(run);
+            scenes.stopAll(run.platform.wanted());
+            run.world.pass(Duration.ofSeconds(20));
+            scenes.startEmpty(3);
+
+            Optional<Throwable> failure = Optional.empty();
+            for (int i = 0; i < 200; i++) {
+                run.world.failureOf(call(job, bucket -> bucket.putAsync("of-job", new byte[1])));
+                failure = run.world.failureOf(call(job, bucket -> bucket.getAsync(key)));
+                failure.ifPresent(refusal -> assertThat(refusal).isInstanceOf(UnavailableException.class));
+                run.world.pass(Duration.ofMillis(200));
+            }
+
+            assertThat(failure).isEmpty();
+            scenes.awaitRestore();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aNewInstanceThatOutlivesAllOwnersRestoresTheBackup(boolean restarts) {
+        PlatformRun.check(temporary(), run -> {
+            String key = run.traffic.putOne();
+            run.traffic.pause();
+            run.world.pass(Duration.ofSeconds(40));
+            List<Instance> owners = run.platform.wanted();
+            Instance late = run.platform.start();
+            run.world.loop.runUntil(late::servesFiles, Duration.ofMinutes(1));
+            run.judge.beginOutage();
+            owners.forEach(run.platform::loseMachine);
+            run.judge.forgetCluster();
+            if (restarts) {
+                run.world.loop.runUntil(() -> late.ownership() == null, Duration.ofMinutes(2));
+                run.world.pass(Duration.ofSeconds(1));
+                run.platform.kill(late);
+                run.platform.start(late, true);
+            }
+
+            run.world.pass(Duration.ofMinutes(4));
+
+            assertThat(exists(run, any(run), key)).isTrue();
+            new BackupScenes(run).awaitRestore();
+        });
+    }
+
+    @Test
     void oldDisksThatReturnAfterARestoreLoseNothing() {
         PlatformRun.check(lasting(), run -> {
             BackupScenes scenes = new BackupScenes(run);

@@ -72,15 +72,16 @@ final class Instance extends WholeNode {
     private OptionalLong startedNanos = OptionalLong.empty();
     private long closingNanos = Long.MAX_VALUE;
 
-    Instance(PlatformRun run, int addressNumber, NodeId id, SeedDatabase database) {
+    Instance(PlatformRun run, int addressNumber, NodeId id, SeedDatabase database, boolean ownsData) {
         super(run.world, addressNumber, id, true);
+        this.ownsData = ownsData;
         this.run = run;
         this.addressNumber = addressNumber;
         world = run.world;
         launchedNanos = world.loop.nowNanos();
         secret = database == run.platform.database ? "production" : "staging";
         backupSettings = database == run.platform.database ? run.platform.backup : run.platform.backupOfStaging;
-        KeplerOptions.Builder settings = KeplerOptions.builder().label(name()).seedProvider(List::of);
+        KeplerOptions.Builder settings = KeplerOptions.builder().label(name()).ownsData(ownsData).seedProvider(List::of);
         options = run.plan
                 .disks()
                 .map(disks -> settings.disks(disks)
@@ -134,7 +135,7 @@ final class Instance extends WholeNode {
                 options.expectedNodes(),
                 options.foundAfter(),
                 true,
-                true,
+                ownsData,
                 false,
                 options.disks());
     }

@@ -104,12 +104,16 @@ final class InstanceBackup {
                         instance,
                         link.target().equals(OF_PRODUCTION) ? World.BUCKET : settings.bucketAtTarget.orElseThrow()),
                 followers::holdWhile);
-        threads.start(instance.life(), () -> {
-                    parts.setUpBackup(environment);
-                    return true;
-                })
-                .whenComplete((done, failure) -> {
-                    if (failure instanceof Exception) {
+        setUp(environment);
+    }
+
+    private void setUp(BackupEnvironment environment) {
+        world.threads
+                .start(instance.life(), () -> parts.setUpBackup(environment))
+                .whenComplete((left, failure) -> {
+                    if (failure == null) {
+                        instance.life().when(left, (done, never) -> setUp(environment));
+                    } else if (failure instanceof Exception) {
                         failed(failure);
                     }
                 });

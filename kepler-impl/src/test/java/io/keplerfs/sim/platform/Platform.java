@@ -60,7 +60,7 @@ final class Platform implements VirtualGossip.Routes {
      * @param works false if the application never finishes its start
      */
     Instance start(@Nullable Instance diskOf, boolean works) {
-        Instance instance = create(diskOf == null ? newId() : diskOf.id(), database);
+        Instance instance = create(diskOf == null ? newId() : diskOf.id(), database, true);
         if (diskOf != null) {
             freeDisks.remove(diskOf);
             instance.mount(diskOf);
@@ -72,18 +72,25 @@ final class Platform implements VirtualGossip.Routes {
 
     /** Starts an instance of another environment in the same network. It has another secret. */
     Instance startStranger(SeedDatabase itsDatabase) {
-        Instance stranger = create(newId(), itsDatabase);
+        Instance stranger = create(newId(), itsDatabase, true);
         stranger.launch(true);
         return stranger;
+    }
+
+    /** Starts a job of the same application with {@code owns-data: false}. No deploy replaces it, and it gets no traffic. */
+    Instance startJob() {
+        Instance job = create(newId(), database, false);
+        job.launch(true);
+        return job;
     }
 
     private NodeId newId() {
         return new NodeId(new UUID(world.random.nextLong(), ++disks));
     }
 
-    private Instance create(NodeId id, SeedDatabase itsDatabase) {
+    private Instance create(NodeId id, SeedDatabase itsDatabase, boolean ownsData) {
         Instance instance =
-                new Instance(run, freeAddresses.isEmpty() ? addresses++ : freeAddresses.pop(), id, itsDatabase);
+                new Instance(run, freeAddresses.isEmpty() ? addresses++ : freeAddresses.pop(), id, itsDatabase, ownsData);
         byHost.put(instance.host(), instance);
         return instance;
     }
