@@ -16,8 +16,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -54,6 +56,9 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry,
     private final Optional<Succession> succession;
     private volatile boolean hasFiles;
     private volatile RegisterKey cursor = BEFORE_FILES;
+
+    /** The addresses whose rows this node has seen expired while it waited for a restore. */
+    private final Set<String> expired = ConcurrentHashMap.newKeySet();
 
     /** Confined to the loop. */
     private String logged = "";
@@ -97,7 +102,16 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry,
             log.error("{}", problem);
         }
         logged = problem;
+        noteExpiredRows();
         loop.when(lookForFiles(), (done, failure) -> loop.schedule(LOOK_EVERY, () -> look(startedNanos)));
+    }
+
+    private void noteExpiredRows() {
+        if (succession.flatMap(known -> known.backup().gate().obstacle()).isPresent()) {
+            history.last().otherAddresses().stream()
+                    .filter(address -> !history.recentAddresses().contains(address))
+                    .forEach(expired::add);
+        }
     }
 
     /** Looks for a file now. A disk that fails or hangs holds the caller for a second at most. Not on the loop. */
@@ -190,7 +204,18 @@ final class ClusterMemory implements SeedHistory.Node, ClusterFounding.Registry,
 
     @Override
     public Optional<String> reasonToWait() {
+        return reasonToWaitFor(address -> true);
+    }
+
+    /** Other fresh rows may be those of new instances that have died, which must not delay a restore. */
+    @Override
+    public Optional<String> returned() {
+        return reasonToWaitFor(expired::contains);
+    }
+
+    private Optional<String> reasonToWaitFor(Predicate<String> counts) {
         List<String> silent = history.recentAddresses().stream()
+                .filter(counts)
                 .filter(succession.orElseThrow().isOurs().negate())
                 .limit(MOST_NAMED)
                 .toList();

@@ -68,6 +68,9 @@ public final class BackupSetup {
         /** Why nodes of a former cluster may still run. Empty if none can. */
         Optional<String> predecessor();
 
+        /** Says which nodes of a former cluster run, although they had seemed dead. Empty if none is known to. */
+        Optional<String> returnedPredecessor();
+
         /** Whether the node has left the cluster for which the setup began. Its findings then count no more. */
         boolean hasLeftCluster();
 
@@ -167,8 +170,8 @@ public final class BackupSetup {
             return true;
         }
         boolean adopts = plan.backup().filter(sources::containsValue).isPresent();
-        Optional<String> predecessor = adopts && stage.restore.isEmpty() ? host.predecessor() : Optional.empty();
-        if (predecessor.isPresent()) {
+        Optional<String> predecessor = stage.restore.isEmpty() ? host.predecessor() : host.returnedPredecessor();
+        if (adopts && predecessor.isPresent()) {
             host.waitsBecause("the restore of the backup waits, because " + predecessor.get());
         } else if (stage.restore.isPresent() || !awaitsOwners()) {
             restoreInTurn(sources);
@@ -263,7 +266,7 @@ public final class BackupSetup {
                     + ", and this one finds backups only of " + sources.keySet()
                     + ". Give all nodes the same settings");
         }
-        new ClusterRestore(plan, environment, lease, host::waitsBecause, record).run(sources);
+        new ClusterRestore(plan, environment, lease, host, record).run(sources);
     }
 
     /** A mirror that exists keeps its options and its pause. */

@@ -19,7 +19,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,7 +37,7 @@ final class ClusterRestore {
     private final BackupEnvironment environment;
     private final FollowClock clock;
     private final Lease lease;
-    private final Consumer<String> health;
+    private final BackupSetup.Host host;
 
     /** The listener of a restore runs on one thread at a time, and never beside the caller. */
     private volatile RestoreRecord record;
@@ -50,13 +49,13 @@ final class ClusterRestore {
             BackupPlan plan,
             BackupEnvironment environment,
             Lease lease,
-            Consumer<String> health,
+            BackupSetup.Host host,
             RestoreRecord record) {
         this.plan = plan;
         this.environment = environment;
         this.clock = environment.clock();
         this.lease = lease;
-        this.health = health;
+        this.host = host;
         this.record = record;
     }
 
@@ -134,6 +133,10 @@ final class ClusterRestore {
         if (!new RestoreSources(plan, environment).holdsOwnBackup(target, bucket)) {
             throw new OperatorNeededException("the backup has vanished from the target");
         }
+        Optional<String> predecessor = host.returnedPredecessor();
+        if (predecessor.isPresent()) {
+            throw new OperatorNeededException(predecessor.get());
+        }
         requireLease();
         copy.ownedBy(plan.ownerTags()).adopt(InnerCopy.Adoption.COMPARED, finding -> {}, report -> {});
     }
@@ -157,7 +160,7 @@ final class ClusterRestore {
     }
 
     private void tell(String progress) throws KeplerException {
-        health.accept(record.withProgress(progress).describe());
+        host.waitsBecause(record.withProgress(progress).describe());
         if (clock.isDue(logAtNanos)) {
             logAtNanos = clock.after(LOG_EVERY);
             log.info("{}", progress);

@@ -39,6 +39,11 @@ public final class NodeBackup {
             return Optional.empty();
         }
 
+        /** See {@link BackupSetup.Host#returnedPredecessor}. */
+        default Optional<String> returned() {
+            return Optional.empty();
+        }
+
         default List<UUID> withFiles() {
             return List.of();
         }
@@ -144,6 +149,11 @@ public final class NodeBackup {
                     @Override
                     public Optional<String> predecessor() {
                         return predecessors.reasonToWait();
+                    }
+
+                    @Override
+                    public Optional<String> returnedPredecessor() {
+                        return predecessors.returned();
                     }
 
                     @Override

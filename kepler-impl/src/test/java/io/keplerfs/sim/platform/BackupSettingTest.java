@@ -474,6 +474,39 @@ class BackupSettingTest {
     }
 
     @Test
+    void aClusterThatRenewsItsRowsDuringTheRestoreKeepsItsBackup() {
+        PlatformRun.check(temporary(), run -> {
+            List<Instance> old = run.platform.wanted();
+            run.traffic.pause();
+            run.judge.beginOutage();
+            run.judge.expectSecondCluster();
+            run.platform.database.changePassword();
+            run.world.pass(Duration.ofSeconds(150));
+            Instance added = run.platform.start();
+            for (Instance one : old) {
+                run.world.network().cut(one.machine(), added.machine());
+                run.world.network().cut(added.machine(), one.machine());
+            }
+            run.world.loop.runUntil(() -> run.offsite().fetchedFiles() > 0, Duration.ofMinutes(2));
+            // The outage of the target stands for a restore that takes longer than the renewal of a row.
+            run.offsite().isDown = true;
+            run.platform.database.mend();
+            run.world.pass(Duration.ofSeconds(70));
+            run.offsite().isDown = false;
+            run.world.pass(Duration.ofSeconds(90));
+
+            assertThat(added.askForHealth().reason()).contains("nodes of the former cluster may still run");
+
+            run.world.network().heal();
+            run.judge.awaitRest();
+            done(run, old.get(0), bucket -> bucket.putAsync("late", new byte[1]));
+            run.world.pass(Duration.ofMinutes(1));
+            assertThat(run.offsite().<Boolean>ask(target -> target.bucket(World.BUCKET).exists("late")))
+                    .isTrue();
+        });
+    }
+
+    @Test
     void aJobThatOutlivesItsClusterNeitherMissesFilesNorPreventsTheRestore() {
         PlatformRun.check(temporary(), run -> {
             String key = run.traffic.putOne();
