@@ -66,11 +66,11 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -264,7 +264,8 @@ final class NodeStartup {
         Thread setup = threads.of("backup").newThread(() -> {
             try {
                 while (parts.setUpBackup(environment.forBackup()).get()) {
-                    log.info("this node has left its cluster, and serves no files until it knows that the next one has them");
+                    log.info(
+                            "this node has left its cluster, and serves no files until it knows that the next one has them");
                 }
             } catch (InterruptedException closing) {
                 log.debug("the setup of the backup ends with its node");

@@ -46,11 +46,7 @@ final class ClusterRestore {
     private volatile long logAtNanos;
 
     ClusterRestore(
-            BackupPlan plan,
-            BackupEnvironment environment,
-            Lease lease,
-            BackupSetup.Host host,
-            RestoreRecord record) {
+            BackupPlan plan, BackupEnvironment environment, Lease lease, BackupSetup.Host host, RestoreRecord record) {
         this.plan = plan;
         this.environment = environment;
         this.clock = environment.clock();

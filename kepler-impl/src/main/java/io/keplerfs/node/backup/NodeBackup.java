@@ -116,7 +116,8 @@ public final class NodeBackup {
      *
      * @return completes when the node has {@linkplain #leaveCluster left its cluster}. Then call this method again
      */
-    public CompletableFuture<Boolean> setUp(BackupEnvironment environment, Predecessors predecessors, BooleanSupplier isForming)
+    public CompletableFuture<Boolean> setUp(
+            BackupEnvironment environment, Predecessors predecessors, BooleanSupplier isForming)
             throws InterruptedException {
         Stay own = currentStay();
         new BackupSetup(plan, environment, new BackupSetup.Host() {

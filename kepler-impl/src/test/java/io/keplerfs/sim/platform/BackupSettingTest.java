@@ -501,7 +501,8 @@ class BackupSettingTest {
             run.judge.awaitRest();
             done(run, old.get(0), bucket -> bucket.putAsync("late", new byte[1]));
             run.world.pass(Duration.ofMinutes(1));
-            assertThat(run.offsite().<Boolean>ask(target -> target.bucket(World.BUCKET).exists("late")))
+            assertThat(run.offsite()
+                            .<Boolean>ask(target -> target.bucket(World.BUCKET).exists("late")))
                     .isTrue();
         });
     }

@@ -81,7 +81,8 @@ final class Instance extends WholeNode {
         launchedNanos = world.loop.nowNanos();
         secret = database == run.platform.database ? "production" : "staging";
         backupSettings = database == run.platform.database ? run.platform.backup : run.platform.backupOfStaging;
-        KeplerOptions.Builder settings = KeplerOptions.builder().label(name()).ownsData(ownsData).seedProvider(List::of);
+        KeplerOptions.Builder settings =
+                KeplerOptions.builder().label(name()).ownsData(ownsData).seedProvider(List::of);
         options = run.plan
                 .disks()
                 .map(disks -> settings.disks(disks)

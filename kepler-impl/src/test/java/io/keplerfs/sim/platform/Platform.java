@@ -89,8 +89,8 @@ final class Platform implements VirtualGossip.Routes {
     }
 
     private Instance create(NodeId id, SeedDatabase itsDatabase, boolean ownsData) {
-        Instance instance =
-                new Instance(run, freeAddresses.isEmpty() ? addresses++ : freeAddresses.pop(), id, itsDatabase, ownsData);
+        Instance instance = new Instance(
+                run, freeAddresses.isEmpty() ? addresses++ : freeAddresses.pop(), id, itsDatabase, ownsData);
         byHost.put(instance.host(), instance);
         return instance;
     }
