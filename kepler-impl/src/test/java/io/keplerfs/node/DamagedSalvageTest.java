@@ -138,7 +138,7 @@ class DamagedSalvageTest {
     @Test
     void aBackupAndACopyOfTheChunksAreComplete() throws IOException {
         try (KeplerNode node = start()) {
-            node.cluster().bucket("photos").put("large", DiskCluster.content(1, 2));
+            node.cluster().bucket("photos").put("large", DiskCluster.content(1, 3));
             NodeAdmin.of(node).backup(home.resolve("later.db"));
         }
         Path around = Files.createDirectory(home.resolve("around"));

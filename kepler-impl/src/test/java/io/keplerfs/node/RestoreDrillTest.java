@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class RestoreDrillTest {
     private static final String SECRET = "hK3v9Qx2LmT7pWz4Rb8NcY5dFs6GjA1e";
-    private static final byte[] LARGE = DiskCluster.content(1, 2);
+    private static final byte[] LARGE = DiskCluster.content(1, 3);
 
     @TempDir
     private Path home;
