@@ -311,12 +311,23 @@ public final class Operator {
                     command(node, Order.EVICT, lost.name(), views -> views.evictAsync(lost.id()), () -> {});
                 }
             } else if (lost.destroyed && run.isOver() && isListedTwice && status.settled()) {
-                command(node, Order.EVICT, lost.name(), views -> views.evictAsync(lost.id()), () -> {});
+                evictOrAddNode(node, lost);
             } else if (lost.destroyed && run.isOver() && !isListedTwice && run.plan.has(Feature.OLD_RELEASE)) {
                 world.running(other -> other.ownsData && other.labelOf == lost.labelOf)
                         .forEach(replacement -> replaceAgainIfAstray(node, status, lost, replacement));
             }
         }
+    }
+
+    /** A replacement that drains is no owner, so the eviction may be refused with the advice to add a node. */
+    private void evictOrAddNode(WholeNode node, WholeNode lost) {
+        world.when(
+                command(node, Order.EVICT, lost.name(), views -> views.evictAsync(lost.id()), () -> {}),
+                (agreed, failure) -> {
+                    if (watches && String.valueOf(failure).contains("Add a node first") && replacedTwice.add(lost)) {
+                        run.startBeside(node, fresh -> {});
+                    }
+                });
     }
 
     /**
