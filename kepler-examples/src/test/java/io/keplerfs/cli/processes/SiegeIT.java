@@ -90,7 +90,9 @@ class SiegeIT {
             }
             for (Socket upload : uploads) {
                 // More than an inline file, so that the upload wants a chunk buffer.
-                upload.getOutputStream().write(new byte[132_000]);
+                // The last one sends less, so that its average falls below 1 KiB/s before its pause has lasted a
+                // minute.
+                upload.getOutputStream().write(new byte[upload == uploads.get(499) ? 66_000 : 132_000]);
             }
             Future<?> dripped = timer.schedule(() -> drip(uploads), 20, TimeUnit.SECONDS);
             siege.flood(
