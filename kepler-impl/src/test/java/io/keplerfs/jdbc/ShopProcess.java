@@ -111,7 +111,7 @@ final class ShopProcess {
     }
 
     private static byte[] contentOf(String key) {
-        byte[] content = new byte[70_000];
+        byte[] content = new byte[140_000];
         new Random(key.hashCode()).nextBytes(content);
         return content;
     }

@@ -322,7 +322,7 @@ class ApplicationCodeTest {
     void everyFutureCompletesOnAThreadForCallbacks(Host host) throws Exception {
         KeplerCluster cluster = host == Host.NODE ? node.cluster() : client;
         Bucket files = cluster.createBucket("files");
-        files.put("file", new byte[100_000]);
+        files.put("file", new byte[140_000]);
         ClusterAdmin admin = ClusterAdmin.of(cluster);
         Map<Class<?>, Object> api = new LinkedHashMap<>();
         api.put(FileSnapshot.class, files.snapshot("file", GetOptions.defaults()));

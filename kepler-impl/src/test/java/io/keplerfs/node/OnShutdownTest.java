@@ -31,7 +31,7 @@ class OnShutdownTest {
                 .build());
         try {
             assertThat(first.awaitReady(PATIENCE)).isTrue();
-            first.cluster().createBucket("files").put("a", new byte[100_000]);
+            first.cluster().createBucket("files").put("a", new byte[140_000]);
             try (KeplerNode second = KeplerNode.start(options("second").build())) {
                 Awaitility.await().until(() -> {
                     ViewStatus view = second.cluster().admin().views().status();
@@ -49,7 +49,7 @@ class OnShutdownTest {
                                         .size()
                                 == remaining);
                 if (choice == OnShutdown.DRAIN) {
-                    assertThat(second.cluster().bucket("files").get("a")).hasSize(100_000);
+                    assertThat(second.cluster().bucket("files").get("a")).hasSize(140_000);
                 }
             }
         } finally {

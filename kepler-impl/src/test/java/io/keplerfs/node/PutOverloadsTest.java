@@ -75,7 +75,7 @@ class PutOverloadsTest {
         node = startup.start();
         inside = startup.parts().environment();
         files = node.cluster().createBucket("files");
-        for (int size : List.of(3, 32 << 10, 100 << 10)) {
+        for (int size : List.of(3, 32 << 10, 100 << 10, 140 << 10)) {
             byte[] bytes = new byte[size];
             Path file = Files.write(directory.resolve("file" + size), bytes);
             ProgressListener progress = (done, total) -> {};

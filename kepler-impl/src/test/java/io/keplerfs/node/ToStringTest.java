@@ -141,7 +141,7 @@ class ToStringTest {
         for (int i = 0; i < 5; i++) {
             add(bucket.put("small-" + i, new byte[10], noted));
         }
-        add(bucket.put("large", new byte[100_000]), bucket.deleteBatch(List.of(Deletion.of("small-4"))));
+        add(bucket.put("large", new byte[140_000]), bucket.deleteBatch(List.of(Deletion.of("small-4"))));
         for (String key : List.of("small-0", "large")) {
             FileSnapshot file = bucket.snapshot(key, GetOptions.defaults());
             add(file, open(file.stream()), open(bucket.open(key)), HttpAnswer.of(file, "GET", name -> null));

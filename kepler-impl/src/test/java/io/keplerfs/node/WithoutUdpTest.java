@@ -69,8 +69,8 @@ class WithoutUdpTest {
                         .extracting(MemberInfo::state)
                         .hasSize(9)
                         .containsOnly(MemberState.ALIVE));
-        nodes.get(0).cluster().createBucket("photos").put("cat", new byte[100_000]);
-        assertThat(nodes.get(2).cluster().bucket("photos").get("cat")).hasSize(100_000);
+        nodes.get(0).cluster().createBucket("photos").put("cat", new byte[140_000]);
+        assertThat(nodes.get(2).cluster().bucket("photos").get("cat")).hasSize(140_000);
     }
 
     private KeplerNode start(String label) throws IOException {

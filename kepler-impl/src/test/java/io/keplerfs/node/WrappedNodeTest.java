@@ -58,7 +58,7 @@ class WrappedNodeTest {
                 .build();
 
         try (KeplerNode node = KeplerNode.start(options.toBuilder().build())) {
-            node.cluster().createBucket("files").put("file", new byte[100_000]);
+            node.cluster().createBucket("files").put("file", new byte[140_000]);
             NodeAdmin.of(node).backup(root.resolve("backup"));
         }
 

@@ -46,7 +46,7 @@ class ApplicationProgressTest {
     @BeforeEach
     void startOldNode() throws Exception {
         old = Applications.node("old", network);
-        old.cluster().createBucket("files").put("a", new byte[100_000]);
+        old.cluster().createBucket("files").put("a", new byte[140_000]);
     }
 
     @AfterEach
@@ -69,7 +69,7 @@ class ApplicationProgressTest {
 
     private void readAndFail(KeplerNode node) throws Exception {
         assertThat(node.awaitReady(Applications.PATIENCE)).isTrue();
-        assertThat(node.cluster().bucket("files").get("a")).hasSize(100_000);
+        assertThat(node.cluster().bucket("files").get("a")).hasSize(140_000);
         await().during(Duration.ofSeconds(2)).until(() -> {
             old.admin().admitNewNodes();
             return members().size() == 1;

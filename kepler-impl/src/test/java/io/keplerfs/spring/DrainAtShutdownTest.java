@@ -22,12 +22,12 @@ class DrainAtShutdownTest {
     @Tag("long")
     void theLastNodeWaitsForAnotherAndHandsItsFilesOver() {
         application.run(context -> {
-            context.getBean(KeplerCluster.class).bucket("files").put("a", new byte[100_000]);
+            context.getBean(KeplerCluster.class).bucket("files").put("a", new byte[140_000]);
             CompletableFuture<Void> closing = CompletableFuture.runAsync(context::close);
             await().atMost(Applications.PATIENCE).until(DrainAtShutdownTest::aDrainPauses);
             try (KeplerNode successor = Applications.node("successor", network)) {
                 assertThat(closing).succeedsWithin(Applications.PATIENCE);
-                assertThat(successor.cluster().bucket("files").get("a")).hasSize(100_000);
+                assertThat(successor.cluster().bucket("files").get("a")).hasSize(140_000);
             }
         });
     }

@@ -33,12 +33,12 @@ class InstanceWithoutDataTest {
                         HealthIndicator readiness = context.getBean("keplerHealthIndicator", HealthIndicator.class);
                         await().atMost(Applications.PATIENCE)
                                 .until(() -> readiness.health().getStatus().equals(Status.UP));
-                        context.getBean(KeplerCluster.class).bucket("files").put("a", new byte[100_000]);
+                        context.getBean(KeplerCluster.class).bucket("files").put("a", new byte[140_000]);
 
                         assertThat(CompletableFuture.runAsync(context::close)).succeedsWithin(Applications.PATIENCE);
                     });
 
-            assertThat(owner.cluster().bucket("files").get("a")).hasSize(100_000);
+            assertThat(owner.cluster().bucket("files").get("a")).hasSize(140_000);
             assertThat(owner.cluster().admin().views().status().members()).hasSize(1);
             assertThat(directory.resolve("unused")).doesNotExist();
         }

@@ -97,11 +97,11 @@ class KeplerTemplateTest {
     @ParameterizedTest
     @ValueSource(strings = {"Accept: */*", "Range: bytes=1-"})
     void theBytesAreThoseOfTheETagAlthoughTheFileIsReplaced(String header) throws IOException {
-        FileInfo first = files.put("changing", new byte[100_000]);
+        FileInfo first = files.put("changing", new byte[140_000]);
         ResponseEntity<Resource> response = respond(HttpMethod.GET, "changing", header);
         files.put("changing", new byte[1]);
         assertThat(response.getHeaders().getETag()).contains(first.etag());
-        assertThat(response.getBody().getContentAsByteArray()).hasSize(100_000);
+        assertThat(response.getBody().getContentAsByteArray()).hasSize(140_000);
     }
 
     @ParameterizedTest

@@ -43,7 +43,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 class StoredUploadsTest {
     private static final RequestEntity<Void> GET =
             RequestEntity.get(URI.create("/")).build();
-    private static final MockMultipartFile PHOTO = new MockMultipartFile("file", "a.png", null, new byte[100_000]);
+    private static final MockMultipartFile PHOTO = new MockMultipartFile("file", "a.png", null, new byte[140_000]);
 
     private static KeplerTestCluster nodes;
     private static KeplerCluster remote;

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 @KeplerTest
 class KeplerTestClusterTest {
     private static final byte[] SMALL = {1};
-    private static final byte[] CHUNKED = new byte[70_000];
+    private static final byte[] CHUNKED = new byte[140_000];
 
     /** A call that waited for this timeout would hang the test. */
     private static final PutOptions PATIENT = PutOptions.defaults().withTimeout(Duration.ofHours(1));

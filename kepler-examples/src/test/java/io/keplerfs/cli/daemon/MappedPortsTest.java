@@ -57,11 +57,11 @@ class MappedPortsTest {
 
         try (KeplerNode first = KeplerNode.start(mapped)) {
             assertThat(first.address()).isEqualTo(new NodeAddress("127.0.0.1", 8443, gossip, transfer));
-            first.cluster().createBucket("files").put("file", new byte[100_000]);
+            first.cluster().createBucket("files").put("file", new byte[140_000]);
             try (KeplerNode second =
                     KeplerNode.start(options("b").seeds("127.0.0.1:" + gossip).build())) {
                 assertThat(second.awaitReady(PATIENCE)).isTrue();
-                assertThat(second.cluster().bucket("files").get("file")).hasSize(100_000);
+                assertThat(second.cluster().bucket("files").get("file")).hasSize(140_000);
             }
         }
     }

@@ -69,7 +69,7 @@ class BulkCopyTest {
                         "small",
                         new byte[3],
                         PutOptions.defaults().withContentType("a/b").withMetadata("by", "ada")),
-                from.put("large", new byte[100_000]));
+                from.put("large", new byte[140_000]));
         from.put("small", new byte[4]);
 
         List<CopyResult> results = to.copyBatch(IntStream.range(1000, 1140)
@@ -81,7 +81,7 @@ class BulkCopyTest {
                 .hasSize(140)
                 .containsExactlyElementsOf(files.stream().map(FileInfo::version).toList());
         assertThat(to.get("\u00e4/1138")).hasSize(3);
-        assertThat(to.get("\u00e4/1139")).hasSize(100_000);
+        assertThat(to.get("\u00e4/1139")).hasSize(140_000);
         assertThat(files.get(0).contentType()).isEqualTo("a/b");
         assertThat(files.get(0).metadata()).containsEntry("by", "ada");
     }

@@ -214,7 +214,7 @@ class PoolOverHttpTest {
 
         @Override
         public byte[] commonBytes() {
-            return new byte[100_000];
+            return new byte[140_000];
         }
 
         @Override

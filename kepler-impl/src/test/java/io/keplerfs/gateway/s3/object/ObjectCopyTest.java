@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class ObjectCopyTest {
-    private static final byte[] CONTENT = random(100_000);
+    private static final byte[] CONTENT = random(140_000);
 
     private final String bucket = ANN.newBucket();
     private final String source = bucket + "/source";
