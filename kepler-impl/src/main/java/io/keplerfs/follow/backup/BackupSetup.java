@@ -52,6 +52,7 @@ public final class BackupSetup {
     private static final Duration OWNERS_JOIN_WITHIN = Duration.ofSeconds(5);
     private static final Duration LOOK_EVERY = Duration.ofMillis(500);
     private static final Duration RETRY_AFTER = Duration.ofSeconds(3);
+    private static final Duration LOOK_FOR_FILES_EVERY = Duration.ofSeconds(30);
     private static final Logger log = LoggerFactory.getLogger(BackupSetup.class);
 
     /** The node for which the setup runs. */
@@ -61,6 +62,9 @@ public final class BackupSetup {
 
         /** Lets the node serve calls. The record is empty if the cluster has never restored. */
         void open(Optional<RestoreRecord> restore);
+
+        /** Tells that fewer files of the restore are missing. */
+        void update(RestoreRecord restore);
 
         /** Says why the mirrors are not declared. Empty once they are. */
         void lacksMirrors(String reason);
@@ -97,6 +101,9 @@ public final class BackupSetup {
     private OptionalLong beginsAtNanos = OptionalLong.empty();
     private String logged = "";
 
+    /** The restore that has ended, as this node last told its host. */
+    private Optional<RestoreRecord> ended = Optional.empty();
+
     public BackupSetup(BackupPlan plan, BackupEnvironment environment, Host host) {
         this.plan = plan;
         this.environment = environment;
@@ -106,7 +113,7 @@ public final class BackupSetup {
     }
 
     /**
-     * Returns when the node serves and the mirrors are declared, or when the node has left its cluster.
+     * Returns when the node serves, the mirrors are declared and no file of a restore is missing, or when the node has left its cluster.
      *
      * @param hasServed whether an earlier run on this disk has served calls, so that no restore can be due
      */
@@ -126,11 +133,52 @@ public final class BackupSetup {
             try {
                 declareMirrors(plan.backup().get());
                 host.lacksMirrors("");
-                return;
+                break;
             } catch (KeplerException failure) {
                 host.lacksMirrors("the backup has not begun: " + explain(failure));
                 clock.pause(RETRY_AFTER);
             }
+        }
+        awaitMissingFiles();
+    }
+
+    private void awaitMissingFiles() throws InterruptedException {
+        long lookAtNanos = clock.nanoTime();
+        while (!host.hasLeftCluster()
+                && ended.filter(own -> !own.kept().isEmpty()).isPresent()) {
+            if (clock.isDue(lookAtNanos)) {
+                try {
+                    forgetReturnedFiles();
+                } catch (IOException | RuntimeException failure) {
+                    requireRunning(failure);
+                    log.debug("the files that the restore has left out are unknown", failure);
+                }
+                lookAtNanos = clock.after(LOOK_FOR_FILES_EVERY);
+            }
+            clock.pause(LOOK_EVERY);
+        }
+    }
+
+    /** The record changes too, so that a later delete of such a file does not count as a gap again. */
+    private void forgetReturnedFiles() throws IOException {
+        RestoreRecord stored = RestoreRecord.read(cluster).orElseThrow();
+        RestoreRecord now = stored.withoutReturnedFiles(cluster);
+        ended = Optional.of(stored);
+        host.update(now);
+        if (stored.isDone() && !now.equals(stored)) {
+            environment
+                    .leases()
+                    .hold(cluster.bucket(SystemBucket.NAME), LEASE, LeaseOptions.of(environment.node(), TTL), lease -> {
+                        if (RestoreRecord.read(cluster).equals(ended)) {
+                            now.write(cluster, lease.token());
+                        }
+                    });
+        }
+    }
+
+    private static void requireRunning(Exception failure) throws InterruptedException {
+        if (Thread.interrupted() || (failure instanceof UnavailableException refused && refused.isClosed())) {
+            throw new InterruptedException();
         }
     }
 
@@ -141,9 +189,7 @@ public final class BackupSetup {
 
     /** Logs each new problem once. Health reports an outage of the cluster by itself. */
     private String explain(Exception failure) throws InterruptedException {
-        if (Thread.interrupted() || (failure instanceof UnavailableException refused && refused.isClosed())) {
-            throw new InterruptedException();
-        }
+        requireRunning(failure);
         String text = Objects.requireNonNullElse(failure.getMessage(), failure.toString());
         if (isOfCluster(failure)) {
             return "this node has yet to learn whether its cluster must restore the backup: " + Excerpt.ofMessage(text);
@@ -157,6 +203,9 @@ public final class BackupSetup {
     private boolean tryToOpen(boolean hasServed) throws IOException {
         Stage stage = hasServed ? new Stage(RestoreRecord.read(cluster), true) : stage();
         if (stage.isOpen) {
+            ended = stage.restore;
+            // The log of the node that has restored may be gone, and the health of a gateway refers to the log.
+            ended.ifPresent(own -> own.problems().forEach(problem -> log.info("{}", problem)));
             host.open(stage.restore);
             return true;
         } else if (isLeaseInUse()) {

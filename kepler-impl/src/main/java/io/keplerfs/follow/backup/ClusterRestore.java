@@ -14,6 +14,8 @@ import io.keplerfs.values.Target;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -32,6 +34,13 @@ final class ClusterRestore {
     private static final Duration BETWEEN_PASSES = Duration.ofSeconds(2);
 
     private static final Logger log = LoggerFactory.getLogger(ClusterRestore.class);
+
+    /** What a target adds to a bucket. See {@link RestoreSources#baseOf}. */
+    private enum Layer {
+        ONLY,
+        BASE,
+        OVER_BASE
+    }
 
     private final BackupPlan plan;
     private final BackupEnvironment environment;
@@ -58,34 +67,45 @@ final class ClusterRestore {
     void run(Map<String, Target> sources) throws IOException {
         for (String bucket : record.left()) {
             Target source = Optional.ofNullable(sources.get(bucket)).orElseThrow();
-            String subject = "bucket " + bucket + " from " + source.name();
             try {
                 logAtNanos = clock.nanoTime();
-                tell("restoring " + subject);
-                restore(bucket, source, subject);
+                restore(bucket, source);
             } catch (IOException | UncheckedIOException failure) {
                 String problem = Excerpt.ofMessage(String.valueOf(failure.getMessage()));
                 if (!Thread.currentThread().isInterrupted()) {
                     store(record.withProblem(problem));
                 }
                 throw new IOException(
-                        "the restore of " + subject + " has stopped, and is tried again: " + problem, failure);
+                        "the restore of " + subjectOf(bucket, source) + " has stopped, and is tried again: " + problem,
+                        failure);
             }
         }
     }
 
-    private void restore(String bucket, Target source, String subject) throws IOException {
-        long beganNanos = clock.nanoTime();
+    private void restore(String bucket, Target source) throws IOException {
         var unused = environment.findOrCreate(bucket);
+        Optional<Target> base = new RestoreSources(plan, environment).baseOf(source, bucket);
+        List<String> gaps = new ArrayList<>();
+        if (base.isPresent()) {
+            gaps.addAll(restore(bucket, base.get(), Layer.BASE));
+        }
+        gaps.addAll(restore(bucket, source, base.isPresent() ? Layer.OVER_BASE : Layer.ONLY));
+        store(record.after(bucket, gaps));
+    }
+
+    /** Returns the gaps, apart from the files that the record keeps. */
+    private List<String> restore(String bucket, Target source, Layer layer) throws IOException {
+        long beganNanos = clock.nanoTime();
+        String subject = subjectOf(bucket, source);
+        tell("restoring " + subject);
         try (TargetLink link = environment.links().apply(source);
                 SiteCopy copy = new SiteCopy(
                         environment.cluster(), bucket, environment.sites().open(link, bucket), link)) {
-            RestorePass pass = restoreUntilSteady(copy, bucket, subject);
+            RestorePass pass = restoreUntilSteady(copy, bucket, subject, layer);
+            store(record.keeping(bucket, pass.failedKeys()));
             if (plan.backup().equals(Optional.of(source))) {
-                store(record.keeping(bucket, pass.failedKeys()));
                 adopt(copy, source, bucket);
             }
-            store(record.after(bucket, pass.gaps(subject)));
             pass.logGaps(subject);
             log.info(
                     "restored {} in {} ms: {}{}",
@@ -95,11 +115,19 @@ final class ClusterRestore {
                     pass.completeAt()
                             .map(time -> ". The backup is as of " + time)
                             .orElse(""));
+            return pass.gaps(subject);
         }
     }
 
+    private static String subjectOf(String bucket, Target source) {
+        return "bucket " + bucket + " from " + source.name();
+    }
+
     /** A file counts as failed only if two passes in a row have not brought it, and the second has brought no other. */
-    private RestorePass restoreUntilSteady(MirrorCopy copy, String bucket, String subject) throws IOException {
+    private RestorePass restoreUntilSteady(MirrorCopy copy, String bucket, String subject, Layer layer)
+            throws IOException {
+        MirrorCopy.RestoreOptions options =
+                MirrorCopy.RestoreOptions.defaults().withOverwrite(layer == Layer.OVER_BASE);
         Bucket files = environment.cluster().bucket(bucket);
         Set<String> failedBefore = Set.of();
         while (true) {
@@ -107,8 +135,11 @@ final class ClusterRestore {
             AtomicReference<String> counted = new AtomicReference<>("0 files");
             MirrorCopy watched = copy.withProgress(progress -> counted.set(
                     progress.files() + String.format(Locale.ROOT, " and %.1f MB", progress.movedBytes() / 1e6)));
-            pass.end(watched.restore(MirrorCopy.RestoreOptions.defaults(), finding -> {
-                pass.add(finding);
+            pass.end(watched.restore(options, finding -> {
+                // An earlier attempt has put the newer file of the own backup there.
+                if (layer != Layer.BASE || finding.outcome() != MirrorCopy.Outcome.KEPT) {
+                    pass.add(finding);
+                }
                 report(() -> "restoring " + subject + ": " + counted.get() + " so far");
             }));
             pass.forgetFailuresOfPresentFiles(files);

@@ -96,13 +96,9 @@ final class RestorePass {
                         + Excerpt.of(first.getKey()) + "': " + first.getValue());
     }
 
-    /** Returns the sentences for health. */
+    /** Returns the sentences for health. The {@link RestoreRecord} makes the one on failed files. */
     List<String> gaps(String subject) {
         List<String> gaps = new ArrayList<>();
-        if (!failed.isEmpty()) {
-            gaps.add("the restore of " + subject + " has left out " + some(failed.size(), failed.keySet().stream())
-                    + ", and the mirror removes no copy of them");
-        }
         if (doubtfulFiles > 0) {
             gaps.add("the restore of " + subject + " has found a doubtful copy of "
                     + some(doubtfulFiles, doubtful.stream().map(Finding::key)));
@@ -113,7 +109,7 @@ final class RestorePass {
         return gaps;
     }
 
-    private static String some(long count, Stream<String> keys) {
+    static String some(long count, Stream<String> keys) {
         return count
                 + (count == 1 ? " file (" : " files (")
                 + keys.limit(NAMED_IN_HEALTH).map(Excerpt::of).collect(Collectors.joining(", "))

@@ -41,13 +41,27 @@ record RestoreSources(BackupPlan plan, BackupEnvironment environment) {
     }
 
     private Optional<Target> sourceOf(String bucket) throws IOException {
-        if (plan.backup().isPresent() && holdsOwnBackup(plan.backup().get(), bucket)) {
-            return plan.backup();
-        } else if (plan.restoreFrom().isPresent()
-                && ownerAt(plan.restoreFrom().get(), bucket).kind() != SiteOwner.Kind.NOBODY) {
-            return plan.restoreFrom();
-        }
-        return Optional.empty();
+        return plan.backup().isPresent() && holdsOwnBackup(plan.backup().get(), bucket)
+                ? plan.backup()
+                : otherBackupOf(bucket);
+    }
+
+    /**
+     * Returns the target that must be restored before the source. A cluster that was filled from {@code restoreFrom} may have ended
+     * before its mirror had sent all those files to its own backup.
+     */
+    Optional<Target> baseOf(Target source, String bucket) throws IOException {
+        return plan.restoreFrom().filter(other -> !other.equals(source)).isPresent()
+                        && !ownerAt(source, bucket).wasComplete()
+                ? otherBackupOf(bucket)
+                : Optional.empty();
+    }
+
+    private Optional<Target> otherBackupOf(String bucket) throws IOException {
+        return plan.restoreFrom().isPresent()
+                        && ownerAt(plan.restoreFrom().get(), bucket).kind() != SiteOwner.Kind.NOBODY
+                ? plan.restoreFrom()
+                : Optional.empty();
     }
 
     /** Returns false if the bucket at the target is empty, and fails if it holds anything else. */

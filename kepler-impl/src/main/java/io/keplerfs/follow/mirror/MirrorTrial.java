@@ -48,8 +48,9 @@ public final class MirrorTrial {
      * Says whose backup a site holds, as far as a cluster without any state can tell.
      *
      * @param description what is there, for an operator
+     * @param wasComplete whether a mirror has ever ended a pass over all files to this site
      */
-    public record SiteOwner(Kind kind, String description) {
+    public record SiteOwner(Kind kind, String description, boolean wasComplete) {
         /** The answers. */
         public enum Kind {
             NOBODY,
@@ -65,13 +66,15 @@ public final class MirrorTrial {
             Optional<String> object = firstObject(site);
             Optional<MirrorClaim> claim = SiteCopy.claimAt(site);
             if (claim.isEmpty()) {
-                return object.map(key -> new SiteOwner(Kind.UNKNOWN, "the object '" + Excerpt.of(key) + "'"))
-                        .orElse(new SiteOwner(Kind.NOBODY, "nothing"));
+                return object.map(key -> new SiteOwner(Kind.UNKNOWN, "the object '" + Excerpt.of(key) + "'", false))
+                        .orElse(new SiteOwner(Kind.NOBODY, "nothing", false));
             }
             boolean isOwn = claim.get().bucket().equals(bucket)
                     && !Collections.disjoint(claim.get().ownerTags(), ownerTags);
             return new SiteOwner(
-                    isOwn ? Kind.THIS_CLUSTER : Kind.OTHER_CLUSTER, claim.get().owner());
+                    isOwn ? Kind.THIS_CLUSTER : Kind.OTHER_CLUSTER,
+                    claim.get().owner(),
+                    claim.get().coverage().firstCompleteMillis() > 0);
         }
 
         private static Optional<String> firstObject(Site site) throws IOException {

@@ -103,7 +103,7 @@ public final class NodeBackup {
     /** What health says besides the state of the mirrors. Without the causes, it names no file. */
     public List<String> problems(boolean withCauses) {
         List<String> problems = Stream.concat(
-                        Stream.of(lackOfMirrors), restore.stream().flatMap(record -> record.gaps().stream()))
+                        Stream.of(lackOfMirrors), restore.stream().flatMap(record -> record.problems().stream()))
                 .filter(text -> !text.isEmpty())
                 .toList();
         return withCauses || problems.isEmpty()
@@ -112,7 +112,7 @@ public final class NodeBackup {
     }
 
     /**
-     * Blocks until the node serves and the mirrors are declared.
+     * Blocks until the node serves, the mirrors are declared, and the files are back that a restore has left out.
      *
      * @return completes when the node has {@linkplain #leaveCluster left its cluster}. Then call this method again
      */
@@ -135,6 +135,11 @@ public final class NodeBackup {
                                 rememberServing(true);
                             }
                         });
+                    }
+
+                    @Override
+                    public void update(RestoreRecord changed) {
+                        during(own, () -> restore = Optional.of(changed));
                     }
 
                     @Override

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.Bucket;
+import io.keplerfs.FileInfo;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.sim.Seeds;
@@ -290,6 +291,31 @@ class BackupSettingTest {
     }
 
     @Test
+    void healthForgetsAFileThatWasLeftOutOnceItIsBack() {
+        PlatformRun.check(temporary(), run -> {
+            List<String> keys = List.of(run.traffic.putOne(), run.traffic.putOne());
+            keys.forEach(run.traffic::forget);
+            run.offsite().unreadable.addAll(keys);
+            recreate(run);
+            run.offsite().unreadable.clear();
+
+            done(run, any(run), bucket -> bucket.putAsync(keys.get(0), new byte[1]));
+            run.world.pass(Duration.ofSeconds(50));
+            done(run, any(run), bucket -> bucket.deleteAsync(keys.get(0)));
+            run.world.pass(Duration.ofSeconds(50));
+            assertThat(run.platform.wanted())
+                    .allSatisfy(instance -> assertThat(instance.askForHealth().reason())
+                            .contains("has left out 1 file (" + keys.get(1) + ")"));
+
+            done(run, any(run), bucket -> bucket.putAsync(keys.get(1), new byte[1]));
+            run.world.pass(Duration.ofSeconds(80));
+            assertThat(run.platform.wanted())
+                    .allSatisfy(instance ->
+                            assertThat(instance.askForHealth().reason()).doesNotContain("left out"));
+        });
+    }
+
+    @Test
     void aFileThatTheTargetWronglyDoesNotFindKeepsItsCopy() {
         PlatformRun.check(temporary(), run -> {
             String key = run.traffic.putOne();
@@ -451,6 +477,49 @@ class BackupSettingTest {
                             .<Boolean>ask(target -> target.bucket(World.BUCKET).exists("of-staging")))
                     .isFalse();
             recreate(run);
+        });
+    }
+
+    @Test
+    void restoreFromFillsInWhatTheFirstPassToTheOwnBackupHasNotSent() {
+        PlatformRun.check(temporary(), run -> {
+            List<String> keys = Stream.generate(run.traffic::putOne).limit(60).toList();
+            run.traffic.pause();
+            run.world.pass(Duration.ofSeconds(15));
+            run.platform.backupOfStaging = new Settings(Optional.of(Offsite.OTHER_BUCKET), true, List.of("staging"));
+            try (SeedDatabase copy = run.platform.database.copy()) {
+                copy.age(Duration.ofHours(5));
+                String changed = keys.get(0);
+                run.offsite().unwritable.add(keys.get(59));
+                Instance first = run.platform.startStranger(copy);
+                run.world.becomesTrue(first::servesFiles, Duration.ofMinutes(2));
+                done(run, first, bucket -> bucket.putAsync(changed, new byte[3]));
+                run.world.pass(Duration.ofSeconds(20));
+                run.platform.kill(first);
+                run.offsite().unwritable.clear();
+                Optional<Long> saved = run.offsite()
+                        .ask(target -> target.bucket(Offsite.OTHER_BUCKET).find(changed))
+                        .map(FileInfo::sizeBytes);
+                assertThat(saved).contains(3L);
+
+                copy.age(Duration.ofHours(5));
+                Instance second = run.platform.startStranger(copy);
+                assertThat(run.world.becomesTrue(second::isReady, Duration.ofMinutes(3)))
+                        .as(second::describe)
+                        .isTrue();
+
+                assertThat(keys).allMatch(key -> exists(run, second, key));
+                assertThat(BackupSettingTest.<byte[]>done(run, second, bucket -> bucket.getAsync(changed)))
+                        .hasSize(3);
+                assertThat(run.world.becomesTrue(
+                                () -> second.askForHealth().reason().contains("is following with a lag"),
+                                Duration.ofMinutes(1)))
+                        .as(second::describe)
+                        .isTrue();
+                assertThat(second.askForHealth().reason()).doesNotContain("doubtful");
+                run.platform.stop(second);
+                run.world.becomesTrue(() -> !second.isUp(), Duration.ofMinutes(1));
+            }
         });
     }
 

@@ -56,6 +56,9 @@ final class Offsite {
     /** The copies for which the target wrongly answers "not found" to an instance that restores. */
     final Set<String> hidden = new HashSet<>();
 
+    /** The copies whose writes fail as if the target were down. */
+    final Set<String> unwritable = new HashSet<>();
+
     boolean isDown;
     boolean refusesKey;
 
@@ -122,7 +125,7 @@ final class Offsite {
 
     private void admit(Request request) throws IOException {
         world.threads.sleep(world.upTo(SLOWEST_MILLIS));
-        if (isDown) {
+        if (isDown || (request.isWrite() && unwritable.contains(request.key))) {
             throw new UnavailableException("the target takes no connection");
         } else if (refusesKey) {
             throw new ForbiddenException("the target does not know the access key");
