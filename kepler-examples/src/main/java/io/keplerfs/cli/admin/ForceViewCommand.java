@@ -114,6 +114,7 @@ public final class ForceViewCommand extends ViewCommand {
                 + "\nRun 'kepler repair missing --wait' to list the files that have lost their content."
                 + "\nKeep the survivors running until " + ViewText.howToAwaitReplicas(before, ViewText.owners(before))
                 + " has succeeded."
+                + "\nEvery mirror has stopped, so nothing is backed up until you run 'kepler mirror adopt' for each one that 'kepler mirror list' shows."
                 + "\nRevoked access keys may be valid again, so review 'kepler access list'.";
     }
 }

@@ -162,7 +162,8 @@ public final class StatusCommand extends ClientCommand {
                 : "\n\nbuckets without a backup: "
                         + buckets.stream().limit(MOST_UNSAVED).collect(Collectors.joining(", "))
                         + (buckets.size() > MOST_UNSAVED ? " and more" : "")
-                        + ". 'kepler mirror add BUCKET TARGET' adds one";
+                        + ". 'kepler mirror add BUCKET TARGET' adds one. If the nodes have the setting BACKUP, add the bucket to"
+                        + " INITIAL_BUCKETS (kepler.buckets) instead, because an empty cluster restores no other";
     }
 
     private ViewStatus awaitRedundant(KeplerCluster cluster) throws IOException {

@@ -150,7 +150,8 @@ class MirrorCopyActionsTest {
                     KeplerNode.start(options("a").targetsFile(file).build())) {
                 Terminal terminal = new Terminal().calling(node);
                 node.cluster().createBucket("photos").put("a", new byte[1]);
-                assertThat(terminal.run("status").out()).contains("buckets without a backup: photos.");
+                assertThat(terminal.run("status").out())
+                        .contains("buckets without a backup: photos.", "add the bucket to INITIAL_BUCKETS");
                 assertThat(terminal.run("status", "--json").out()).contains("\"bucketsWithoutBackup\":[\"photos\"]");
                 node.cluster().admin().mirrors().add("photos", "offsite", MirrorOptions.defaults());
                 assertThat(terminal.run("status").out()).doesNotContain("without a backup");

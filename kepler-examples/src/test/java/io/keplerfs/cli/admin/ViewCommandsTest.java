@@ -74,7 +74,8 @@ class ViewCommandsTest {
                         "continues with node-a, and without node-b",
                         "are lost",
                         "'kepler repair missing --wait'",
-                        "--await-redundant 3");
+                        "--await-redundant 3",
+                        "'kepler mirror adopt'");
     }
 
     @ParameterizedTest
