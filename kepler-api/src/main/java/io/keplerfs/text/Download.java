@@ -3,6 +3,7 @@ package io.keplerfs.text;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 
@@ -100,11 +101,19 @@ public record Download(int status, Map<String, String> headers, BodyParts body) 
         headers.put("Content-Type", file.contentType);
         headers.put("Content-Length", Long.toString(length));
         headers.put("Accept-Ranges", "bytes");
-        // A stored page must not run with the origin of the server.
-        headers.put("Content-Security-Policy", "sandbox");
+        headers.put("Content-Security-Policy", sandboxFor(file.contentType));
         headers.put("X-Content-Type-Options", "nosniff");
         file.contentHeaders.forEach(headers::putIfAbsent);
         return headers;
+    }
+
+    /**
+     * A stored page must not run with the origin of the server. The player that Chromium builds for a link to audio or video fetches the
+     * file again, which fails from an opaque origin. Neither policy lets a script run.
+     */
+    private static String sandboxFor(String contentType) {
+        String type = contentType.toLowerCase(Locale.ROOT);
+        return type.startsWith("audio/") || type.startsWith("video/") ? "sandbox allow-same-origin" : "sandbox";
     }
 
     private static Map<String, String> forCaches(Source file, Request request) {

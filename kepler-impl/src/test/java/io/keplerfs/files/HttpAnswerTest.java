@@ -140,6 +140,20 @@ class HttpAnswerTest {
                         answer("GET", "digits", "Range: bytes=0-1,-2").headers().get("Content-Type"));
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            video/webm;codecs=vp8,opus | sandbox allow-same-origin
+            Audio/MPEG                 | sandbox allow-same-origin
+            image/svg+xml              | sandbox
+            text/html;of=video/mp4     | sandbox
+            """)
+    void onlyThePlayerOfABrowserKeepsItsOriginInTheSandbox(String type, String policy) throws IOException {
+        files.put("clip", new byte[9], PutOptions.defaults().withContentType(type));
+
+        assertThat(answer("GET", "clip", "Accept: */*").headers()).containsEntry("Content-Security-Policy", policy);
+        assertThat(answer("GET", "clip", "Range: bytes=0-").headers()).containsEntry("Content-Security-Policy", policy);
+    }
+
     @Test
     void anEmptyFileWithAnOddNameAndTypeGetsHarmlessHeaders() throws IOException {
         files.put("a/b c*\r\n", new byte[0], PutOptions.defaults().withContentType("html"));
