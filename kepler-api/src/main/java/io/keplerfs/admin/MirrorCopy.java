@@ -365,7 +365,7 @@ public interface MirrorCopy extends AutoCloseable {
         /**
          * Whether a restore of a whole bucket fails before any change if it finds no file, and the backup has deleted ones. The message
          * names a {@linkplain #withTime time} that brings them back. Otherwise the restore only logs that as a warning, because a bucket
-         * may be meant to be empty. Such a restore also warns of the last deletes if this cluster has deleted the bucket.
+         * may be meant to be empty.
          */
         public boolean requiresFiles() {
             return requiresFiles;

@@ -138,14 +138,19 @@ final class MirrorCopyActions {
         @Option(names = "--dry-run", description = "List what would be restored, and change nothing.")
         private boolean dryRun;
 
-        @Option(names = "--allow-empty", description = "Restore an empty bucket even if the backup has deleted files.")
+        @Option(
+                names = "--require-files",
+                description = "Change nothing, and fail, if the backup has only deleted files.")
+        private boolean requireFiles;
+
+        @Option(names = "--allow-empty", description = "Only warn of such a backup, as by default.")
         private boolean allowEmpty;
 
         private MirrorCopy.RestoreOptions restoreOptions(Output output) {
             MirrorCopy.RestoreOptions plain = MirrorCopy.RestoreOptions.defaults()
                     .withOverwrite(overwrite)
                     .withDryRun(dryRun)
-                    .withRequireFiles(!allowEmpty)
+                    .withRequireFiles(requireFiles && !allowEmpty)
                     .withApplySettings(applySettings)
                     .withRequireMac(requireMac);
             MirrorCopy.RestoreOptions options = maxAge.map(

@@ -163,13 +163,17 @@ class MirrorCopyActionsTest {
                 node.cluster().deleteBucket("photos");
                 assertThat(terminal.run("mirror", "list").out()).contains("restore offsite photos --to TIME");
 
-                var empty = terminal.run("mirror", "restore", "offsite", "photos", targets);
-                assertThat(empty.exitCode()).isEqualTo(ExitCode.NOT_FOUND.code());
+                assertThat(terminal.run("mirror", "restore", "offsite", "photos", "--require-files", targets)
+                                .exitCode())
+                        .isEqualTo(ExitCode.NOT_FOUND.code());
                 assertThat(terminal.run("mirror", "restore", "offsite", "photos", "--allow-empty", "--dry-run", targets)
                                 .exitCode())
                         .isZero();
                 assertThat(node.cluster().buckets()).isEmpty();
 
+                // The scripts of earlier releases restore and test buckets that are meant to be empty.
+                var empty = terminal.run("mirror", "restore", "offsite", "photos", targets);
+                assertThat(empty.exitCode()).isZero();
                 String to = empty.err().replaceFirst("(?s).*--to (\\S+) brings back 1 file.*", "--to=$1");
                 var restored = terminal.run("mirror", "restore", "offsite", "photos", to, targets);
                 assertThat(restored.out()).contains("1 restored");

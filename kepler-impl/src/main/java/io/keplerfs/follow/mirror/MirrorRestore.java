@@ -222,7 +222,10 @@ record MirrorRestore(
                 claim.isPresent() && found.filter(claim.get()::isOf).isPresent();
         boolean replacesOriginal = claim.isPresent() && original.equals(name) && !ownsBackup;
         Stage stage = ownsBackup ? Stage.LIVE : stageOf(found);
-        if (options.requiresFiles() && replacesOriginal && stage == Stage.NEW) {
+        if (settingsOfApply.isEmpty()
+                && !expected.equals(OptionalLong.of(0))
+                && replacesOriginal
+                && stage == Stage.NEW) {
             warnIfDeletedHere(claim.orElseThrow(), selected);
         }
         boolean hasOriginal = original.equals(name) ? stage == Stage.LIVE : walk.insist(() -> mayExist(original));
@@ -318,8 +321,7 @@ record MirrorRestore(
     private void refuseIfAllAreDeleted(SelectedCopies selected) throws IOException {
         Optional<String> advice = selected.adviceIfAllAreDeleted(options.time());
         if (advice.isPresent()) {
-            throw new NotFoundException(onlyDeletedFiles() + ", so nothing was changed. " + advice.get()
-                    + ". If the bucket is meant to be empty, add --allow-empty");
+            throw new NotFoundException(onlyDeletedFiles() + ", so nothing was changed. " + advice.get());
         }
     }
 

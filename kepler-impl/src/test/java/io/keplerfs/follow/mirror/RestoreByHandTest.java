@@ -165,7 +165,7 @@ class RestoreByHandTest {
         two.source.delete("c");
         two.cluster.deleteBucket(live);
 
-        List<String> warnings = warningsOf(live, BY_HAND);
+        List<String> warnings = warningsOf(live, RestoreOptions.defaults());
 
         assertThat(warnings).singleElement().asString().contains("this cluster has deleted");
         two.restore(live, BY_HAND.withTime(firstTimeIn(warnings.get(0))));
