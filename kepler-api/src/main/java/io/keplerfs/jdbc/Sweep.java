@@ -98,8 +98,8 @@ final class Sweep {
             restore(keys);
             if (kind != Kind.RESTORE_PASS) {
                 countFiles(keys);
-                Optional<String> doubt =
-                        obstacle.or(() -> kind == Kind.CONFIRMED ? Optional.empty() : doubtAbout(keys));
+                Optional<String> doubt = obstacle.or(
+                        () -> kind == Kind.CONFIRMED || settings.trustsKeys() ? Optional.empty() : doubtAbout(keys));
                 doubt.ifPresent(tally::stopBecause);
                 if (doubt.isEmpty()) {
                     trashUnused(keys);
@@ -167,7 +167,10 @@ final class Sweep {
         long unused = tally.count(Count.UNUSED);
         long files = tally.count(Count.FILES);
         String advice =
-                ", so the sweep removes nothing. Check the query with a dry run, and confirm the sweep if it is right";
+                ", so the sweep removes nothing. Check the query with a dry run, and confirm the sweep if it is right."
+                        + " In Spring, these are the actions dry-run and confirm of /actuator/kepler/uploads/NAME, which need"
+                        + " management.endpoint.kepler.access=unrestricted. If so many unused files are normal, set"
+                        + " kepler.uploads.NAME.trust-keys (withTrustKeys)";
         if (keys.isEmpty() && unused + expired > 0) {
             return Optional.of("no key in use begins with '" + path.prefix() + "'" + advice);
         } else if (files >= FEWEST_TO_JUDGE && unused > filesInUse) {

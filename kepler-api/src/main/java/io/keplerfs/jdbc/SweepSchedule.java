@@ -166,7 +166,7 @@ final class SweepSchedule {
             log.log(
                     Level.WARNING,
                     "rows name " + report.missing() + " files that are neither in " + path + " nor in its trash."
-                            + " Restore the files from a backup, or correct the rows. The first are "
+                            + " Restore the files from a backup, as docs/java/uploads.md shows, or correct the rows. The first are "
                             + report.missingKeys().stream()
                                     .limit(MOST_LOGGED_KEYS)
                                     .map(Escapes::visible)

@@ -10,8 +10,15 @@ import java.util.Objects;
  *
  * @param after the age at which a file can count as unused, and the time between two sweeps
  * @param keep how long a file stays in the trash
+ * @param trustsKeys whether each sweep counts as confirmed
  */
-record SweepSettings(KeplerCluster cluster, UploadPath path, KeysInUse.Source keys, Duration after, Duration keep) {
+record SweepSettings(
+        KeplerCluster cluster,
+        UploadPath path,
+        KeysInUse.Source keys,
+        Duration after,
+        Duration keep,
+        boolean trustsKeys) {
     private static final Duration SHORTEST = Duration.ofSeconds(1);
     private static final Duration LONGEST = Duration.ofDays(36_500);
 
@@ -22,7 +29,7 @@ record SweepSettings(KeplerCluster cluster, UploadPath path, KeysInUse.Source ke
     }
 
     SweepSettings(KeplerCluster cluster, String path, KeysInUse.Source keys) {
-        this(cluster, UploadPath.parse(path), keys, Duration.ofDays(1), Duration.ofDays(30));
+        this(cluster, UploadPath.parse(path), keys, Duration.ofDays(1), Duration.ofDays(30), false);
     }
 
     private static void requireInRange(String name, Duration time, String purpose) {

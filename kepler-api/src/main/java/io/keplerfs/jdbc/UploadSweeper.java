@@ -106,8 +106,8 @@ public final class UploadSweeper implements AutoCloseable {
      */
     public UploadSweeper withAfter(Duration age) {
         requireUnstarted();
-        return new UploadSweeper(
-                new SweepSettings(settings.cluster(), settings.path(), settings.keys(), age, settings.keep()));
+        return new UploadSweeper(new SweepSettings(
+                settings.cluster(), settings.path(), settings.keys(), age, settings.keep(), settings.trustsKeys()));
     }
 
     /**
@@ -118,8 +118,21 @@ public final class UploadSweeper implements AutoCloseable {
      */
     public UploadSweeper withKeep(Duration time) {
         requireUnstarted();
-        return new UploadSweeper(
-                new SweepSettings(settings.cluster(), settings.path(), settings.keys(), settings.after(), time));
+        return new UploadSweeper(new SweepSettings(
+                settings.cluster(), settings.path(), settings.keys(), settings.after(), time, settings.trustsKeys()));
+    }
+
+    /**
+     * Returns a new sweeper that needs no {@linkplain #confirm confirmation} if most files, or all, are unused. That is normal if the rows
+     * live shorter than {@link #withAfter after}, as those of imports do. A wrong query then moves all files that it lacks to the trash,
+     * and they are deleted after {@link #withKeep keep}.
+     *
+     * @param trust the default is false
+     */
+    public UploadSweeper withTrustKeys(boolean trust) {
+        requireUnstarted();
+        return new UploadSweeper(new SweepSettings(
+                settings.cluster(), settings.path(), settings.keys(), settings.after(), settings.keep(), trust));
     }
 
     /**

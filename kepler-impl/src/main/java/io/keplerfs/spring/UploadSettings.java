@@ -22,10 +22,15 @@ import javax.sql.DataSource;
  * @param property the name of the entry below {@code kepler}, such as {@code uploads.documents}
  */
 record UploadSettings(
-        String property, UploadPath path, String keys, Optional<Duration> after, Optional<Duration> keep) {
+        String property,
+        UploadPath path,
+        String keys,
+        Optional<Duration> after,
+        Optional<Duration> keep,
+        boolean trustsKeys) {
     static final String ROOT = "uploads";
 
-    private static final List<String> FIELDS = List.of("path", "keys", "after", "keep");
+    private static final List<String> FIELDS = List.of("path", "keys", "after", "keep", "trustkeys");
 
     /** Returns the entries by name. It refuses all that it can without a database. */
     static Map<String, UploadSettings> all(KeplerProperties properties) {
@@ -38,10 +43,10 @@ record UploadSettings(
                 if (properties.get(ROOT, Function.identity()).isPresent()) {
                     throw properties.invalid(ROOT, "it takes entries of the form kepler.uploads.NAME.FIELD");
                 }
-            } else if (parts.length < 2 || !FIELDS.contains(parts[1].toLowerCase(Locale.ROOT))) {
+            } else if (parts.length < 2 || !FIELDS.contains(plain(parts[1]))) {
                 throw new SetupException(
                         KeplerProperties.PREFIX + ROOT + "." + key + " is no property of KeplerFS",
-                        "Write kepler.uploads.NAME.FIELD, where FIELD is path, keys, after or keep, and has one value."
+                        "Write kepler.uploads.NAME.FIELD, where FIELD is path, keys, after, keep or trust-keys, and has one value."
                                 + " Join several queries with UNION ALL");
             } else if (!parts[0].matches("[A-Za-z0-9][\\w-]*")) {
                 throw new SetupException(
@@ -72,9 +77,13 @@ record UploadSettings(
         return fields;
     }
 
-    /** Spring ignores case, hyphens and underscores when it compares names. */
     private static String entryOf(String key) {
-        return key.split("\\.", 2)[0].toLowerCase(Locale.ROOT).replaceAll("[-_]", "");
+        return plain(key.split("\\.", 2)[0]);
+    }
+
+    /** Spring ignores case, hyphens and underscores when it compares names. The underscores of a variable arrive as dots. */
+    private static String plain(String name) {
+        return name.toLowerCase(Locale.ROOT).replaceAll("[-_.]", "");
     }
 
     /** A profile cannot remove a property, so a test without a database empties both. */
@@ -101,7 +110,8 @@ record UploadSettings(
                                 property + ".keys",
                                 "a query for every key in use, such as SELECT file_key FROM document")),
                 properties.get(property + ".after", TimeText::age),
-                properties.get(property + ".keep", TimeText::age));
+                properties.get(property + ".keep", TimeText::age),
+                properties.get(property + ".trust-keys", Boolean.class).orElse(false));
     }
 
     private static SetupException missing(String property, String value) {
@@ -117,7 +127,8 @@ record UploadSettings(
     UploadSweeper newSweeper(KeplerCluster cluster, DataSource database, KeplerProperties properties) {
         String field = "keys";
         try {
-            UploadSweeper sweeper = UploadSweeper.of(cluster, path.toString(), database, keys);
+            UploadSweeper sweeper =
+                    UploadSweeper.of(cluster, path.toString(), database, keys).withTrustKeys(trustsKeys);
             field = "after";
             sweeper = after.map(sweeper::withAfter).orElse(sweeper);
             field = "keep";

@@ -27,7 +27,7 @@ public final class VirtualSweeper {
             Consumer<Duration> pause) {
         SweepSettings usual = new SweepSettings(cluster, path, keys::forEach);
         schedule = new SweepSchedule(
-                new SweepSettings(cluster, usual.path(), usual.keys(), after, keep), new SweepClock() {
+                new SweepSettings(cluster, usual.path(), usual.keys(), after, keep, false), new SweepClock() {
                     @Override
                     public Instant now() {
                         return now.get();

@@ -153,6 +153,21 @@ class UploadsPropertyTest {
         });
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"trust-keys", "trustKeys"})
+    @Tag("long")
+    void filesOfShortLivedRowsGoWithoutConfirmationIfTheKeysAreTrusted(String field) {
+        application()
+                .withPropertyValues(DOCUMENTS + "after=1s", DOCUMENTS + "keep=1s", DOCUMENTS + field + "=true")
+                .run(context -> {
+                    KeplerTemplate kepler = context.getBean(KeplerTemplate.class);
+                    String key = store(kepler, "documents/");
+
+                    await().until(() -> !kepler.bucket("files").exists(key));
+                    await().until(() -> !kepler.bucket("kepler-trash.files").exists(key));
+                });
+    }
+
     @Test
     @Tag("long")
     void healthMetricsAndTheActuatorShowADoubtedSweepAndOneCallConfirmsIt() {
@@ -169,7 +184,7 @@ class UploadsPropertyTest {
 
             await().untilAsserted(() -> assertThat(health(context).getDetails().get("uploads"))
                     .asString()
-                    .contains("no key in use"));
+                    .contains("no key in use", "access=unrestricted", "trust-keys"));
             assertThat(health(context).getStatus()).isEqualTo(Status.UP);
             assertThat(meters.get("kepler.sweep.problem")
                             .tag("path", "files/documents/")
