@@ -3,6 +3,7 @@ package io.keplerfs.node.backup;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.keplerfs.BucketInfo;
+import io.keplerfs.ListOptions;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.cluster.autopilot.StopDuty;
@@ -25,6 +26,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -197,21 +199,37 @@ public final class FinalBackup implements StopDuty {
     }
 
     private CompletableFuture<?> warnOfOtherBuckets() {
-        return flush.cluster().bucketsAsync().handle((all, unknown) -> {
-            List<String> others = all == null
-                    ? List.of()
-                    : all.stream()
-                            .map(BucketInfo::name)
-                            .filter(name -> !backup.plan().buckets().contains(name) && !UploadPath.isTrash(name))
-                            .limit(MOST_NAMED)
-                            .toList();
-            if (!others.isEmpty()) {
-                log.warn(
-                        "the buckets {} end with this cluster, because kepler.buckets (INITIAL_BUCKETS, buckets) does not name them",
-                        others);
-            }
-            return true;
-        });
+        Set<String> lost = new ConcurrentSkipListSet<>();
+        return flush.cluster()
+                .bucketsAsync()
+                .thenCompose(all -> Futures.all(
+                        all.stream()
+                                .map(BucketInfo::name)
+                                .filter(name -> !backup.plan().buckets().contains(name))
+                                .limit(MOST_NAMED)
+                                .toList(),
+                        name -> isWorthAWarning(name).thenApply(isWorth -> isWorth && lost.add(name))))
+                .handle((asked, unknown) -> {
+                    if (!lost.isEmpty()) {
+                        log.warn(
+                                "the buckets {} end with this cluster, because kepler.buckets (INITIAL_BUCKETS, buckets) does not name them."
+                                        + " To back up several buckets, remove the field 'bucket' of the target, and create buckets with the same names there",
+                                lost);
+                    }
+                    return true;
+                });
+    }
+
+    /** The first sweep creates a trash, which may never get a file. */
+    private CompletableFuture<Boolean> isWorthAWarning(String bucket) {
+        return UploadPath.isTrash(bucket)
+                ? flush.cluster()
+                        .bucket(bucket)
+                        .listPageAsync(ListOptions.prefix("").withPageSize(1))
+                        .handle((page, unknown) -> page == null
+                                || !page.files().isEmpty()
+                                || page.next().isPresent())
+                : completedFuture(true);
     }
 
     private void warnIfLate() {

@@ -123,6 +123,22 @@ class BackupSettingTest {
         });
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theLastStopWarnsOfATrashWithFilesThatHasNoBackup(boolean hasFiles) {
+        PlatformRun.check(temporary(), run -> {
+            Instance old = any(run);
+            Bucket trash = old.await(old.serve(cluster -> cluster.createBucketAsync("kepler-trash.files")));
+            if (hasFiles) {
+                old.await(trash.putAsync("unused", new byte[1]));
+            }
+            recreate(run);
+
+            assertThat(run.judge.hasWarned("the buckets [kepler-trash.files] end with this cluster"))
+                    .isEqualTo(hasFiles);
+        });
+    }
+
     @Test
     void theLastStopSendsTheNewestSettingsOfABucket() {
         PlatformRun.check(temporary(), run -> {
