@@ -74,7 +74,8 @@ public record BackupSettings(KeplerOptions options, Map<String, Target> targets,
         } else if (target.bucket().isPresent() && buckets.size() > 1) {
             throw new IllegalArgumentException(
                     start + "each of the buckets " + String.join(", ", buckets)
-                            + " needs its own bucket at the target. Remove the field 'bucket' of the target, and create buckets with these names there");
+                            + " needs its own bucket at the target. Remove the field 'bucket' of the target, and create buckets with these names there."
+                            + " An existing backup does not move with that, so first read docs/operating/backup.md#several-buckets");
         }
         buckets.stream().filter(bucket -> !target.allows(bucket)).findFirst().ifPresent(bucket -> {
             throw new IllegalArgumentException(start + "the field 'buckets' of that target lacks " + bucket);

@@ -213,7 +213,7 @@ public final class FinalBackup implements StopDuty {
                     if (!lost.isEmpty()) {
                         log.warn(
                                 "the buckets {} end with this cluster, because kepler.buckets (INITIAL_BUCKETS, buckets) does not name them."
-                                        + " To back up several buckets, remove the field 'bucket' of the target, and create buckets with the same names there",
+                                        + " Start the next cluster with the present settings, and then follow docs/operating/backup.md#several-buckets",
                                 lost);
                     }
                     return true;
