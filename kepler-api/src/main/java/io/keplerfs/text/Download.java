@@ -113,7 +113,11 @@ public record Download(int status, Map<String, String> headers, BodyParts body) 
      */
     private static String sandboxFor(String contentType) {
         String type = contentType.toLowerCase(Locale.ROOT);
-        return type.startsWith("audio/") || type.startsWith("video/") ? "sandbox allow-same-origin" : "sandbox";
+        // Of a list of types, a browser takes the last.
+        boolean isOneType = type.indexOf('/') == type.lastIndexOf('/');
+        return isOneType && (type.startsWith("audio/") || type.startsWith("video/"))
+                ? "sandbox allow-same-origin"
+                : "sandbox";
     }
 
     private static Map<String, String> forCaches(Source file, Request request) {

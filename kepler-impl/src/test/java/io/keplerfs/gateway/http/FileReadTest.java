@@ -89,6 +89,17 @@ class FileReadTest {
     }
 
     @Test
+    void aListOfTypesThatBeginsWithVideoGetsNoOrigin() throws IOException {
+        http.bucket.put("clip", new byte[1], PutOptions.defaults().withContentType("video/mp4"));
+        http.bucket.put("page", new byte[1], PutOptions.defaults().withContentType("video/mp4, text/html"));
+
+        assertThat(http.get("/v1/files/box/clip").header("Content-Security-Policy"))
+                .isEqualTo("sandbox allow-same-origin");
+        assertThat(http.get("/v1/files/box/page").header("Content-Security-Policy"))
+                .isEqualTo("sandbox");
+    }
+
+    @Test
     void optionsReachTheCluster() throws IOException {
         // With this header, OkHttp's own name means a released Java client, which asks for the stored bytes first.
         http.send(http.to(PATH + "?consistency=local&verify=sha256")
