@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -115,7 +116,7 @@ final class ClusterRestore {
                     pass.completeAt()
                             .map(time -> ". The backup is as of " + time)
                             .orElse(""));
-            return pass.gaps(subject);
+            return pass.gaps(subject, layer == Layer.OVER_BASE);
         }
     }
 
@@ -130,6 +131,7 @@ final class ClusterRestore {
                 MirrorCopy.RestoreOptions.defaults().withOverwrite(layer == Layer.OVER_BASE);
         Bucket files = environment.cluster().bucket(bucket);
         Set<String> failedBefore = Set.of();
+        Predicate<String> mayBeOutdated = key -> layer == Layer.OVER_BASE;
         while (true) {
             RestorePass pass = new RestorePass();
             AtomicReference<String> counted = new AtomicReference<>("0 files");
@@ -142,7 +144,7 @@ final class ClusterRestore {
                 }
                 report(() -> "restoring " + subject + ": " + counted.get() + " so far");
             }));
-            pass.forgetFailuresOfPresentFiles(files);
+            pass.forgetFailuresOfPresentFiles(files, mayBeOutdated);
             Optional<String> wreck = pass.reasonToWait();
             if (wreck.isPresent()) {
                 throw new OperatorNeededException(wreck.get());
@@ -151,6 +153,7 @@ final class ClusterRestore {
                 return pass;
             }
             failedBefore = pass.failedKeys();
+            mayBeOutdated = mayBeOutdated.and(failedBefore::contains);
             clock.pauseCall(BETWEEN_PASSES);
         }
     }

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -65,10 +66,14 @@ final class RestorePass {
         completeAt = report.completeAt();
     }
 
-    /** An earlier pass has restored such a file, and only the second look at its copy has failed. */
-    void forgetFailuresOfPresentFiles(Bucket bucket) throws KeplerException {
+    /**
+     * An earlier pass has restored such a file, and only the second look at its copy has failed.
+     *
+     * @param mayBeOutdated the keys whose present file may come from another target
+     */
+    void forgetFailuresOfPresentFiles(Bucket bucket, Predicate<String> mayBeOutdated) throws KeplerException {
         for (String key : failedKeys()) {
-            if (bucket.exists(key)) {
+            if (!mayBeOutdated.test(key) && bucket.exists(key)) {
                 failed.remove(key);
                 files++;
             }
@@ -96,9 +101,17 @@ final class RestorePass {
                         + Excerpt.of(first.getKey()) + "': " + first.getValue());
     }
 
-    /** Returns the sentences for health. The {@link RestoreRecord} makes the one on failed files. */
-    List<String> gaps(String subject) {
+    /**
+     * Returns the sentences for health. The {@link RestoreRecord} makes the one on the failed files that are missing.
+     *
+     * @param hasBase whether another target has filled the bucket before
+     */
+    List<String> gaps(String subject, boolean hasBase) {
         List<String> gaps = new ArrayList<>();
+        if (hasBase && !failed.isEmpty()) {
+            gaps.add("the restore of " + subject + " has failed for " + some(failed.size(), failed.keySet().stream())
+                    + ", which may be outdated. The target keeps their copies at least as old versions");
+        }
         if (doubtfulFiles > 0) {
             gaps.add("the restore of " + subject + " has found a doubtful copy of "
                     + some(doubtfulFiles, doubtful.stream().map(Finding::key)));

@@ -496,8 +496,9 @@ class BackupSettingTest {
         });
     }
 
-    @Test
-    void restoreFromFillsInWhatTheFirstPassToTheOwnBackupHasNotSent() {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void restoreFromFillsInWhatTheFirstPassToTheOwnBackupHasNotSent(boolean isOwnCopyReadable) {
         PlatformRun.check(temporary(), run -> {
             List<String> keys = Stream.generate(run.traffic::putOne).limit(60).toList();
             run.traffic.pause();
@@ -519,14 +520,22 @@ class BackupSettingTest {
                 assertThat(saved).contains(3L);
 
                 copy.age(Duration.ofHours(5));
+                if (!isOwnCopyReadable) {
+                    run.offsite().hiddenInOtherBucket.add(changed);
+                }
                 Instance second = run.platform.startStranger(copy);
                 assertThat(run.world.becomesTrue(second::isReady, Duration.ofMinutes(3)))
                         .as(second::describe)
                         .isTrue();
 
                 assertThat(keys).allMatch(key -> exists(run, second, key));
-                assertThat(BackupSettingTest.<byte[]>done(run, second, bucket -> bucket.getAsync(changed)))
-                        .hasSize(3);
+                if (isOwnCopyReadable) {
+                    assertThat(BackupSettingTest.<byte[]>done(run, second, bucket -> bucket.getAsync(changed)))
+                            .hasSize(3);
+                } else {
+                    assertThat(second.askForHealth().reason())
+                            .contains("1 file (" + changed + "), which may be outdated");
+                }
                 assertThat(run.world.becomesTrue(
                                 () -> second.askForHealth().reason().contains("is following with a lag"),
                                 Duration.ofMinutes(1)))

@@ -56,6 +56,9 @@ final class Offsite {
     /** The copies for which the target wrongly answers "not found" to an instance that restores. */
     final Set<String> hidden = new HashSet<>();
 
+    /** The same, only in {@link #OTHER_BUCKET}. */
+    final Set<String> hiddenInOtherBucket = new HashSet<>();
+
     /** The copies whose writes fail as if the target were down. */
     final Set<String> unwritable = new HashSet<>();
 
@@ -104,7 +107,8 @@ final class Offsite {
                         admit(new Request(sender, method.getName(), keyIn(method.getName(), arguments)));
                     }
                     if (method.getName().equals("stat")
-                            && hidden.contains(arguments[0].toString())
+                            && (bucket.equals(OTHER_BUCKET) ? hiddenInOtherBucket : hidden)
+                                    .contains(arguments[0].toString())
                             && !sender.servesFiles()) {
                         return Optional.empty();
                     }
