@@ -34,9 +34,11 @@ final class VersionFindings {
 
     /** Empty if the version may be gone, or shares a page with the one that is not versioned. */
     Optional<Boolean> versioned(RegisterValue current) {
-        if (seen.isPresent() || current.absent()) {
-            return seen;
-        }
+        // Only a minority may have accepted the attempt that was seen, and a later one may have been committed instead.
+        return current.absent() ? seen : versionedIn(current).or(() -> seen);
+    }
+
+    private Optional<Boolean> versionedIn(RegisterValue current) {
         HistoryFormat.Listed listed = HistoryFormat.listed(current);
         if (listed.newest().id().equals(id)) {
             return Optional.of(listed.newest().versioned());
