@@ -233,6 +233,10 @@ final class Judge {
         return killed.contains(instance.id());
     }
 
+    boolean isMember(Instance instance) {
+        return newest().filter(now -> now.allMembers().contains(instance.id())).isPresent();
+    }
+
     boolean hasSeenKills() {
         return !killed.isEmpty();
     }

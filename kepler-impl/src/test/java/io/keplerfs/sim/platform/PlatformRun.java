@@ -165,7 +165,10 @@ final class PlatformRun {
             return false;
         }
         judge.law = Law.RETURN;
-        disks.forEach(disk -> platform.start(disk, true));
+        // A rollout that has ended here may not yet have started the members that were stopped cleanly.
+        platform.freeDisks().stream()
+                .filter(disk -> disks.contains(disk) || (plan.keepsDisks && judge.isMember(disk)))
+                .forEach(disk -> platform.start(disk, true));
         world.pass(Duration.ofSeconds(15));
         return judge.awaitRest();
     }
