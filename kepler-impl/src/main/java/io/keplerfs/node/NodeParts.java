@@ -328,12 +328,12 @@ public final class NodeParts {
         return capacity.requireRoomForDrain(now, member -> !member.draining() && !stopping.contains(member.id()));
     }
 
-    /** A node that an autopilot has drained must fetch its share again, like one with an empty disk. */
+    /** A node that an autopilot has drained out of the view must fetch its share again, like one with an empty disk. */
     private boolean hasKeptItsShare() {
         return views.candidacy().wasMember()
                 && views.ownership()
                         .filter(known -> !policy.views().autopilot().isOn()
-                                || known.newest().owners().contains(rpc.self()))
+                                || known.newest().has(rpc.self()))
                         .isPresent();
     }
 

@@ -65,6 +65,39 @@ class DisksTest {
     }
 
     @Test
+    void anInstanceWhoseDrainHasNotEndedLetsThePlatformStartTheNextOne() {
+        PlatformPlan plan = plan(true);
+        plan.instances = 4;
+
+        PlatformRun.check(plan, run -> {
+            List<Instance> all = run.platform.wanted();
+            Instance draining = all.get(2);
+            run.traffic.pause();
+            run.judge.beginOutage();
+            run.platform.stop(draining);
+            run.world.loop.runUntil(
+                    () -> !draining.lastOwnership()
+                            .orElseThrow()
+                            .newest()
+                            .owners()
+                            .contains(draining.id()),
+                    Duration.ofSeconds(5));
+            all.stream().filter(Instance::isUp).forEach(run.platform::kill);
+
+            List<Instance> first = all.subList(0, 3).stream()
+                    .map(disk -> run.platform.start(disk, true))
+                    .toList();
+            run.world.becomesTrue(() -> first.stream().allMatch(Instance::isReady), Duration.ofMinutes(1));
+            assertThat(first).allMatch(Instance::isReady);
+
+            run.platform.start(all.get(3), true);
+            run.judge.awaitRest();
+            run.judge.endOutage();
+            run.traffic.resume();
+        });
+    }
+
+    @Test
     void aDeadFounderBlocksNobodyForAMinute() {
         PlatformRun.check(lostFounder());
     }
