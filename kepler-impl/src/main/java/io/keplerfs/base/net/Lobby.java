@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.CancelledKeyException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.ClosedSelectorException;
+import java.nio.channels.SelectableChannel;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.ServerSocketChannel;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -100,7 +102,7 @@ public final class Lobby implements Closeable {
      */
     public void run(Protocol protocol, Duration patience, LongSupplier nanoClock) {
         try {
-            server.register(selector, SelectionKey.OP_ACCEPT);
+            register(server, SelectionKey.OP_ACCEPT, null);
             while (!Thread.currentThread().isInterrupted()) {
                 List<SelectionKey> ready = new ArrayList<>();
                 selector.select(ready::add, guests.isEmpty() ? 0 : TICK.toMillis());
@@ -125,6 +127,12 @@ public final class Lobby implements Closeable {
         }
     }
 
+    /** Excludes {@link #close}, because the close of a selector can throw a NullPointerException while a channel registers. */
+    private synchronized void register(SelectableChannel channel, int operations, @Nullable Guest guest)
+            throws ClosedChannelException {
+        channel.register(selector, operations, guest);
+    }
+
     private void accept(Protocol protocol, long nowNanos) throws ClosedChannelException {
         try {
             for (int i = 0; i < ACCEPTS_AT_ONCE; i++) {
@@ -137,7 +145,7 @@ public final class Lobby implements Closeable {
                 }
                 Guest guest = new Guest(channel, nowNanos);
                 guests.add(guest);
-                channel.configureBlocking(false).register(selector, SelectionKey.OP_READ, guest);
+                register(channel.configureBlocking(false), SelectionKey.OP_READ, guest);
             }
         } catch (ClosedChannelException closed) {
             throw closed;
@@ -201,7 +209,7 @@ public final class Lobby implements Closeable {
 
     /** Frees the port and ends {@link #run}. Thread-safe. */
     @Override
-    public void close() {
+    public synchronized void close() {
         close(selector);
         close(server);
     }
