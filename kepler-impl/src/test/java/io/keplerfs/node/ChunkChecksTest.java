@@ -75,7 +75,12 @@ class ChunkChecksTest {
                     .wrapTransport(transport -> new ForwardingTransport(transport) {
                         @Override
                         public CompletableFuture<Message> call(Peer to, Lane lane, Message request, Duration timeout) {
-                            return super.call(to, lane, damagesChunks ? damaged(request) : request, timeout);
+                            if (!damagesChunks) {
+                                return super.call(to, lane, request, timeout);
+                            }
+                            // Repair may fetch a chunk of a running upload, which then arrives in an answer.
+                            return super.call(to, lane, damaged(request), timeout)
+                                    .thenApply(ChunkChecksTest::damaged);
                         }
                     })
                     .build()));
@@ -93,14 +98,14 @@ class ChunkChecksTest {
         nodes.forEach(KeplerNode::close);
     }
 
-    private static Message damaged(Message request) {
-        if (!request.body().hasRemaining()) {
-            return request;
+    private static Message damaged(Message message) {
+        if (!message.body().hasRemaining()) {
+            return message;
         }
-        byte[] body = new byte[request.body().remaining()];
-        request.body().duplicate().get(body);
+        byte[] body = new byte[message.body().remaining()];
+        message.body().duplicate().get(body);
         body[body.length / 2]++;
-        return new Message(request.head(), ByteBuffer.wrap(body), request.onRelease());
+        return new Message(message.head(), ByteBuffer.wrap(body), message.onRelease());
     }
 
     private List<Bucket> clients() {
