@@ -143,7 +143,9 @@ final class MirrorCopyActions {
                 description = "Change nothing, and fail, if the backup has only deleted files.")
         private boolean requireFiles;
 
-        @Option(names = "--allow-empty", description = "Only warn of such a backup, as by default.")
+        @Option(
+                names = "--allow-empty",
+                description = "Only warn if the backup has only deleted files. That is the default.")
         private boolean allowEmpty;
 
         private MirrorCopy.RestoreOptions restoreOptions(Output output) {
