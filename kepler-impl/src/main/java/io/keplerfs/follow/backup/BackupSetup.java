@@ -43,16 +43,15 @@ import org.slf4j.LoggerFactory;
  * </pre>
  */
 public final class BackupSetup {
-    private static final String LEASE = "restore/lease";
-    private static final Duration TTL = Duration.ofSeconds(10);
+    static final String LEASE = "restore/lease";
+    static final Duration TTL = Duration.ofSeconds(10);
 
     /** A holder renews its lease three times in each ttl. */
     private static final Duration SILENT_AFTER = TTL.dividedBy(2);
 
     private static final Duration OWNERS_JOIN_WITHIN = Duration.ofSeconds(5);
-    private static final Duration LOOK_EVERY = Duration.ofMillis(500);
+    static final Duration LOOK_EVERY = Duration.ofMillis(500);
     private static final Duration RETRY_AFTER = Duration.ofSeconds(3);
-    private static final Duration LOOK_FOR_FILES_EVERY = Duration.ofSeconds(30);
     private static final Logger log = LoggerFactory.getLogger(BackupSetup.class);
 
     /** The node for which the setup runs. */
@@ -101,7 +100,7 @@ public final class BackupSetup {
     private OptionalLong beginsAtNanos = OptionalLong.empty();
     private String logged = "";
 
-    /** The restore that has ended, as this node last told its host. */
+    /** The restore that had ended when this node began to serve. */
     private Optional<RestoreRecord> ended = Optional.empty();
 
     public BackupSetup(BackupPlan plan, BackupEnvironment environment, Host host) {
@@ -139,44 +138,12 @@ public final class BackupSetup {
                 clock.pause(RETRY_AFTER);
             }
         }
-        awaitMissingFiles();
-    }
-
-    private void awaitMissingFiles() throws InterruptedException {
-        long lookAtNanos = clock.nanoTime();
-        while (!host.hasLeftCluster()
-                && ended.filter(own -> !own.kept().isEmpty()).isPresent()) {
-            if (clock.isDue(lookAtNanos)) {
-                try {
-                    forgetReturnedFiles();
-                } catch (IOException | RuntimeException failure) {
-                    requireRunning(failure);
-                    log.debug("the files that the restore has left out are unknown", failure);
-                }
-                lookAtNanos = clock.after(LOOK_FOR_FILES_EVERY);
-            }
-            clock.pause(LOOK_EVERY);
+        if (ended.isPresent()) {
+            new LeftOutFiles(environment, host, ended.get()).awaitReturn();
         }
     }
 
-    /** The record changes too, so that a later delete of such a file does not count as a gap again. */
-    private void forgetReturnedFiles() throws IOException {
-        RestoreRecord stored = RestoreRecord.read(cluster).orElseThrow();
-        RestoreRecord now = stored.withoutReturnedFiles(cluster);
-        ended = Optional.of(stored);
-        host.update(now);
-        if (stored.isDone() && !now.equals(stored)) {
-            environment
-                    .leases()
-                    .hold(cluster.bucket(SystemBucket.NAME), LEASE, LeaseOptions.of(environment.node(), TTL), lease -> {
-                        if (RestoreRecord.read(cluster).equals(ended)) {
-                            now.write(cluster, lease.token());
-                        }
-                    });
-        }
-    }
-
-    private static void requireRunning(Exception failure) throws InterruptedException {
+    static void requireRunning(Exception failure) throws InterruptedException {
         if (Thread.interrupted() || (failure instanceof UnavailableException refused && refused.isClosed())) {
             throw new InterruptedException();
         }
