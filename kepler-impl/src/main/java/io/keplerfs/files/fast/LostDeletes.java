@@ -15,14 +15,16 @@ final class LostDeletes {
     private LostDeletes() {}
 
     /**
-     * Whether the winner may be built on a version from before the delete, as an append or a conditional put is. Otherwise the file is
-     * as it would be if the delete had arrived in time.
+     * Whether the winner is a version from before the delete, or may be built on one, as an append or a conditional put is.
+     * Otherwise the file is as it would be if the delete had arrived in time.
      */
     static boolean isConflict(RegisterValue delete, RegisterValue winner) {
         WriteTime deleted = Manifest.writtenOf(delete);
-        if (winner.absent()
-                || deleted.isTakenOver()
-                || Manifest.isFast(winner)
+        if (winner.absent() || deleted.isTakenOver()) {
+            return false;
+        } else if (precedesEveryAttempt(winner, delete)) {
+            return true;
+        } else if (Manifest.isFast(winner)
                 || winner.overwrittenAt() == winner.time()
                 || winner.ancestors().isEmpty()) {
             return false;
@@ -38,6 +40,14 @@ final class LostDeletes {
                 && winner.ancestors().stream()
                         .allMatch(past -> past.id().notBeforeMillis().orElse(0) > deleted.clusterMillis());
         return !isOverwrittenSince && !isCreatedSince;
+    }
+
+    /** A delete that may be a repetition also gives way to an earlier version whose ballot is ahead of the time, as after a crash. */
+    private static boolean precedesEveryAttempt(RegisterValue winner, RegisterValue delete) {
+        long firstAttemptMillis = Math.min(
+                delete.id().notBeforeMillis().orElse(0),
+                Manifest.writtenOf(delete).clusterMillis());
+        return Manifest.writtenOf(winner).clusterMillis() < firstAttemptMillis && !Manifest.follows(winner, delete);
     }
 
     /** The empty version that stands for the delete in a conflict. Every release can list, read and drop it. */
