@@ -150,6 +150,7 @@ record MissingFileList(ClusterAdmin admin, Output output) {
         }
         output.note("- Upload the file again with 'kepler put', from its original or from a backup.");
         output.note("- If you no longer need the file, delete it with 'kepler rm'.");
+        output.note("- If only the losing version of a conflict is missing, drop it with 'kepler conflicts rm --id'.");
         output.note(
                 "In a bucket with versioning, also delete each listed version with 'kepler rm --version'. A file leaves this list a few seconds later.");
     }

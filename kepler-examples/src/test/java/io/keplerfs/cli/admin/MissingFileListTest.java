@@ -78,6 +78,13 @@ class MissingFileListTest {
     }
 
     @Test
+    void theAdviceNamesTheCommandThatDropsAConflict() {
+        loseTwoFiles();
+
+        assertThat(terminal.run("repair", "missing").err()).contains("'kepler conflicts rm --id'");
+    }
+
+    @Test
     void aSearchThatIsAboutToEndIsAwaitedButASilentNodeIsNot() {
         terminal.cluster().repair().unchecked.add(FakeViews.ONE);
         assertThat(terminal.run("repair", "missing").exitCode()).isZero();

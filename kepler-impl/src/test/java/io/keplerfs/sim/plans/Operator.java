@@ -658,7 +658,7 @@ public final class Operator {
                 });
     }
 
-    /** Follows "Missing data" of the manual: deletes the files of these buckets that the cluster lists, and their listed versions. */
+    /** Follows "Missing data" of the manual: deletes the files of these buckets that the cluster lists, and their listed versions and conflicts. */
     CompletableFuture<?> deleteMissingFiles(Predicate<String> buckets) {
         return world.call(world.someNode(), cluster -> deleteMissingFiles(cluster, buckets, ""));
     }
@@ -676,6 +676,11 @@ public final class Operator {
 
     private CompletableFuture<?> delete(Bucket bucket, MissingFiles.File file) {
         world.note("missing file", file.bucket() + "/" + file.key() + ": " + file.problem());
+        if (file.problem().endsWith("the losing version of a conflict")) {
+            return CompletableFuture.allOf(file.versions().stream()
+                    .map(loser -> bucket.conflicts().dropAsync(file.key(), loser))
+                    .toArray(CompletableFuture<?>[]::new));
+        }
         DeleteOptions options = DeleteOptions.defaults().withHoldOverridden();
         CompletableFuture<?> deleted = bucket.deleteAsync(file.key(), options);
         for (VersionId version : file.versions()) {
