@@ -54,7 +54,8 @@ public final class AnswerFuzz {
     }
 
     private static HttpHeaders headers(String lines) {
-        Map<String, List<String>> headers = new TreeMap<>();
+        // HttpHeaders refuses names that differ only in case, also beyond ASCII.
+        Map<String, List<String>> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         for (String line : lines.split("\n")) {
             String[] header = line.split(":", 2);
             String name = Ascii.toLowerCase(header[0].trim());
