@@ -17,10 +17,11 @@ public final class ReleaseNames {
             "c786ab62", "0.1.0-M4",
             "161394af", "0.1.0-M5",
             "8795f032", "0.1.0-M6",
-            "35c07748", "0.1.0-M7");
+            "35c07748", "0.1.0-M7",
+            "849b634c", "0.1.0-M8");
 
     /** The release that this code leads to. */
-    private static final String NEXT = "0.1.0-M8";
+    private static final String NEXT = "0.1.0-M9";
 
     private ReleaseNames() {}
 
