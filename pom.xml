@@ -47,17 +47,17 @@
     <hash4j.version>0.31.0</hash4j.version>
     <gson.version>2.15.0</gson.version>
     <guava.version>33.8.0-jre</guava.version>
-    <sqlite.version>3.54.1.0</sqlite.version>
+    <sqlite.version>3.55.0.0</sqlite.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.6.0</logback.version>
+    <logback.version>1.6.10</logback.version>
     <picocli.version>4.7.7</picocli.version>
-    <progressbar.version>0.10.1</progressbar.version>
+    <progressbar.version>0.10.2</progressbar.version>
     <!-- The later WebJars up to 10.28.0 have CVE-2026-22028. -->
     <preact.version>10.26.4</preact.version>
     <htm.version>3.1.1</htm.version>
-    <axe.version>4.11.0</axe.version>
+    <axe.version>4.11.1</axe.version>
     <!-- Clients that tests run against the S3 endpoint. -->
-    <awssdk.version>2.59.7</awssdk.version>
+    <awssdk.version>2.61.7</awssdk.version>
     <minio.version>9.0.4</minio.version>
     <!-- The oldest versions that the optional parts work with. -->
     <spring-boot.version>3.5.16</spring-boot.version>
@@ -69,25 +69,25 @@
     <!-- Boot 4 has its health checks in a module of their own. -->
     <spring-boot-health.version>4.0.10</spring-boot-health.version>
     <jimfs.version>1.3.2</jimfs.version>
-    <bouncycastle.version>1.81</bouncycastle.version>
-    <hibernate.version>6.6.53.Final</hibernate.version>
-    <h2.version>2.5.252</h2.version>
-    <postgresql.version>42.7.14</postgresql.version>
-    <mariadb.version>3.5.11</mariadb.version>
-    <sshd.version>2.16.0</sshd.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
+    <hibernate.version>6.6.59.Final</hibernate.version>
+    <h2.version>2.6.260</h2.version>
+    <postgresql.version>42.7.15</postgresql.version>
+    <mariadb.version>4.0.0</mariadb.version>
+    <sshd.version>2.20.1</sshd.version>
     <lucene.version>9.12.3</lucene.version>
-    <reactor.version>3.7.19</reactor.version>
+    <reactor.version>3.9.1</reactor.version>
     <commons-compress.version>1.28.0</commons-compress.version>
-    <xz.version>1.10</xz.version>
+    <xz.version>1.13</xz.version>
     <jspecify.version>1.0.1</jspecify.version>
     <errorprone.annotations.version>2.52.0</errorprone.annotations.version>
-    <junit.version>5.14.1</junit.version>
-    <junit.platform.version>1.14.1</junit.platform.version>
-    <mockito.version>5.24.0</mockito.version>
+    <junit.version>5.14.5</junit.version>
+    <junit.platform.version>1.14.5</junit.platform.version>
+    <mockito.version>5.25.0</mockito.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <archunit.version>1.5.0</archunit.version>
-    <blockhound.version>1.0.15.RELEASE</blockhound.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <archunit.version>1.5.1</archunit.version>
+    <blockhound.version>1.0.18.RELEASE</blockhound.version>
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir.format.version>2.103.0</palantir.format.version>
