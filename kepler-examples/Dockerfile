@@ -15,6 +15,8 @@ RUN chmod -R go-w /opt/kepler && install -d -m 755 /opt/kepler/cache \
     && kepler prepare
 
 USER 10001:10001
+# Java decodes arguments, variables and file names by the locale.
+ENV LC_ALL=C.UTF-8
 ENV BIND_HOST=0.0.0.0 DATA_DIR=/data/kepler
 VOLUME /data
 EXPOSE 3000 4000 4000/udp 5000

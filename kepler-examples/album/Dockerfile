@@ -6,6 +6,8 @@ RUN install -d -o 10001 -g 10001 -m 700 /data
 COPY target/album.jar /
 
 USER 10001:10001
+# Java decodes variables and file names by the locale.
+ENV LC_ALL=C.UTF-8
 ENV KEPLER_DATA_DIRECTORY=/data/kepler
 VOLUME /data
 EXPOSE 8080 4000 4000/udp 5000

@@ -1,6 +1,5 @@
 package io.keplerfs;
 
-import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -14,6 +13,7 @@ import io.keplerfs.text.TimeText;
 import io.keplerfs.text.Words;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -193,7 +193,6 @@ class ReadersTest {
     void aFileOfSecretsIsReadAsEditorsSaveIt(@TempDir Path home) throws IOException {
         for (byte[] content : List.of(
                 ("\ufeff" + A + "\r\n").getBytes(UTF_8),
-                ("\ufeff" + A + "\r\n").getBytes(UTF_16LE),
                 ("# the secret of the cluster, which all of the nodes share\n\n" + A + "\n" + B).getBytes(UTF_8),
                 ("#" + B + "\n'" + A + "'").getBytes(UTF_8),
                 (A + "  # since May, see the ticket").getBytes(UTF_8),
@@ -203,6 +202,17 @@ class ReadersTest {
             assertThat(Credentials.from(Map.of("CLUSTER_SECRET_FILE", file + "\r")))
                     .isEqualTo(Credentials.root(A));
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-16", "x-UTF-16LE-BOM", "UTF-16LE", "UTF-16BE", "ISO-8859-1"})
+    void aFileOfSecretsInAnotherEncodingIsRefusedByName(String charset, @TempDir Path home) throws IOException {
+        String text = charset.startsWith("ISO") ? "\u00fc" + A : A;
+        Path file = Files.write(Files.createTempFile(home, "secret", ""), text.getBytes(Charset.forName(charset)));
+
+        assertThatThrownBy(() -> Credentials.from(Map.of("CLUSTER_SECRET_FILE", file.toString())))
+                .hasMessageContainingAll(file.toString(), "Save it as UTF-8")
+                .hasMessageNotContaining(A);
     }
 
     @ParameterizedTest

@@ -80,10 +80,7 @@ public final class Profiles {
     /** The XDG Base Directory Specification says to ignore a relative path. */
     private static Optional<Path> directory(Map<String, String> variables, String name) {
         String given = variables.getOrDefault(name, "");
-        Optional<Path> exact = SystemText.misreadPath(name, given);
-        if (exact.isPresent()) {
-            return exact;
-        }
+        SystemText.requireDecoded("the variable " + name, given);
         String text = Words.clean(given);
         try {
             return Optional.of(PathText.argument(text)).filter(Path::isAbsolute);

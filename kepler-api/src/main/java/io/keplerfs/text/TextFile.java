@@ -1,45 +1,47 @@
 package io.keplerfs.text;
 
-import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 
-/** Reads small files that people write with an editor or a shell: in UTF-8, or in the UTF-16 of Windows PowerShell. */
+/** Reads small files that people write with an editor or a shell, in UTF-8. */
 public final class TextFile {
     /** Several times the bundle of all public certificate authorities. */
     private static final int MAX_BYTES = 1 << 20;
 
     private TextFile() {}
 
-    /** Reads text, and refuses other bytes. {@link Words#trim} removes the byte order mark of UTF-8. */
+    /**
+     * Reads UTF-8, and refuses other bytes. {@link Words#trim} removes a byte order mark.
+     *
+     * @throws IOException with a message that lacks the name of the file, because a secret may stand in its place
+     */
     public static String read(Path file) throws IOException {
-        byte[] bytes = bytes(file);
+        return decode(bytes(file));
+    }
+
+    /** As {@link #read}. A NUL is valid UTF-8, but no text has one, whereas UTF-16 has one beside each letter of ASCII. */
+    public static String decode(byte[] bytes) throws IOException {
         try {
-            String text =
-                    charsetOf(bytes).newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+            String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
             if (text.indexOf('\0') >= 0) {
                 throw new CharacterCodingException();
             }
             return text;
         } catch (CharacterCodingException otherBytes) {
-            throw new IOException("it is no text in UTF-8. Save it with that encoding", otherBytes);
+            throw new IOException(
+                    "it is no text in UTF-8. It may be in Latin-1, or in the UTF-16 that Windows PowerShell writes."
+                            + " Save it as UTF-8",
+                    otherBytes);
         }
-    }
-
-    /** Reads a file whose content is ASCII, and whose comments may have any encoding. */
-    public static String readAscii(Path file) throws IOException {
-        byte[] bytes = bytes(file);
-        return new String(bytes, charsetOf(bytes));
     }
 
     private static byte[] bytes(Path file) throws IOException {
@@ -50,14 +52,6 @@ public final class TextFile {
             }
             return bytes;
         }
-    }
-
-    /** The encoding that the first two bytes announce. */
-    public static Charset charsetOf(byte[] start) {
-        int mark = start.length < 2
-                ? 0
-                : Short.toUnsignedInt(ByteBuffer.wrap(start).getShort());
-        return mark == 0xfeff || mark == 0xfffe ? UTF_16 : UTF_8;
     }
 
     /**

@@ -80,6 +80,8 @@ class ConfigCommandTest {
                         home.resolve("passphrase"),
                         "# of the backup\r\n" + PASSPHRASE + " \r\n",
                         StandardCharsets.UTF_16);
+                assertEnds(config(terminal.get(), "apply"), 2, "passphrase: it is no text in UTF-8");
+                Files.writeString(home.resolve("passphrase"), "\ufeff# of the backup\r\n" + PASSPHRASE + " \r\n");
                 assertEnds(config(terminal.get(), "export"), 4, "another cluster");
                 assertEnds(config(terminal.get(), "apply", "--restore"), 2, "--targets");
                 assertEnds(config(terminal.get(), "apply", "--without-files", "--dry-run"), 0, "2 to add");

@@ -176,8 +176,10 @@ final class KeplerProperties {
         try {
             Optional<T> value =
                     binder.bind(PREFIX + name, type).map(Optional::of).orElse(Optional.empty());
-            value.map(String::valueOf).ifPresent(SystemText::requireIntact);
+            value.map(String::valueOf).ifPresent(text -> SystemText.requireDecoded("its value", text));
             return value;
+        } catch (IllegalArgumentException undecoded) {
+            throw invalid(name, undecoded.getMessage());
         } catch (BindException unreadable) {
             // The cause quotes the value.
             throw PropertyNames.isSecret(PREFIX + name)

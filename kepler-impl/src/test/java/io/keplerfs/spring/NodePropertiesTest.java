@@ -118,6 +118,15 @@ class NodePropertiesTest {
     }
 
     @Test
+    void aValueThatJavaCouldNotDecodeIsRefusedByName() {
+        for (String name : List.of("kepler.zone", "kepler.seeds", "kepler.cluster-secret")) {
+            assertThatThrownBy(() -> options(name + "=M\ufffdller-k5v2q7c4m3x6a2bdq7c4"))
+                    .hasMessageContainingAll(name, "could not decode")
+                    .hasMessageNotContaining("ller-");
+        }
+    }
+
+    @Test
     void targetsHaveTheFieldsOfTheirFile() {
         String[] offsite = {
             "kepler.targets.offsite.kind=s3",

@@ -56,7 +56,7 @@ public final class ConfigCommand extends ClusterCommand {
                 description = "A file with one line of at least 16 characters, with which the backup is encrypted.")
         private Path passphraseFile = Path.of("");
 
-        /** No message repeats the argument, which may be the passphrase itself. */
+        /** An argument that names no file may be the passphrase itself, so no message repeats it. */
         String passphraseText() {
             require(
                     Files.isReadable(passphraseFile) && !Files.isDirectory(passphraseFile),
@@ -64,7 +64,8 @@ public final class ConfigCommand extends ClusterCommand {
             try {
                 return TextFile.read(passphraseFile);
             } catch (IOException unreadable) {
-                throw new IllegalArgumentException("--passphrase-file: " + unreadable.getMessage(), unreadable);
+                throw new IllegalArgumentException(
+                        "--passphrase-file " + passphraseFile + ": " + unreadable.getMessage(), unreadable);
             }
         }
 

@@ -1,5 +1,7 @@
 package io.keplerfs.cli.console;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
@@ -7,15 +9,12 @@ import io.keplerfs.profile.Profile;
 import io.keplerfs.text.SecretText;
 import io.keplerfs.text.TextFile;
 import io.keplerfs.text.Words;
-import java.io.BufferedInputStream;
 import java.io.BufferedReader;
 import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -66,27 +65,29 @@ public record CommandEnvironment(
         if (terminal) {
             err.println("Type the secret. It is visible, so better pipe it in:");
         }
-        InputStream bytes = new BufferedInputStream(in);
-        bytes.mark(2);
-        Charset charset = TextFile.charsetOf(bytes.readNBytes(2));
-        bytes.reset();
-        BufferedReader lines = new BufferedReader(new InputStreamReader(bytes, charset.newDecoder()));
+        // With one character for each byte, whatever follows the secret need not be text.
+        BufferedReader lines = new BufferedReader(new InputStreamReader(in, ISO_8859_1));
         List<String> seen = new ArrayList<>();
-        try {
-            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                seen.add(line);
-                if (terminal || !Words.trim(line).matches("|#.*")) {
-                    break;
-                }
+        for (String bytes = lines.readLine(); bytes != null; bytes = lines.readLine()) {
+            String line = textOf(bytes.getBytes(ISO_8859_1));
+            seen.add(line);
+            if (terminal || !Words.trim(line).matches("|#.*")) {
+                break;
             }
-        } catch (CharacterCodingException otherBytes) {
-            throw new IllegalArgumentException("the secret on standard input is no text in UTF-8", otherBytes);
         }
         String secret = SecretText.single(String.join("\n", seen));
         if (secret.isEmpty()) {
             throw new IllegalArgumentException("no secret came on standard input");
         }
         return secret;
+    }
+
+    private static String textOf(byte[] line) {
+        try {
+            return TextFile.decode(line);
+        } catch (IOException otherBytes) {
+            throw new IllegalArgumentException("the secret on standard input: " + otherBytes.getMessage(), otherBytes);
+        }
     }
 
     /** Returns the environment of this process. */

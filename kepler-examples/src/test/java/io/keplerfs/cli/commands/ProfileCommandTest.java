@@ -1,6 +1,5 @@
 package io.keplerfs.cli.commands;
 
-import static java.nio.charset.StandardCharsets.UTF_16;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -131,9 +130,8 @@ class ProfileCommandTest {
         Path file = Files.createTempFile(home, "profiles", "");
         Files.writeString(
                 file,
-                "; ours\r\n[ profile Prod ] # live\r\n  URL: \"A:1\" # first\r\n# rotated\r\nKEPLER_KEY = '" + KEY
-                        + "'\r\nca_file=ca.pem\r\n\r\n# the other\r\n[test]\r\nurl=t:1",
-                UTF_16);
+                "\ufeff; ours\r\n[ profile Prod ] # live\r\n  URL: \"A:1\" # first\r\n# rotated\r\nKEPLER_KEY = '" + KEY
+                        + "'\r\nca_file=ca.pem\r\n\r\n# the other\r\n[test]\r\nurl=t:1");
         Profiles profiles = Profiles.in(file);
 
         assertThat(profiles.get("prod"))

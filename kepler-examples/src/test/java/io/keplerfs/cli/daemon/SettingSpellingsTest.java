@@ -9,7 +9,6 @@ import io.keplerfs.settings.Settings;
 import io.keplerfs.sim.SeedReplay;
 import io.keplerfs.sim.Seeds;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -182,9 +181,7 @@ class SettingSpellingsTest {
     private Path save(String line, Random random) throws IOException {
         String text = any(List.of("", "# Written by hand, on the first of May\r\n\r\n"), random) + line;
         return Files.writeString(
-                Files.createTempFile(directory, "setting", ""),
-                text,
-                any(List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16), random));
+                Files.createTempFile(directory, "setting", ""), any(List.of("", "\ufeff"), random) + text);
     }
 
     @Test

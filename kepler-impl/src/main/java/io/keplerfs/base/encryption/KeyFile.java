@@ -39,7 +39,7 @@ public record KeyFile(Path file) implements EncryptionKeyProvider {
     @Override
     public Map<String, List<SecretKey>> keys() {
         try {
-            return parse(TextFile.readAscii(file).lines().toList(), "S3_KEY_FILE " + file);
+            return parse(TextFile.read(file).lines().toList(), "S3_KEY_FILE " + file);
         } catch (IOException unreadable) {
             checkArgument(
                     KeyNames.withoutKeys(file.toString()).equals(file.toString())

@@ -27,7 +27,7 @@ record Pem(Path file, String text) {
     static Pem read(Path file) throws IOException {
         String text;
         try {
-            text = TextFile.readAscii(file);
+            text = TextFile.read(file);
         } catch (IOException failed) {
             if (PathText.mayBeSecret(file.toString())) {
                 throw new IOException(

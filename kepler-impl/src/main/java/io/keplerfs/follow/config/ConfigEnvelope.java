@@ -153,7 +153,7 @@ final class ConfigEnvelope {
         return Optional.of(before);
     }
 
-    /** UTF-16 without a byte order mark has a NUL beside each letter. A no-break space in another encoding arrives as U+FFFD. */
+    /** UTF-16 has a NUL beside each letter. Its byte order mark, and a no-break space that is no UTF-8, arrive as U+FFFD. */
     private static boolean isVisible(char letter) {
         return letter > ' '
                 && letter != 0xFFFD

@@ -1,5 +1,7 @@
 package io.keplerfs.follow.config;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.common.io.ByteStreams;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
@@ -14,12 +16,10 @@ import io.keplerfs.text.FileKinds;
 import io.keplerfs.text.TextFile;
 import io.keplerfs.text.Words;
 import io.keplerfs.values.Target;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.Reader;
-import java.io.SequenceInputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -49,9 +49,8 @@ public record SavedConfig(ClusterConfig config, CopyOpener copies, FollowClock c
                     file + " is a directory, or too large. Name a file that 'kepler config export' has written");
         }
         try (InputStream in = ByteStreams.limit(Files.newInputStream(file), MAX_BYTES)) {
-            byte[] start = in.readNBytes(2);
-            Reader text = new InputStreamReader(
-                    new SequenceInputStream(new ByteArrayInputStream(start), in), TextFile.charsetOf(start));
+            // The envelope skips what is no text, and its checksum covers the rest.
+            Reader text = new InputStreamReader(in, UTF_8);
             return ConfigJson.CONFIG
                     .parse(ConfigEnvelope.open(text, spellingsOf(passphrase)))
                     .orElseThrow(() -> ConfigEnvelope.damaged("its content is no configuration"));

@@ -10,7 +10,6 @@ import com.google.common.primitives.Shorts;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -81,7 +80,7 @@ public final class PemFuzz {
             byte[] both = Bytes.concat(Shorts.toByteArray((short) certificate.length), certificate, key);
             return List.of(
                     file.getBytes(UTF_8),
-                    file.getBytes(StandardCharsets.UTF_16),
+                    ("\ufeff" + file).getBytes(UTF_8),
                     file.replace("PRIVATE", "ENCRYPTED PRIVATE").getBytes(UTF_8),
                     both);
         } catch (GeneralSecurityException notThisJvm) {

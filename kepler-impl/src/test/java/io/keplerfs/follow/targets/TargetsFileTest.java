@@ -38,8 +38,8 @@ class TargetsFileTest {
         assertThat(TargetsFile.read(file(OFFSITE))).containsExactly(built);
         assertThat(TargetsFile.read(file("\uFEFF" + OFFSITE.replace("\n", "\r\n"))))
                 .containsExactly(built);
-        assertThat(TargetsFile.read(Files.writeString(directory.resolve("wide"), OFFSITE, UTF_16)))
-                .containsExactly(built);
+        Path wide = Files.writeString(directory.resolve("wide"), OFFSITE, UTF_16);
+        assertThatThrownBy(() -> TargetsFile.read(wide)).hasMessageContainingAll(wide.toString(), "Save it as UTF-8");
         assertThatThrownBy(() -> TargetsFile.merge(Optional.of(file(OFFSITE)), List.of(built)))
                 .hasMessage("target 'offsite' is named twice");
     }
