@@ -67,7 +67,7 @@ public record Credentials(String bearerToken, Optional<Path> caFile) {
         if (!key.isEmpty()) {
             return Words.named("KEPLER_KEY", () -> new Credentials(key));
         }
-        List<String> secrets = SecretText.meant(SecretText.literal(variables, "CLUSTER_SECRET"));
+        List<String> secrets = SecretText.meant(SecretText.given(variables, "CLUSTER_SECRET"));
         if (variables.containsKey("KEPLER_KEY") && !secrets.isEmpty()) {
             throw new IllegalArgumentException(
                     "KEPLER_KEY is set but empty. Unset it to call with the root key of the cluster secret");

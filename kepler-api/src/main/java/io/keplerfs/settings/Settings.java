@@ -16,6 +16,7 @@ import io.keplerfs.text.BucketAndKey;
 import io.keplerfs.text.HostText;
 import io.keplerfs.text.SecretText;
 import io.keplerfs.text.SizeText;
+import io.keplerfs.text.SystemText;
 import io.keplerfs.text.Words;
 import io.keplerfs.values.Disks;
 import io.keplerfs.values.HttpAccess;
@@ -431,8 +432,10 @@ public final class Settings {
     }
 
     private static List<String> checkSecrets(String unusedOption, List<String> given) {
-        List<String> literal = given.stream().map(String::strip).toList();
-        List<String> meant = SecretText.meant(literal);
+        List<String> texts = given.stream().map(String::strip).toList();
+        // A program may pass on a variable, and every undecoded letter would be the same one.
+        texts.forEach(text -> SystemText.requireDecoded("the cluster secret", text));
+        List<String> meant = SecretText.meant(texts);
         for (String secret : meant.isEmpty() && !given.isEmpty() ? List.of("") : meant) {
             if (secret.length() < Keyring.MIN_SECRET_CHARACTERS) {
                 throw new IllegalArgumentException(
@@ -442,7 +445,7 @@ public final class Settings {
             }
         }
         var unused = new Keyring(meant); // refuses too many, and equal ones
-        return literal;
+        return texts;
     }
 
     private static List<String> checkBuckets(String unusedOption, List<String> given) {

@@ -7,8 +7,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Reads secrets. Any character can be part of one, so there are two readings. The <i>literal</i> secrets are the texts that were
- * given. The <i>meant</i> ones lack quotes, comments and byte order marks. Nodes know both, because a cluster may run with either.
+ * Reads secrets. Quotes, comments and byte order marks are no part of one. A change of these rules changes the secrets of running
+ * clusters, and splits them in a rolling update.
  */
 public final class SecretText {
     /** A text with commas is a list if each part could found a cluster. A shorter part belongs to a password with a comma. */
@@ -19,8 +19,8 @@ public final class SecretText {
 
     private SecretText() {}
 
-    /** Returns the literal secrets of a variable, or of the file that {@code name_FILE} names. */
-    public static List<String> literal(Map<String, String> variables, String name) {
+    /** Returns the texts in a variable, or in the file that {@code name_FILE} names, for {@link #meant}. Commas separate them. */
+    public static List<String> given(Map<String, String> variables, String name) {
         List<String> given = TextFile.variableOrLines(variables, name);
         String whole = String.join("\n", given);
         // The second half of a comment must not become a secret.
@@ -40,14 +40,14 @@ public final class SecretText {
                         || COMMENTED.matcher(line).matches());
     }
 
-    /** Returns the meant secrets, in their order. */
-    public static List<String> meant(List<String> literal) {
-        return written(literal).stream().map(Placeholders::unescaped).toList();
+    /** Returns the secrets in the given texts, in their order. */
+    public static List<String> meant(List<String> given) {
+        return written(given).stream().map(Placeholders::unescaped).toList();
     }
 
     /** As {@link #meant}, but {@value Placeholders#LITERAL} stays before a secret. */
-    public static List<String> written(List<String> literal) {
-        String lines = literal.stream().flatMap(SecretText::lines).collect(Collectors.joining("\n"));
+    public static List<String> written(List<String> given) {
+        String lines = given.stream().flatMap(SecretText::lines).collect(Collectors.joining("\n"));
         // One pair of quotes may stand around a whole list.
         return Words.clean(lines)
                 .lines()

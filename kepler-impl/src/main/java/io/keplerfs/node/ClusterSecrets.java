@@ -4,11 +4,15 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.keplerfs.admin.ClusterKeys;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.Store;
+import io.keplerfs.text.Placeholders;
+import io.keplerfs.text.SecretText;
+import io.keplerfs.text.Words;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -47,20 +51,24 @@ final class ClusterSecrets implements ClusterKeys {
     /**
      * Reads the stored secrets and adds the configured ones.
      *
-     * @param literal secrets of the options, as they were given. The first is used, unless another was chosen after it became the first
+     * @param given secrets of the options, as they were given. The first is used, unless another was chosen after it became the first
      * @param mayOpen whether a node that had a secret may go on without one
      */
-    static ClusterSecrets open(Store store, List<String> literal, boolean mayOpen) throws IOException {
+    static ClusterSecrets open(Store store, List<String> given, boolean mayOpen) throws IOException {
         ClusterSecretsRecord stored = await(store.read(ClusterSecretsRecord::read));
-        List<String> configured = ConfiguredSecrets.choose(literal, stored.fingerprints());
+        Optional<String> unchecked = await(store.read(ClusterSecretsRecord::uncheckedInUse));
+        List<String> configured = read(given);
         ClusterSecretsRecord started = stored.startedWith(configured);
+        if (!configured.isEmpty() && unchecked.isPresent()) {
+            requireKnown(unchecked.get(), started.known(configured).keySet());
+        }
         if (started.known(configured).isEmpty() && !stored.configured().isEmpty() && !mayOpen) {
             throw new IllegalArgumentException(
                     "this node had the cluster secret " + stored.configured().get(0)
                             + ", and without one it would serve its files to every caller. Set CLUSTER_SECRET_FILE or CLUSTER_SECRET (clusterSecret). "
                             + "To open the cluster on purpose, set HTTP_AUTH=open (httpAccess)");
         }
-        if (!started.equals(stored)) {
+        if (!started.equals(stored) || unchecked.isPresent()) {
             await(store.write(tables -> {
                 started.write(tables);
                 return true;
@@ -79,6 +87,28 @@ final class ClusterSecrets implements ClusterKeys {
                     Keyring.fingerprint(started.added().iterator().next()));
         }
         return new ClusterSecrets(store, configured, started);
+    }
+
+    private static List<String> read(List<String> given) {
+        List<String> secrets = SecretText.written(given).stream()
+                .map(secret -> Words.named("CLUSTER_SECRET (clusterSecret)", () -> Placeholders.secret(secret)))
+                .toList();
+        if (secrets.stream().anyMatch(secret -> secret.contains(","))) {
+            log.warn("the cluster secret has a comma, at which 'kepler node' and the commands would split it");
+        }
+        return secrets;
+    }
+
+    /** The peers still send with the secret that this node used before its update, so without it the node would be cut off. */
+    private static void requireKnown(String inUse, Set<String> known) {
+        if (!known.contains(inUse)) {
+            throw new IllegalArgumentException("this node used the cluster secret " + inUse
+                    + " before its update, but CLUSTER_SECRET (clusterSecret) gives " + known
+                    + ", so it could not talk to the other nodes. If you have changed the setting, add the previous secret for one start. "
+                    + "Otherwise the previous release has read it with its quotes, comma, comment or byte order mark, "
+                    + "or without a UTF-8 locale. Then start that release again, change the secret to a new one as "
+                    + "'kepler keys --help' says, and update afterwards");
+        }
     }
 
     Keyring ring() {

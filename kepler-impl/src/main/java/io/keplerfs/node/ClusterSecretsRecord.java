@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -15,6 +16,7 @@ import java.util.stream.Stream;
  *
  * <pre>
  * setting "cluster-keys"   list of text added | list of text configured | text primary | list of text removed
+ * setting "cluster-keys-checked"   no bytes. Present once a release that reads each secret in one way has stored the record
  * </pre>
  *
  * @param added secrets that were added at run time and are not configured
@@ -24,6 +26,7 @@ import java.util.stream.Stream;
  */
 record ClusterSecretsRecord(List<String> added, List<String> configured, String primary, List<String> removed) {
     private static final String SETTING = "cluster-keys";
+    private static final String CHECKED = "cluster-keys-checked";
     private static final ClusterSecretsRecord EMPTY = new ClusterSecretsRecord(List.of(), List.of(), "", List.of());
 
     ClusterSecretsRecord {
@@ -41,6 +44,17 @@ record ClusterSecretsRecord(List<String> added, List<String> configured, String 
         out.list(added, WireWriter::text).list(configured, WireWriter::text);
         out.text(primary).list(removed, WireWriter::text);
         tables.putSetting(SETTING, out.toBytes());
+        tables.putSetting(CHECKED, new byte[0]);
+    }
+
+    /**
+     * Returns the fingerprint of the secret in use, if a release up to 0.1.0-M8 has stored it. Those releases could take the same
+     * setting for another secret: with its quotes, its comment or its byte order mark, or decoded without a UTF-8 locale.
+     */
+    static Optional<String> uncheckedInUse(Store.Snapshot tables) {
+        return tables.setting(CHECKED).isPresent()
+                ? Optional.empty()
+                : read(tables).inUse();
     }
 
     private static ClusterSecretsRecord decode(byte[] bytes) {
@@ -51,10 +65,14 @@ record ClusterSecretsRecord(List<String> added, List<String> configured, String 
         return record;
     }
 
-    /** Fingerprints of the configured secrets, and then of the added ones. */
-    List<String> fingerprints() {
-        return Stream.concat(configured.stream(), added.stream().map(Keyring::fingerprint))
+    private Optional<String> inUse() {
+        List<String> accepted = Stream.concat(
+                        configured.stream(), added.stream().map(Keyring::fingerprint))
+                .filter(fingerprint -> !removed.contains(fingerprint))
                 .toList();
+        return accepted.contains(primary)
+                ? Optional.of(primary)
+                : accepted.stream().findFirst();
     }
 
     /** The record after a start with these configured secrets. */

@@ -161,7 +161,7 @@ final class KeplerProperties {
         }
     }
 
-    /** Returns the literal secrets: the one that is used, and then others that are accepted. */
+    /** Returns the secrets as they are written: the one that is used, and then others that are accepted. */
     List<String> clusterSecrets() {
         List<String> several = list("cluster-secrets");
         Optional<String> one = get("cluster-secret", String.class);

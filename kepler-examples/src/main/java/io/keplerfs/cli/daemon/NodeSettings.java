@@ -125,7 +125,7 @@ record NodeSettings(KeplerOptions options, Duration stopDelay, List<Effective> e
         }
 
         private static List<String> secrets(Map<String, String> source) {
-            return SecretText.literal(source, Settings.CLUSTER_SECRETS.variable());
+            return SecretText.given(source, Settings.CLUSTER_SECRETS.variable());
         }
 
         private <T> String set(Setting<T> setting, String text) {
