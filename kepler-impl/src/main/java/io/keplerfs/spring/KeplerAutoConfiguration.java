@@ -116,14 +116,13 @@ public final class KeplerAutoConfiguration {
     @Bean
     static BeanFactoryPostProcessor keplerProtocolResolver(ConfigurableApplicationContext context) {
         BucketCheck buckets = BucketCheck.of(context);
-        return beans ->
-                context.addProtocolResolver((value, loader) -> Locations.ofResource(value, context.getEnvironment())
-                        .map(location -> {
-                            KeplerResource resource = KeplerResource.at(location, beans.getBean(KeplerCluster.class));
-                            buckets.warnIfMissing(BucketAndKey.parse(location).bucket());
-                            return resource;
-                        })
-                        .orElse(null));
+        return beans -> context.addProtocolResolver((value, loader) -> Locations.ofResource(value)
+                .map(location -> {
+                    KeplerResource resource = KeplerResource.at(location, beans.getBean(KeplerCluster.class));
+                    buckets.warnIfMissing(BucketAndKey.parse(location).bucket());
+                    return resource;
+                })
+                .orElse(null));
     }
 
     @Bean

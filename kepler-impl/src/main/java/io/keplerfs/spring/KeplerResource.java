@@ -111,7 +111,7 @@ public final class KeplerResource extends AbstractResource implements WritableRe
         }
     }
 
-    /** A location that a program composes is literal, so it keeps a blank or a comment that a setting has brought along. */
+    /** A location is literal, so it keeps a blank or a comment that a setting has brought along. */
     private String hintAtTrimmedKey() {
         try {
             String trimmed = BucketAndKey.locationInSetting(getDescription())

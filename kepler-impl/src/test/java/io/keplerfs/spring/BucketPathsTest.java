@@ -85,6 +85,8 @@ class BucketPathsTest {
                 assertThat(converter.convertIfNecessary(form.formatted("kepler:files/a b/"), Path.class))
                         .as(form)
                         .isEqualTo(root);
+            }
+            for (String form : List.of("\"%s\"", "'%s'", "\u201c%s\u201d", "\ufeff%s", "\u00a0\"%s\" \r\n")) {
                 assertThat(converter
                                 .convertIfNecessary(form.formatted("KEPLER:files/a b"), Resource.class)
                                 .getDescription())

@@ -10,33 +10,27 @@ import io.keplerfs.KeplerCluster;
 import java.io.FileNotFoundException;
 import java.io.OutputStream;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.atomic.AtomicReference;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.springframework.beans.TypeConverter;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.xml.XmlBeanDefinitionReader;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.boot.env.RandomValuePropertySource;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.support.PropertySourcesPlaceholderConfigurer;
 import org.springframework.core.convert.support.GenericConversionService;
 import org.springframework.core.env.MapPropertySource;
-import org.springframework.core.env.MutablePropertySources;
-import org.springframework.core.env.PropertySource;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.core.io.Resource;
 import org.springframework.core.io.ResourceLoader;
 import org.springframework.core.io.WritableResource;
 
-/** A name that a program builds is its key. Only a setting, which Spring reads to configure a bean, loses its comment and its outer blanks. */
+/** The location of a resource is literal, whoever passes it. Only a property of the type Path loses its comment and its outer blanks. */
 class LiteralNamesTest {
     private static final List<String> NAMES = List.of(
             "Invoice # 12.pdf",
@@ -112,64 +106,11 @@ class LiteralNamesTest {
     }
 
     @Test
-    void aPropertyThatTheProgramPassesOnIsASetting() {
-        with(Map.of(
-                        "comment",
-                        "${root}a # the terms",
-                        "blank",
-                        "kepler:docs/a ",
-                        "root",
-                        "kepler:docs/",
-                        "loop",
-                        "${loop}",
-                        "list",
-                        "kepler:docs/b, kepler:docs/a # last"))
-                .run(context -> {
-                    assertThat(List.of("kepler:docs/a # the terms", "kepler:docs/a ", "kepler:docs/a # last"))
-                            .map(text -> context.getResource(text).getDescription())
-                            .containsOnly("kepler:docs/a");
-                    assertThat(context.getResource("kepler:docs/a # 1").getFilename())
-                            .isEqualTo("a # 1");
-                });
-    }
-
-    @Test
-    void aNameAsksForNoUnrelatedSecretAndSurvivesBrokenProperties() {
-        List<String> asked = new ArrayList<>();
-        PropertySource<Object> vault = new PropertySource<>("vault") {
-            @Override
-            public @Nullable Object getProperty(String name) {
-                asked.add(name);
-                return name.equals("vault.root") ? "kepler:docs/" : null;
-            }
-        };
-        with(Map.of(
-                        "password",
-                        "${vault.password}",
-                        "terms",
-                        "${vault.root}a # terms",
-                        "unused",
-                        "kepler:docs/${random.int(5,1)}"))
-                .run(context -> {
-                    MutablePropertySources sources = context.getEnvironment().getPropertySources();
-                    sources.addLast(vault);
-                    assertThat(context.getResource("kepler:docs/a # terms").getFilename())
-                            .isEqualTo("a");
-                    assertThat(context.getResource("kepler:docs/a # 1").getFilename())
-                            .isEqualTo("a # 1");
-                    assertThat(asked).doesNotContain("vault.password");
-
-                    sources.addLast(new RandomValuePropertySource());
-                    sources.addLast(new MapPropertySource("encrypted", Map.of("secret", "")) {
-                        @Override
-                        public Object getProperty(String name) {
-                            throw new IllegalStateException("cannot decrypt " + name);
-                        }
-                    });
-                    assertThat(context.getResource("kepler:docs/a # 1").getFilename())
-                            .isEqualTo("a # 1");
-                    sources.remove("encrypted");
-                });
+    void aNameIsLiteralEvenIfAPropertyHasTheSameValue() {
+        with(Map.of("terms", "kepler:docs/a # the terms"))
+                .run(context -> assertThat(
+                                context.getResource("kepler:docs/a # the terms").getFilename())
+                        .isEqualTo("a # the terms"));
     }
 
     @Test
@@ -226,7 +167,7 @@ class LiteralNamesTest {
                     assertThat(bean.blank()).hasToString("/a").isEqualTo(bean.path());
                     assertThat(List.of(bean.resource(), bean.resources()[0], bean.composed()))
                             .extracting(Resource::getDescription)
-                            .containsOnly("kepler:docs/a");
+                            .containsExactly("kepler:docs/a # b", "kepler:docs/a # b", "kepler:docs/a # c");
                 });
     }
 
@@ -266,17 +207,16 @@ class LiteralNamesTest {
                     assertThat(bean.paths()).map(Path::toString).containsExactly("/a", "/b");
                     assertThat(bean.resources())
                             .map(Resource::getDescription)
-                            .containsExactly("kepler:docs/a", "kepler:docs/b");
+                            .containsExactly("kepler:docs/a", "kepler:docs/b # two");
                 });
     }
 
     record Configured(
-            @Value("${place}") Resource resource,
             @Value("${place}") Path path,
             @Value("kepler:docs/${folder}") Path endsWithProperty) {}
 
     @Test
-    void aPropertyLosesItsCommentAndItsBlanks() {
+    void aPathLosesItsCommentAndItsBlanks() {
         Map.of(
                         "kepler:docs/a b  # was /mnt", "a b",
                         " kepler:${bucket}/a b # was /mnt \r", "a b",
@@ -288,30 +228,17 @@ class LiteralNamesTest {
                         .withUserConfiguration(Configured.class)
                         .run(context -> {
                             Configured bean = context.getBean(Configured.class);
-                            assertThat(bean.resource().getDescription()).isEqualTo("kepler:docs/" + key);
                             assertThat(bean.path()).hasToString("/" + key);
                             assertThat(bean.endsWithProperty()).hasToString("/in");
                         }));
     }
 
-    /** These classes are not on the class path. Spring MVC and WebFlux add a slash to each location. */
+    /** Spring MVC and WebFlux add a slash to each location of static resources. */
     @Test
-    void theLocationsOfStaticResourcesAndScriptsAreSettings() {
-        assertThat(List.of(
-                        "org.springframework.web.servlet.resource.ResourceHttpRequestHandler",
-                        "org.springframework.web.reactive.resource.ResourceWebHandler",
-                        "org.springframework.web.reactive.config.ResourceHandlerRegistration",
-                        "org.springframework.jdbc.config.SortedResourcesFactoryBean",
-                        "org.springframework.boot.autoconfigure.web.servlet.WebMvcAutoConfiguration"))
-                .allMatch(Locations::readsSettings);
-        with(Map.of()).run(context -> {
-            TypeConverter converter = context.getBeanFactory().getTypeConverter();
-            for (String location : List.of("kepler:docs/public/ # ours/", "kepler:docs/public\r/")) {
-                assertThat(converter
-                                .convertIfNecessary(location, Resource.class)
-                                .getDescription())
-                        .isEqualTo("kepler:docs/public/");
-            }
-        });
+    void aQuotedFolderMayHaveASlashAfterItsQuote() {
+        with(Map.of())
+                .run(context -> assertThat(List.of("'kepler:docs/Order # 7'/", "\"kepler:docs/Order # 7/\"/"))
+                        .map(location -> context.getResource(location).getDescription())
+                        .containsOnly("kepler:docs/Order # 7/"));
     }
 }
