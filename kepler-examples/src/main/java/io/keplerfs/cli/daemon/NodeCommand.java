@@ -115,8 +115,7 @@ public final class NodeCommand implements Callable<Integer> {
         if (config.exposesSecret()) {
             output.note("other users have access to the secret in " + config + ". Run: chmod 600 " + config);
         }
-        Map<String, String> variables =
-                new ForeignVariables(config, environment.variables(), flags()).removed(output::warning);
+        Map<String, String> variables = environment.variables();
         if (printConfig) {
             List<NodeSettings.Effective> settings = NodeSettings.toPrint(config, variables, flags());
             output.result(() -> asText(settings), () -> asJson(settings));

@@ -30,21 +30,18 @@ class NodeCommandTest {
 
     @ParameterizedTest
     @CsvSource({
-        "BACKUP, 1, ''",
-        "BACKUP, daily, ''",
-        "BACKUP, true, targets.json",
-        "BACKUP_FILE, /no/such.tar, targets.json",
-        "RESTORE_FROM, /backups/x, targets.json",
-        "DISKS, /dev/sda, ''",
-        "DISKS, sda, ''",
-        "ON_SHUTDOWN, ./clean-up.sh, ''"
+        "BACKUP_FILE, /no/such.tar",
+        "BACKUP, /x",
+        "RESTORE_FROM, /backups/x",
+        "DISKS, /dev/sda",
+        "DISKS, sda",
+        "ON_SHUTDOWN, ./clean-up.sh"
     })
-    void aVariableOfAnotherProgramIsIgnoredWithAWarning(String name, String value, String targets) {
-        Result result = terminal.with(name, value).with("TARGETS_FILE", targets).run("node", "--print-config");
+    void aVariableWithTheNameOfASettingIsThatSetting(String name, String value) {
+        Result result = terminal.with(name, value).run("node", "--print-config");
 
-        assertThat(result.exitCode()).as(result.err()).isZero();
-        assertThat(result.err()).contains("the node ignores the variable " + name + ",");
-        assertThat(result.out()).containsPattern("(?m)^" + name.replace("_FILE", "") + " .*default$");
+        assertThat(result.exitCode()).isEqualTo(2);
+        assertThat(result.err()).contains(name);
     }
 
     @ParameterizedTest
@@ -54,7 +51,7 @@ class NodeCommandTest {
         "ZONE, a, --backup=/x, BACKUP=/x",
         "ZONE, a, --disks=sda, DISKS=sda"
     })
-    void aBadValueThatIsMeantForTheNodeIsRefused(String name, String value, String flag, String named) {
+    void aBadValueIsRefusedByName(String name, String value, String flag, String named) {
         Result result = terminal.with(name, value).run("node", "--print-config", flag);
 
         assertThat(result.exitCode()).isNotZero();
