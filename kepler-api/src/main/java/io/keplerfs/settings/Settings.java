@@ -60,6 +60,9 @@ public final class Settings {
                     Integer.class, Settings::readChunkSize, bytes -> "" + bytes / MEBIBYTE)
             .checkedBy(Kind.range(64 * 1024, 64 * MEBIBYTE));
     /** Up to 100 GB/s. A larger number is a mistake. */
+    private static final Kind<Integer> INLINE_BYTES = Kind.of(Integer.class, Settings::readInlineLimit, String::valueOf)
+            .checkedBy(Kind.range(0, MOST_INLINE_BYTES));
+
     private static final Kind<Long> BANDWIDTH = Kind.of(
                     Long.class, Settings::readBandwidth, bytes -> "" + bytes / MEGABYTE)
             .checkedBy(Kind.require(
@@ -141,8 +144,7 @@ public final class Settings {
     public static final Setting<Integer> CHUNK_SIZE = declare(
                     "chunk-size-bytes", "CHUNK_SIZE_MB", CHUNK_BYTES, 4 * MEBIBYTE)
             .means("Largest chunk, 64 KiB to 64 MiB", "In MiB");
-    public static final Setting<Integer> INLINE_LIMIT = declare(
-                    "inline-limit-bytes", number(0, MOST_INLINE_BYTES), null)
+    public static final Setting<Integer> INLINE_LIMIT = declare("inline-limit-bytes", INLINE_BYTES, null)
             .means(
                     "Largest file that is stored inside its manifest, up to 256 KiB. By default 128 KiB, or 64 KiB with compression or"
                             + " a storage plugin, and at most a quarter of a chunk. Appends, joins and versioned buckets stop at 64 KiB."
@@ -378,6 +380,14 @@ public final class Settings {
                 64L * 1024,
                 64L * MEBIBYTE,
                 "1 to 64 MiB are needed, or with a unit 64KiB or more"));
+    }
+
+    private static int readInlineLimit(String text) {
+        return Math.toIntExact(Kind.within(
+                () -> SizeText.DECIMAL.bytes(text),
+                0L,
+                (long) MOST_INLINE_BYTES,
+                "0 to " + MOST_INLINE_BYTES + " bytes (256KiB) are needed"));
     }
 
     private static long readBandwidth(String text) {

@@ -105,7 +105,7 @@ final class NodeProperties {
         }
     }
 
-    private static Optional<?> read(Setting<?> setting, KeplerProperties properties) {
+    static Optional<?> read(Setting<?> setting, KeplerProperties properties) {
         Class<?> type = setting.kind().type();
         if (type == List.class) {
             return Optional.of(properties.list(setting.name())).filter(list -> !list.isEmpty());

@@ -53,7 +53,7 @@ class SettingSpellingsTest {
             entry("RESTORE_FROM", "Offsite"),
             entry("REPLICATION_FACTOR", "5"),
             entry("CHUNK_SIZE_MB", "8|8MB|8 MiB|8m|8192KiB|8388608B"),
-            entry("INLINE_LIMIT_BYTES", "65536|65_536"),
+            entry("INLINE_LIMIT_BYTES", "65536|65_536|64KiB|64 KiB|65536B"),
             entry("REBALANCE_BANDWIDTH_MBPS", "20|20MB|20.0 MB/s|20000kB"),
             entry("DATA_DIR", "/srv/My Data|/srv/My Data/"),
             entry("BIND_HOST", "fd00::1|[fd00::1]"),
