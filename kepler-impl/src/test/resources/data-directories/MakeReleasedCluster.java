@@ -80,6 +80,8 @@ public final class MakeReleasedCluster {
     static Path home;
     static KeplerNode offsite;
     static List<Target> targets;
+    /** Small chunks and compression, with which no file above 64 KiB is inline. */
+    static boolean isCompact;
 
     public static void main(String[] args) {
         home = Path.of(args[0]);
@@ -98,6 +100,10 @@ public final class MakeReleasedCluster {
         Files.write(keys, List.of("default " + base64(content(1, 32)), "payroll " + base64(content(2, 32))));
         Files.setPosixFilePermissions(keys, PosixFilePermissions.fromString("rw-------"));
         startTargets();
+        start("a", "b", "c");
+        largeInlineFiles();
+        stop("a", "b", "c");
+        isCompact = true;
         start("a", "b", "c");
         accessKeys();
         versions();
@@ -123,6 +129,16 @@ public final class MakeReleasedCluster {
         Bucket last = cluster().createBucket("last");
         last.put("only in the log: chunks", content(90, 70_000));
         last.put("only in the log: inline", content(91, 900));
+    }
+
+    /** The sizes around the default limit of 128 KiB. */
+    static void largeInlineFiles() throws Exception {
+        Bucket inline = cluster().createBucket("inline");
+        for (int size : new int[] {65_537, 100_000, 131_072, 131_073}) {
+            inline.put("size-" + size, content(180, size));
+        }
+        cluster().createBucket("sealed-inline", BucketSettings.DEFAULTS.withEncryption("payroll"));
+        cluster().bucket("sealed-inline").put("file", content(181, 66_000));
     }
 
     static void accessKeys() throws Exception {
@@ -515,8 +531,8 @@ public final class MakeReleasedCluster {
                             .transferPort(23300 + number)
                             .seeds(number == 0 ? List.of() : List.of("127.0.0.1:23200", "127.0.0.1:23201"))
                             .clusterSecret("correct horse battery staple")
-                            .chunkSizeBytes(64 * 1024)
-                            .compress(true)
+                            .chunkSizeBytes(isCompact ? 64 * 1024 : 1024 * 1024)
+                            .compress(isCompact)
                             .targets(targets)
                             .evictAfter(Duration.ofHours(1))
                             .s3(s3 -> s3.withPort(0).withSignatureV2(true).withKeyFile(home.resolve("s3.keys")))

@@ -122,7 +122,7 @@ public final class DiskFixture {
     }
 
     /** Copies a directory as it is now, like a power cut that loses no byte. */
-    static void copy(Path from, Path to) throws IOException {
+    public static void copy(Path from, Path to) throws IOException {
         try (Stream<Path> tree = Files.walk(from)) {
             for (Path source : tree.toList()) {
                 Files.copy(source, to.resolve(from.relativize(source).toString()));

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the mirror of a whole node, and restores, against the mocks of providers. */
 @Tag("long")
@@ -267,21 +268,16 @@ class S3BackupTest {
         "8795f032, true, 0",
         "8795f032-encrypted, true, 0",
         "35c07748, true, 0",
-        "35c07748-encrypted, true, 0"
+        "35c07748-encrypted, true, 0",
+        "849b634c, true, 0",
+        "849b634c-encrypted, true, 0",
+        "849b634c-setting, true, 0",
+        "849b634c-setting-encrypted, true, 0"
     })
     @Tag("promise")
     void theBackupOfEachReleaseRestores(String release, boolean hasIndex, int withoutMac) throws Exception {
         start(Cloud.R2);
-        for (String line : Files.readAllLines(Path.of("src/test/resources/follow/backup-" + release + ".tsv"))) {
-            String[] fields = line.split("\t");
-            HttpRequest.Builder put = request(fields[0])
-                    .PUT(HttpRequest.BodyPublishers.ofByteArray(
-                            Base64.getDecoder().decode(fields[3])));
-            send(
-                    fields[1].isEmpty()
-                            ? put
-                            : put.header(ObjectHead.ORIGIN, fields[1]).header(DescriptionHeader.NAME, fields[2]));
-        }
+        upload(release);
 
         MirrorCopy.Report report = restore(RestoreOptions.defaults());
 
@@ -302,6 +298,47 @@ class S3BackupTest {
             assertThat(empty.cluster().bucket("docs").get("1.txt"))
                     .asString(UTF_8)
                     .isEqualTo("second");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"849b634c-setting", "849b634c-setting-encrypted"})
+    void anEmptyClusterRestoresTheBackupOfItsSettingAndContinuesIt(String release) throws Exception {
+        start(Cloud.GOOGLE);
+        upload(release);
+        node.close();
+
+        node = KeplerNode.start(options()
+                .clusterSecret("correct horse battery staple")
+                .buckets(List.of("docs"))
+                .backup("offsite")
+                .build());
+
+        assertThat(node.awaitReady(PATIENCE)).as(node.health().reason()).isTrue();
+        docs = node.cluster().bucket("docs");
+        assertThat(docs.stream("")).hasSize(109);
+        for (int number = 1; number <= 109; number++) {
+            assertThat(docs.get(number + ".txt")).asString(UTF_8).isEqualTo(number == 1 ? "second" : "file " + number);
+        }
+        assertThat(node.cluster().bucketInfo("docs").settings().encryptionKey().isPresent())
+                .isEqualTo(release.endsWith("-encrypted"));
+        await().atMost(PATIENCE)
+                .until(() -> mirrors().list().stream()
+                        .anyMatch(mirror -> mirror.lag().isPresent()));
+        put("later");
+        assertThat(restore(RestoreOptions.defaults()).counts()).isEqualTo(Map.of(RESTORED, 110L));
+    }
+
+    private void upload(String release) throws Exception {
+        for (String line : Files.readAllLines(Path.of("src/test/resources/follow/backup-" + release + ".tsv"))) {
+            String[] fields = line.split("\t");
+            HttpRequest.Builder put = request(fields[0])
+                    .PUT(HttpRequest.BodyPublishers.ofByteArray(
+                            Base64.getDecoder().decode(fields[3])));
+            send(
+                    fields[1].isEmpty()
+                            ? put
+                            : put.header(ObjectHead.ORIGIN, fields[1]).header(DescriptionHeader.NAME, fields[2]));
         }
     }
 }
