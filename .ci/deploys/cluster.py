@@ -27,7 +27,7 @@ class Cluster:
             self.problems.append(problem)
 
     def start(self, *arguments, library="current", disk=None):
-        temporary = ["--kepler.disks=temporary", "--kepler.backup=none"] if self.disks == "temporary" and library == "current" else []
+        temporary = ["--kepler.disks=temporary", "--kepler.backup=none"] if self.disks == "temporary" else []
         self.instances.append(Instance([f"--kepler.discovery-name={self.name}", *temporary, *arguments], library, disk))
         return self.instances[-1]
 

@@ -45,7 +45,7 @@ def launch(name, library, directory, java, arguments):
         return subprocess.Popen(
             [*java, *COMPILERS, "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xms256m", "-Xmx512m",
              f"-Djava.io.tmpdir={tempfile.mkdtemp()}", "-cp", class_path, "com.example.files.FilesApplication",
-             f"--spring.config.location={BUILT}/{library}.yaml", "--management.endpoints.web.exposure.include=health,kepler",
+             f"--spring.config.location={BUILT}/application.yaml", "--management.endpoints.web.exposure.include=health,kepler",
              "--management.endpoint.health.probes.enabled=true", "--management.endpoint.health.group.readiness.include=readinessState",
              "--management.endpoint.health.show-details=always", *arguments],
             cwd=directory, stdout=log, stderr=log,

@@ -226,14 +226,14 @@ def change_library(cluster, library):
 
 @scene(library="released", disks="lasting")
 def update(cluster):
-    """A new cluster of the last release changes from the autopilot to lasting disks, and goes back."""
+    """A new cluster of the last release is updated one instance at a time, and goes back."""
     change_library(cluster, "current")
     change_library(cluster, "released")
 
 
 @scene(library="released")
 def update_by_canary(cluster):
-    """The owners of the last release do not know the question whether they stop too."""
+    """An instance of this release joins a cluster of the last one, and hands its data back when it stops."""
     canary(cluster)
 
 
@@ -251,9 +251,6 @@ def prepare(cluster, chosen):
     cluster.await_redundant()
     cluster.problems += cluster.traffic.fill([*([] if cluster.traffic.stock else SIZES), *chosen.more_files])
     cluster.notes.clear()
-    if chosen.library == "released":
-        # That release warns of the version of SQLite at each start.
-        cluster.new_warnings()
 
 
 def perform(cluster, chosen):
