@@ -216,7 +216,6 @@ class ToStringTest {
         add(ConfigBackup.of(cluster), ConfigBackup.ApplyOptions.defaults());
     }
 
-    @SuppressWarnings("deprecation") // applications still use the builder
     private static void addValues(String url, Path home) {
         Target target = Target.s3("site", url, "id", SECRET);
         add(
@@ -226,11 +225,8 @@ class ToStringTest {
                 MirrorOptions.defaults(),
                 new Mirrors.Rule(FollowerStatus.Kind.MIRROR, false, Map.of()),
                 MirrorCopy.RestoreOptions.defaults());
-        add(
-                PutOptions.defaults().withProgress((done, total) -> {}),
-                PutOptions.builder(),
-                GetOptions.defaults(),
-                DeleteOptions.defaults());
+        add(PutOptions.defaults().withProgress((done, total) -> {}), GetOptions.defaults(), DeleteOptions.defaults());
+
         add(
                 ListOptions.prefix("a"),
                 FolderOptions.defaults(),

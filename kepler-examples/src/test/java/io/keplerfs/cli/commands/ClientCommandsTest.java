@@ -785,35 +785,11 @@ class ClientCommandsTest {
     }
 
     @Test
-    void versionIdIsAHiddenNameOfRetryOf() {
-        putHello("docs/x");
-
-        terminal.run("put", hello.toString(), "docs/x", "--version-id=0000000000000000000000000000002a");
-
-        assertThat(docs().lastPut.version()).contains(new VersionId(new UUID(0, 42)));
-        assertThat(docs().lastPut.isRetry()).isTrue();
-        assertThat(terminal.run("put", "--help").out()).contains("--retry-of").doesNotContain("--version-id");
-    }
-
-    @Test
-    void ownerIsAHiddenNameOfName() {
+    void lockRefusesAHolderNameThatIsTooLong() {
         String tooLong = "x".repeat(201);
 
-        assertThat(terminal.run("lock", "docs/lock", "--owner", tooLong, "--", "echo")
+        assertThat(terminal.run("lock", "docs/lock", "--name", tooLong, "--", "echo")
                         .err())
                 .contains("the holder name '" + Excerpt.of(tooLong) + "'");
-        assertThat(terminal.run("lock", "--help").out()).contains("--name").doesNotContain("--owner");
-    }
-
-    @Test
-    void versionIsAHiddenNameOfTheIdOfAConflict() {
-        putHello("docs/c");
-        terminal.cluster().addConflict("docs", "c", new byte[] {'c'});
-        VersionId other = terminal.cluster().addConflict("docs", "c", new byte[] {'d'});
-
-        assertThat(terminal.run("conflicts", "get", "docs/c", "--version", other.toString())
-                        .out())
-                .isEqualTo("d");
-        assertThat(terminal.run("conflicts", "--help").out()).contains("--id").doesNotContain("--version");
     }
 }

@@ -45,7 +45,6 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.channels.Channels;
 import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -147,7 +146,6 @@ final class WaysIntoBuckets implements AutoCloseable {
         return in.bucket(ORIGIN).put(KEY, CONTENT, PUBLIC);
     }
 
-    @SuppressWarnings("deprecation") // the put of a channel is still a way in
     List<Way> all() {
         PutOptions fast = PLAIN.withDurability(Durability.FAST);
         Path folder = home.resolve("folder");
@@ -160,7 +158,6 @@ final class WaysIntoBuckets implements AutoCloseable {
                 call(
                         "`putAsync` of a stream",
                         bucket -> bucket.putAsync(KEY, stream(), PLAIN).get()),
-                call("`put` of a channel", bucket -> bucket.put(KEY, Channels.newChannel(stream()), PLAIN)),
                 call("`put` of a local file", bucket -> bucket.put(KEY, folder.resolve(KEY))),
                 call("`write`", bucket -> bucket.write(KEY, out -> out.write(CONTENT))),
                 call("`append` that creates the file", bucket -> {
