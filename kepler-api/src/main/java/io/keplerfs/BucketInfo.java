@@ -9,9 +9,4 @@ import java.time.Instant;
  * @param createdAt time of creation, by the clocks of the nodes
  * @param settings what the bucket keeps
  */
-public record BucketInfo(String name, Instant createdAt, BucketSettings settings) {
-    /** Describes a bucket with the default settings. */
-    public BucketInfo(String name, Instant createdAt) {
-        this(name, createdAt, BucketSettings.DEFAULTS);
-    }
-}
+public record BucketInfo(String name, Instant createdAt, BucketSettings settings) {}

@@ -27,10 +27,6 @@ import java.util.Optional;
  */
 public record Change(
         String key, VersionId version, boolean deleted, String cursor, Optional<Instant> newestSince, boolean edited) {
-    /** Makes a change of which no time is known. */
-    public Change(String key, VersionId version, boolean deleted, String cursor) {
-        this(key, version, deleted, cursor, Optional.empty(), false);
-    }
 
     /**
      * Whether this is only an edit of a version that was already the newest before this time of the cluster. With the time of

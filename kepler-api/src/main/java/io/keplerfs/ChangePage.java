@@ -26,11 +26,6 @@ public record ChangePage(List<Change> changes, String cursor, boolean more, Opti
         changes = List.copyOf(changes);
     }
 
-    /** Makes a page of which no time is known. */
-    public ChangePage(List<Change> changes, String cursor, boolean more) {
-        this(changes, cursor, more, Optional.empty());
-    }
-
     /**
      * A minute before {@link #caughtUpAt}. Each version that has been the newest since before this time was on this page or an earlier
      * one, or is older than the subscriber's first cursor.

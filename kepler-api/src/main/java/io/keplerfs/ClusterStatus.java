@@ -41,32 +41,6 @@ public record ClusterStatus(
         members = List.copyOf(members);
     }
 
-    /** The status of a node without an S3 endpoint. */
-    public ClusterStatus(
-            NodeId self,
-            NodeHealth health,
-            Optional<UUID> clusterId,
-            long epoch,
-            boolean settled,
-            int replicationFactor,
-            long queued,
-            long queuedCopies,
-            int localHealth,
-            List<Member> members) {
-        this(
-                self,
-                health,
-                clusterId,
-                epoch,
-                settled,
-                replicationFactor,
-                queued,
-                queuedCopies,
-                localHealth,
-                members,
-                Optional.empty());
-    }
-
     @Override
     public String toString() {
         return new Description("ClusterStatus")

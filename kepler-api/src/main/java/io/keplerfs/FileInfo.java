@@ -40,19 +40,6 @@ public record FileInfo(
         metadata = Map.copyOf(metadata);
     }
 
-    /** Describes a version without notes, in a bucket that keeps no versions. */
-    public FileInfo(
-            String bucket,
-            String key,
-            long sizeBytes,
-            VersionId version,
-            String contentType,
-            Map<String, String> metadata,
-            Instant modifiedAt,
-            Optional<Receipt> receipt) {
-        this(bucket, key, sizeBytes, version, contentType, metadata, modifiedAt, receipt, Notes.NONE, false);
-    }
-
     /** The tag of the notes, or the {@link #etag()} if they have none. */
     public String tag() {
         return notes.tag().isEmpty() ? etag() : notes.tag();

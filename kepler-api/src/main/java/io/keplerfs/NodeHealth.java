@@ -17,9 +17,4 @@ package io.keplerfs;
  *     Empty if nothing is. The reason ends with it too
  */
 public record NodeHealth(
-        boolean live, boolean ready, double writableShare, boolean redundant, String reason, String keyProblem) {
-    /** The health of a node without a problem with its keys. */
-    public NodeHealth(boolean live, boolean ready, double writableShare, boolean redundant, String reason) {
-        this(live, ready, writableShare, redundant, reason, "");
-    }
-}
+        boolean live, boolean ready, double writableShare, boolean redundant, String reason, String keyProblem) {}

@@ -82,7 +82,11 @@ class HeldSubscriptionTest {
     }
 
     private static ChangePage pageWith(String key, String cursor) {
-        return new ChangePage(List.of(new Change(key, VersionId.notBefore(1, 1), false, cursor)), cursor, true);
+        return new ChangePage(
+                List.of(new Change(key, VersionId.notBefore(1, 1), false, cursor, Optional.empty(), false)),
+                cursor,
+                true,
+                Optional.empty());
     }
 
     @Test

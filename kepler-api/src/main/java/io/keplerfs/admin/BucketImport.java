@@ -82,17 +82,6 @@ public final class BucketImport {
             counts = Map.copyOf(counts);
         }
 
-        /** Takes every key that is neither extra nor deleted for a listed one. */
-        public Report(Map<Outcome, Long> counts, long copiedBytes) {
-            this(
-                    counts,
-                    copiedBytes,
-                    counts.entrySet().stream()
-                            .filter(count -> count.getKey() != Outcome.EXTRA && count.getKey() != Outcome.DELETED)
-                            .mapToLong(Map.Entry::getValue)
-                            .sum());
-        }
-
         /** The number of keys with this outcome. */
         public long count(Outcome outcome) {
             return counts.getOrDefault(outcome, 0L);

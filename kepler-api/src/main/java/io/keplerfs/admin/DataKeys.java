@@ -80,11 +80,6 @@ public interface DataKeys {
         public Step {
             keys = List.copyOf(keys);
         }
-
-        /** A step that names no keys. */
-        public Step(Counts counts, Optional<String> next) {
-            this(counts, next, List.of());
-        }
     }
 
     /**
@@ -97,11 +92,6 @@ public interface DataKeys {
     record Report(long rewrapped, Counts last, List<Key> keys) {
         public Report {
             keys = List.copyOf(keys);
-        }
-
-        /** A report that names no keys. */
-        public Report(long rewrapped, Counts last) {
-            this(rewrapped, last, List.of());
         }
 
         /** The keys that no file needs. Check that the key that you want to retire is among them: it is not while it comes first. */

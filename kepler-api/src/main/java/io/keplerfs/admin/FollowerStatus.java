@@ -44,23 +44,6 @@ public record FollowerStatus(
         replacedFilters = List.copyOf(replacedFilters);
     }
 
-    /** Makes a status without replaced filters. */
-    public FollowerStatus(
-            String bucket,
-            String target,
-            Kind kind,
-            State state,
-            Optional<Duration> lag,
-            int failedKeys,
-            long changes,
-            long bytes,
-            String node,
-            String problem,
-            Optional<MirrorOptions> options,
-            List<EventFilter> filters) {
-        this(bucket, target, kind, state, lag, failedKeys, changes, bytes, node, problem, options, filters, List.of());
-    }
-
     /** Replaces {@link #replacedFilters()}. */
     public FollowerStatus withReplacedFilters(List<EventFilter> value) {
         return new FollowerStatus(

@@ -213,16 +213,6 @@ public interface MirrorCopy extends AutoCloseable {
             appliedSettings = List.copyOf(appliedSettings);
         }
 
-        /** For a call that has compared no settings. */
-        public Report(Map<Outcome, Long> counts, long bytes, Optional<Instant> completeAt) {
-            this(counts, bytes, completeAt, Map.of(), List.of());
-        }
-
-        /** For a backup without an index. */
-        public Report(Map<Outcome, Long> counts, long bytes) {
-            this(counts, bytes, Optional.empty());
-        }
-
         /** The number of files with this outcome. */
         public long count(Outcome outcome) {
             return counts.getOrDefault(outcome, 0L);

@@ -45,52 +45,6 @@ public record RepairStatus(
         recurringJobs = List.copyOf(recurringJobs);
     }
 
-    /** A status without compression. */
-    public RepairStatus(
-            NodeId node,
-            String label,
-            List<JobProgress> jobs,
-            List<Backlog> backlog,
-            long underReplicatedChunks,
-            long bandwidthBytesPerSecond,
-            long trashBytes,
-            long unreferencedBytes,
-            List<RecurringJob> recurringJobs) {
-        this(
-                node,
-                label,
-                jobs,
-                backlog,
-                underReplicatedChunks,
-                bandwidthBytesPerSecond,
-                trashBytes,
-                unreferencedBytes,
-                recurringJobs,
-                Optional.empty());
-    }
-
-    /** A status without recurring jobs. */
-    public RepairStatus(
-            NodeId node,
-            String label,
-            List<JobProgress> jobs,
-            List<Backlog> backlog,
-            long underReplicatedChunks,
-            long bandwidthBytesPerSecond,
-            long trashBytes,
-            long unreferencedBytes) {
-        this(
-                node,
-                label,
-                jobs,
-                backlog,
-                underReplicatedChunks,
-                bandwidthBytesPerSecond,
-                trashBytes,
-                unreferencedBytes,
-                List.of());
-    }
-
     /** The number of chunk copies that this node has to deliver. */
     public long copiesLeft() {
         return Backlog.copies(backlog);

@@ -99,21 +99,7 @@ public interface Membership extends AutoCloseable {
             Duration probeInterval,
             Duration probeTimeout,
             RandomGenerator random,
-            ThreadFactory threads) {
-        /** With one secret, or none if it is empty. */
-        public Local(
-                MemberInfo self,
-                List<String> seeds,
-                List<MemberInfo> known,
-                String secret,
-                Network network,
-                Duration probeInterval,
-                Duration probeTimeout,
-                RandomGenerator random,
-                ThreadFactory threads) {
-            this(self, seeds, known, Keyring.of(secret), network, probeInterval, probeTimeout, random, threads);
-        }
-    }
+            ThreadFactory threads) {}
 
     /**
      * One address of the seeds.

@@ -302,19 +302,10 @@ public interface Store extends AutoCloseable {
      * @param savedBytes the part of {@code chunkBytes} that takes no space, because chunks are compressed
      */
     record Usage(long chunks, long chunkBytes, long freeBytes, long totalBytes, long registerBytes, long savedBytes) {
-        /** For a store that does not compress. */
-        public Usage(long chunks, long chunkBytes, long freeBytes, long totalBytes, long registerBytes) {
-            this(chunks, chunkBytes, freeBytes, totalBytes, registerBytes, 0);
-        }
 
-        /** For a store that does not count its registers. */
+        /** The chunks and the room of a disk. The {@code with} methods add the other figures. */
         public Usage(long chunks, long chunkBytes, long freeBytes, long totalBytes) {
-            this(chunks, chunkBytes, freeBytes, totalBytes, 0);
-        }
-
-        /** For a disk without limits. */
-        public Usage(long chunks, long chunkBytes, long freeBytes) {
-            this(chunks, chunkBytes, freeBytes, Long.MAX_VALUE);
+            this(chunks, chunkBytes, freeBytes, totalBytes, 0, 0);
         }
 
         /** The same use, with this size of the registers. */

@@ -102,12 +102,7 @@ public interface Transport extends AutoCloseable {
      * @param keys secrets of the cluster. Peers that prove none of them are refused
      * @param threads creates every thread of the transport: daemons, named after the node and the role of the given runnable
      */
-    record Local(NodeId id, String bindHost, int port, Keyring keys, ThreadFactory threads) {
-        /** With one secret, or none if it is empty. */
-        public Local(NodeId id, String bindHost, int port, String secret, ThreadFactory threads) {
-            this(id, bindHost, port, Keyring.of(secret), threads);
-        }
-    }
+    record Local(NodeId id, String bindHost, int port, Keyring keys, ThreadFactory threads) {}
 
     /** Answers requests of peers. */
     @FunctionalInterface

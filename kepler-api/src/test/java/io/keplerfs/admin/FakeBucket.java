@@ -13,6 +13,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
 import io.keplerfs.PartInfo;
 import io.keplerfs.PartUploads;
 import io.keplerfs.Piece;
@@ -158,7 +159,9 @@ public final class FakeBucket implements Bucket {
                 options.contentType(),
                 options.metadata(),
                 FakeCluster.NOW,
-                Optional.empty());
+                Optional.empty(),
+                Notes.NONE,
+                false);
         files.put(key, new Stored(info, content.clone()));
         List<NodeId> owners = List.of(FakeCluster.SELF, FakeCluster.OTHER);
         return info.withReceipt(new Receipt(options.durability(), 2, owners, List.of(FakeCluster.OTHER)));

@@ -14,6 +14,7 @@ import io.keplerfs.KeplerListener;
 import io.keplerfs.Member;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.Subscription;
 import io.keplerfs.values.ChunkId;
@@ -48,7 +49,7 @@ public final class FakeCluster implements KeplerCluster, ClusterAdmin {
     /** JSON cuts it to whole microseconds. */
     private static final Duration UNEVEN_TRIP = Duration.ofNanos(1_500_999);
 
-    public volatile NodeHealth health = new NodeHealth(true, true, 1, false, "all members answer");
+    public volatile NodeHealth health = new NodeHealth(true, true, 1, false, "all members answer", "");
     public volatile Optional<UUID> clusterId = Optional.of(new UUID(0, 0xc0ffee));
     public volatile List<Member> members =
             List.of(member(1, MemberState.ALIVE, true), member(2, MemberState.DEAD, true, UNEVEN_TRIP));
@@ -100,8 +101,17 @@ public final class FakeCluster implements KeplerCluster, ClusterAdmin {
 
     /** Adds a losing version of a conflict, and returns its id. */
     public VersionId addConflict(String bucket, String key, byte[] content) {
-        FileInfo loser =
-                new FileInfo(bucket, key, content.length, nextVersion(), "text/plain", Map.of(), NOW, Optional.empty());
+        FileInfo loser = new FileInfo(
+                bucket,
+                key,
+                content.length,
+                nextVersion(),
+                "text/plain",
+                Map.of(),
+                NOW,
+                Optional.empty(),
+                Notes.NONE,
+                false);
         bucket(bucket).addConflict(loser, content);
         return loser.version();
     }
@@ -140,7 +150,7 @@ public final class FakeCluster implements KeplerCluster, ClusterAdmin {
         // The gateway asks this beside other calls, so it leaves the next failure to them.
         return resultOf(() -> {
             requireBucket(name);
-            return new BucketInfo(name, Instant.EPOCH);
+            return new BucketInfo(name, Instant.EPOCH, BucketSettings.DEFAULTS);
         });
     }
 
@@ -179,8 +189,9 @@ public final class FakeCluster implements KeplerCluster, ClusterAdmin {
 
     @Override
     public CompletableFuture<List<BucketInfo>> bucketsAsync() {
-        return answer(() ->
-                buckets.keySet().stream().map(name -> new BucketInfo(name, NOW)).toList());
+        return answer(() -> buckets.keySet().stream()
+                .map(name -> new BucketInfo(name, NOW, BucketSettings.DEFAULTS))
+                .toList());
     }
 
     @Override
@@ -198,7 +209,8 @@ public final class FakeCluster implements KeplerCluster, ClusterAdmin {
     @Override
     public CompletableFuture<ClusterStatus> statusAsync() {
         statusCalls.incrementAndGet();
-        return answer(() -> new ClusterStatus(SELF, health, clusterId, epoch, true, 3, 2, 1, 1, members));
+        return answer(
+                () -> new ClusterStatus(SELF, health, clusterId, epoch, true, 3, 2, 1, 1, members, Optional.empty()));
     }
 
     @Override

@@ -43,7 +43,9 @@ public class FakeRepair implements ClusterRepair {
                     7,
                     50_000_000,
                     111,
-                    222)),
+                    222,
+                    List.of(),
+                    Optional.empty())),
             List.of(FakeViews.TWO));
 
     private final List<String> orders = new CopyOnWriteArrayList<>();

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 class RepairWaitTest {
     private static final NodeId SILENT = NodeId.parse("00000000-0000-4000-8000-000000000009");
     private static final List<RepairStatus> BUSY = FakeRepair.REPORT.nodes();
-    private static final List<RepairStatus> IDLE =
-            List.of(new RepairStatus(BUSY.get(0).node(), "node-1", List.of(), List.of(), 0, 1, 0, 0));
+    private static final List<RepairStatus> IDLE = List.of(new RepairStatus(
+            BUSY.get(0).node(), "node-1", List.of(), List.of(), 0, 1, 0, 0, List.of(), Optional.empty()));
 
     private final List<String> told = new ArrayList<>();
     private RepairReport report = new RepairReport(IDLE, List.of());

@@ -18,7 +18,7 @@ class FeedFallbackTest {
     private static final FeedQuery TYPED = new FeedQuery(Optional.of("C1"), List.of("a"), true);
     private static final FeedQuery IN_CURSOR = FeedQuery.plain(Optional.of("wait.only.YQ.C1"));
     private static final FeedQuery ALONE = FeedQuery.plain(Optional.of("C1"));
-    private static final ChangePage PAGE = new ChangePage(List.of(), "C2", false);
+    private static final ChangePage PAGE = new ChangePage(List.of(), "C2", false, Optional.empty());
 
     private final OldReleases.FeedFallback feed = new OldReleases.FeedFallback();
     private final List<FeedQuery> sent = new ArrayList<>();

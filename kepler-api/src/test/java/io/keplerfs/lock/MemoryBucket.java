@@ -12,6 +12,7 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
 import io.keplerfs.PartInfo;
 import io.keplerfs.PartUploads;
 import io.keplerfs.Piece;
@@ -84,7 +85,9 @@ final class MemoryBucket implements Bucket {
                 options.contentType(),
                 options.metadata(),
                 Instant.EPOCH,
-                Optional.empty());
+                Optional.empty(),
+                Notes.NONE,
+                false);
         if (end == End.LOST_UNTOLD) {
             throw new IndeterminateException("sent, no answer", info.version());
         }

@@ -84,7 +84,7 @@ public final class FakeNode implements KeplerNode, NodeAdmin {
 
     @Override
     public NodeHealth health() {
-        return new NodeHealth(true, ready, ready ? 1 : 0, ready, ready ? "" : "1 of 3 owners reachable");
+        return new NodeHealth(true, ready, ready ? 1 : 0, ready, ready ? "" : "1 of 3 owners reachable", "");
     }
 
     @Override

@@ -139,7 +139,8 @@ public record MirrorAdmin(
                         status.node(),
                         found.text(),
                         status.options(),
-                        status.filters()))
+                        status.filters(),
+                        List.of()))
                 .orElse(status);
     }
 

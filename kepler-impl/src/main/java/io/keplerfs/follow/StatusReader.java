@@ -211,7 +211,8 @@ final class StatusReader {
                 stored.map(FollowerState::node).orElse(""),
                 problem,
                 rule.kind() == Kind.MIRROR ? Optional.of(rule.mirrorOptions()) : Optional.empty(),
-                rule.kind() == Kind.MIRROR ? List.of() : rule.webhookOptions().filters());
+                rule.kind() == Kind.MIRROR ? List.of() : rule.webhookOptions().filters(),
+                List.of());
     }
 
     private Optional<FollowerStatus> orphan(
@@ -237,6 +238,7 @@ final class StatusReader {
                 state.node(),
                 problem,
                 Optional.empty(),
+                List.of(),
                 List.of()));
     }
 

@@ -55,7 +55,8 @@ public final class MirrorJson {
                 json.field("node", FollowerStatus::node, TEXT),
                 json.fieldUnless("", "problem", FollowerStatus::problem, TEXT),
                 json.optional("options", FollowerStatus::options, OPTIONS),
-                json.fieldUnless(List.of(), "filters", FollowerStatus::filters, FILTER.list()));
+                json.fieldUnless(List.of(), "filters", FollowerStatus::filters, FILTER.list()),
+                List.of());
         List<EventFilter> replaced =
                 json.fieldUnless(List.of(), "replacedFilters", FollowerStatus::replacedFilters, FILTER.list());
         json.derived("warning", FollowerStatus::warning, TEXT);

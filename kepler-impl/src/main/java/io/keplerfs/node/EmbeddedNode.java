@@ -213,7 +213,7 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
 
     private CompletableFuture<NodeHealth> healthAsync(boolean withRedundant) {
         return closed.get()
-                ? CompletableFuture.completedFuture(new NodeHealth(false, false, 0, false, "the node is closed"))
+                ? CompletableFuture.completedFuture(new NodeHealth(false, false, 0, false, "the node is closed", ""))
                 : health.health(withRedundant);
     }
 

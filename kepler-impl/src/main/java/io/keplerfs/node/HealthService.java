@@ -67,7 +67,7 @@ record HealthService(
         }
 
         NodeHealth because(String reason, double writableShare) {
-            return new NodeHealth(this != FAILED, this == READY, writableShare, /* redundant= */ false, reason);
+            return new NodeHealth(this != FAILED, this == READY, writableShare, /* redundant= */ false, reason, "");
         }
     }
 
@@ -164,7 +164,12 @@ record HealthService(
         return problem.isEmpty()
                 ? own
                 : new NodeHealth(
-                        own.live(), own.ready(), own.writableShare(), own.redundant(), own.reason() + "; " + problem);
+                        own.live(),
+                        own.ready(),
+                        own.writableShare(),
+                        own.redundant(),
+                        own.reason() + "; " + problem,
+                        "");
     }
 
     /** With a kind of disks, a cluster can have few owners without an operator who has chosen that. */
@@ -180,7 +185,8 @@ record HealthService(
                         own.writableShare(),
                         own.redundant(),
                         own.reason() + "; files have only " + view.owners().size() + " of " + view.replication()
-                                + " replicas until more instances run"))
+                                + " replicas until more instances run",
+                        ""))
                 .orElse(own);
     }
 
@@ -272,7 +278,7 @@ record HealthService(
         return Stream.concat(views.forcedLoss().stream(), mergeConflicts.get().stream())
                 .reduce((one, other) -> one + "; " + other)
                 .map(loss -> new NodeHealth(
-                        own.live(), own.ready(), own.writableShare(), own.redundant(), own.reason() + "; " + loss))
+                        own.live(), own.ready(), own.writableShare(), own.redundant(), own.reason() + "; " + loss, ""))
                 .orElse(own);
     }
 
@@ -322,7 +328,7 @@ record HealthService(
                     + obstacle.map(more -> ". The cluster is not redundant: " + more)
                             .orElse("");
         }
-        return new NodeHealth(own.live(), own.ready(), own.writableShare(), obstacle.isEmpty(), reason);
+        return new NodeHealth(own.live(), own.ready(), own.writableShare(), obstacle.isEmpty(), reason, "");
     }
 
     private String wayOutOfMove(Ownership ownership, Set<NodeId> answering, Set<NodeId> full) {

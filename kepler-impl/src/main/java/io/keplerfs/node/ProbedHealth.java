@@ -34,7 +34,7 @@ record ProbedHealth(NodeParts parts) implements HealthCheck {
     }
 
     private static NodeHealth with(NodeHealth own, boolean ready, String reason) {
-        return new NodeHealth(own.live(), ready, own.writableShare(), /* redundant= */ false, reason);
+        return new NodeHealth(own.live(), ready, own.writableShare(), /* redundant= */ false, reason, "");
     }
 
     @Override

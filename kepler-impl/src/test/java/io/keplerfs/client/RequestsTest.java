@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.ClusterStatus;
 import io.keplerfs.Consistency;
 import io.keplerfs.Credentials;
@@ -19,6 +20,7 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
 import io.keplerfs.Member;
 import io.keplerfs.NodeHealth;
+import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Receipt;
 import io.keplerfs.values.Contact;
@@ -127,7 +129,9 @@ class RequestsTest {
                         "text/plain",
                         Map.of("naïve", "100%"),
                         Instant.parse("2026-01-02T03:04:05.678Z"),
-                        Optional.empty()));
+                        Optional.empty(),
+                        Notes.NONE,
+                        false));
         assertThat(request(gateways.a()).getRequestLine())
                 .isEqualTo("HEAD /v1/files/reports/?key=..&consistency=local&verify=sha256 HTTP/1.1");
     }
@@ -195,7 +199,8 @@ class RequestsTest {
 
         assertThat(gateways.cluster.createBucket("reports").name()).isEqualTo("reports");
         assertThat(gateways.cluster.buckets())
-                .containsExactly(new BucketInfo("reports", Instant.parse("2026-01-02T03:04:05.678Z")));
+                .containsExactly(
+                        new BucketInfo("reports", Instant.parse("2026-01-02T03:04:05.678Z"), BucketSettings.DEFAULTS));
         gateways.cluster.deleteBucket("reports");
 
         assertThat(request(gateways.a()).getRequestLine()).isEqualTo("PUT /v1/buckets/reports HTTP/1.1");
@@ -222,7 +227,7 @@ class RequestsTest {
         assertThat(gateways.cluster.status())
                 .isEqualTo(new ClusterStatus(
                         TWO,
-                        new NodeHealth(true, false, 0.5, false, "no answer from b"),
+                        new NodeHealth(true, false, 0.5, false, "no answer from b", ""),
                         Optional.empty(),
                         7,
                         false,
@@ -230,7 +235,8 @@ class RequestsTest {
                         5,
                         4,
                         2,
-                        List.of(A)));
+                        List.of(A),
+                        Optional.empty()));
         assertThat(gateways.cluster.manifestOwners("reports", "a/../b")).containsExactly(A);
 
         request(gateways.a());

@@ -63,7 +63,7 @@ class LargeInlineFilesTest {
         return new ForwardingStore(store) {
             @Override
             public Usage usage() {
-                return full.contains(nodeId()) ? new Usage(0, 0, 100 << 20) : super.usage();
+                return full.contains(nodeId()) ? new Usage(0, 0, 100 << 20, Long.MAX_VALUE) : super.usage();
             }
         };
     }

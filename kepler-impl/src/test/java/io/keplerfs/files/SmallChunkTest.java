@@ -85,7 +85,7 @@ class SmallChunkTest {
                 Store.class,
                 (self, method, given) ->
                         method.getName().equals("usage") && store.nodeId().equals(THIRD)
-                                ? new Store.Usage(0, 0, 0)
+                                ? new Store.Usage(0, 0, 0, Long.MAX_VALUE)
                                 : method.invoke(store, given)));
         put(cluster, "a", content(1));
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.FileInfo;
+import io.keplerfs.Notes;
 import io.keplerfs.values.VersionId;
 import java.time.Instant;
 import java.util.List;
@@ -133,7 +134,17 @@ class NameFilterTest {
     private static boolean finds(FileQuery query, String name) {
         return query.matches(
                 name,
-                new FileInfo("box", name, 0, VersionId.notBefore(1, 1), "", Map.of(), Instant.EPOCH, Optional.empty()));
+                new FileInfo(
+                        "box",
+                        name,
+                        0,
+                        VersionId.notBefore(1, 1),
+                        "",
+                        Map.of(),
+                        Instant.EPOCH,
+                        Optional.empty(),
+                        Notes.NONE,
+                        false));
     }
 
     @ParameterizedTest

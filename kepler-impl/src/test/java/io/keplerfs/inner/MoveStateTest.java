@@ -35,7 +35,17 @@ class MoveStateTest {
     })
     void theTargetDecidesWhatBecomesOfTheSource(
             int replaced, int target, int copyOf, MoveState state, MoveState.Step waiting, MoveState.Step givingUp) {
-        FileInfo file = new FileInfo("box", "b", 0, id(target), "text/plain", Map.of(), Instant.EPOCH, Optional.empty())
+        FileInfo file = new FileInfo(
+                        "box",
+                        "b",
+                        0,
+                        id(target),
+                        "text/plain",
+                        Map.of(),
+                        Instant.EPOCH,
+                        Optional.empty(),
+                        Notes.NONE,
+                        false)
                 .withNotes(claim(copyOf, replaced, target).addTo(Notes.NONE));
 
         assertThat(MoveState.of(claim(1, replaced, 2), Optional.of(file).filter(any -> target > 0)))

@@ -270,8 +270,13 @@ class WrappedBucketTest {
 
         @Override
         public void onNext(Change change) {
-            next.onNext(
-                    new Change(change.key().replace("acme/", ""), change.version(), change.deleted(), change.cursor()));
+            next.onNext(new Change(
+                    change.key().replace("acme/", ""),
+                    change.version(),
+                    change.deleted(),
+                    change.cursor(),
+                    Optional.empty(),
+                    false));
         }
 
         @Override

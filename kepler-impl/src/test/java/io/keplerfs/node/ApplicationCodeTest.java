@@ -412,9 +412,11 @@ class ApplicationCodeTest {
                         "a/b",
                         Map.of(),
                         Instant.EPOCH,
-                        Optional.empty()));
+                        Optional.empty(),
+                        Notes.NONE,
+                        false));
         values.put(BucketSettings.class, BucketSettings.DEFAULTS);
-        values.put(BucketInfo.class, new BucketInfo("file", Instant.EPOCH));
+        values.put(BucketInfo.class, new BucketInfo("file", Instant.EPOCH, BucketSettings.DEFAULTS));
         values.put(Piece.class, Piece.of("files", "file"));
         values.put(Optional.class, Optional.empty());
         values.put(PutOptions.class, PutOptions.defaults());

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.keplerfs.BuiltIns;
 import io.keplerfs.spi.ForwardingMembership;
 import io.keplerfs.spi.ForwardingTransport;
+import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Store;
@@ -102,7 +103,8 @@ class FlawedPlugInsTest {
         @Override
         public int start(Transport.Local local, Handler handler) throws IOException {
             return super.start(
-                    new Transport.Local(local.id(), local.bindHost(), local.port(), "", local.threads()), handler);
+                    new Transport.Local(local.id(), local.bindHost(), local.port(), Keyring.of(""), local.threads()),
+                    handler);
         }
     }
 

@@ -359,7 +359,7 @@ public final class SimStore implements Store {
 
     @Override
     public Usage usage() {
-        return new Usage(0, 0, Long.MAX_VALUE);
+        return new Usage(0, 0, Long.MAX_VALUE, Long.MAX_VALUE);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.keplerfs.spi.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.spi.ClusterCard;
+import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.values.MemberState;
@@ -68,7 +69,7 @@ final class GossipNode implements Membership.Host {
                         self,
                         seeds,
                         known,
-                        secret,
+                        Keyring.of(secret),
                         Network.LAN,
                         probeInterval,
                         probeInterval.dividedBy(2),

@@ -1,5 +1,6 @@
 package io.keplerfs.spi.contract;
 
+import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Peer;
@@ -37,7 +38,7 @@ final class TransportNodes implements AutoCloseable {
     Node start(NodeId id, int port, String secret, Transport.Handler handler) throws Exception {
         Transport transport = newTransport.call();
         RecordedThreads threads = new RecordedThreads(id);
-        int bound = transport.start(new Transport.Local(id, host, port, secret, threads), handler);
+        int bound = transport.start(new Transport.Local(id, host, port, Keyring.of(secret), threads), handler);
         Node node = new Node(transport, new Peer(id, host, bound), threads);
         nodes.add(node);
         return node;

@@ -62,6 +62,7 @@ class RepairCommandTest {
                 1,
                 0,
                 0,
-                List.of(job));
+                List.of(job),
+                Optional.empty());
     }
 }

@@ -31,6 +31,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -384,11 +385,11 @@ class ClientCommandsTest {
 
     @Test
     void statusSaysFirstWhyCallsFail() {
-        terminal.cluster().health = new NodeHealth(true, false, 0, false, "no answer from node-b, node-c");
+        terminal.cluster().health = new NodeHealth(true, false, 0, false, "no answer from node-b, node-c", "");
         assertThat(terminal.run("status").out())
                 .startsWith("not ready, calls through the answering node (*) fail: no answer from node-b, node-c\n");
 
-        terminal.cluster().health = new NodeHealth(true, true, 0.667, false, "no room for new files on node-b");
+        terminal.cluster().health = new NodeHealth(true, true, 0.667, false, "no room for new files on node-b", "");
         assertThat(terminal.run("status").out())
                 .startsWith("only 66 % of the files can be written: no room for new files on node-b\n");
     }
@@ -412,7 +413,7 @@ class ClientCommandsTest {
 
     @Test
     void statusDoesNotWaitThroughANodeThatHasFailed() {
-        terminal.cluster().health = new NodeHealth(false, false, 0, false, "its disk is gone");
+        terminal.cluster().health = new NodeHealth(false, false, 0, false, "its disk is gone", "");
 
         Result result = terminal.run("status", "--await-redundant", "3");
 
@@ -607,7 +608,8 @@ class ClientCommandsTest {
 
     @Test
     void statusSaysThatChunksLackACopyAlsoWhenNothingCanBeCopied() {
-        RepairStatus lacking = new RepairStatus(FakeCluster.id(1), "node-1", List.of(), List.of(), 1, 50, 0, 0);
+        RepairStatus lacking = new RepairStatus(
+                FakeCluster.id(1), "node-1", List.of(), List.of(), 1, 50, 0, 0, List.of(), Optional.empty());
 
         assertThat(RepairText.line(new RepairReport(List.of(lacking), List.of())))
                 .contains("repair: at most 1 chunk lacks a copy, and nothing can be copied now");

@@ -189,7 +189,7 @@ public final class MemoryStore implements Store {
 
     private void count(int chunks, long bytes) {
         Usage usage = tables.usage;
-        tables.usage = new Usage(usage.chunks() + chunks, usage.chunkBytes() + bytes, Long.MAX_VALUE);
+        tables.usage = new Usage(usage.chunks() + chunks, usage.chunkBytes() + bytes, Long.MAX_VALUE, Long.MAX_VALUE);
     }
 
     @Override

@@ -40,7 +40,7 @@ final class MemoryTables {
     /** Any thread may read this one. */
     final AtomicLong registerBytes = new AtomicLong();
 
-    volatile Store.Usage usage = new Store.Usage(0, 0, Long.MAX_VALUE);
+    volatile Store.Usage usage = new Store.Usage(0, 0, Long.MAX_VALUE, Long.MAX_VALUE);
 
     /**
      * A chunk with its bytes.

@@ -121,6 +121,7 @@ final class ApplySteps {
         return new InnerConfig.Applied(
                 List.copyOf(differences),
                 List.copyOf(ofSettings),
-                Optional.of(new MirrorCopy.Report(files, bytes)).filter(any -> hasRestored));
+                Optional.of(new MirrorCopy.Report(files, bytes, Optional.empty(), Map.of(), List.of()))
+                        .filter(any -> hasRestored));
     }
 }

@@ -512,7 +512,7 @@ public final class BucketFollower implements AutoCloseable {
             }
             comparisonProblem = "";
             List<Change> changes = differing.stream()
-                    .map(key -> new Change(key, VersionId.NONE, false, ""))
+                    .map(key -> new Change(key, VersionId.NONE, false, "", Optional.empty(), false))
                     .toList();
             return new Batch(changes, () -> {
                 delayed.remove(changes);

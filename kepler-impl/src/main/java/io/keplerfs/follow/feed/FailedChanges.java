@@ -32,7 +32,9 @@ public final class FailedChanges {
                     json.field("key", of -> of.change.key(), Codec.TEXT),
                     json.field("version", of -> of.change.version(), Codec.VERSION_ID),
                     json.field("deleted", of -> of.change.deleted(), Codec.BOOLEAN),
-                    ""),
+                    "",
+                    Optional.empty(),
+                    false),
             json.field("reason", Refusal::reason, Codec.TEXT)));
 
     private static final Codec<List<Refusal>> JSON = REFUSAL.listIn(FORMAT, "failed");
@@ -42,7 +44,7 @@ public final class FailedChanges {
 
     void add(Change change, String reason) {
         Refusal refusal = new Refusal(
-                new Change(change.key(), change.version(), change.deleted(), ""),
+                new Change(change.key(), change.version(), change.deleted(), "", Optional.empty(), false),
                 Excerpt.of(reason, MAX_REASON_LENGTH));
         isStored &= refusal.equals(byKey.put(change.key(), refusal));
     }

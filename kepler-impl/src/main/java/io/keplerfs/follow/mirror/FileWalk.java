@@ -21,6 +21,7 @@ import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -196,7 +197,7 @@ public final class FileWalk extends BulkRun {
     /** Waits for all jobs, and sums them up. */
     public synchronized MirrorCopy.Report report(Optional<Instant> completeAt) {
         awaitIdle();
-        return new MirrorCopy.Report(counts, bytes, completeAt);
+        return new MirrorCopy.Report(counts, bytes, completeAt, Map.of(), List.of());
     }
 
     FollowClock clock() {

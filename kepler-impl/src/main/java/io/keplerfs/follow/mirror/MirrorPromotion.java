@@ -28,6 +28,7 @@ import io.keplerfs.text.S3Notes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
@@ -96,7 +97,7 @@ public final class MirrorPromotion {
                     .write(site, entry, clock.wall());
         } else if (entry.isEmpty()) {
             // An earlier call has finished, and the owner may have changed the settings since.
-            return new MirrorCopy.Report(Map.of(), 0);
+            return new MirrorCopy.Report(Map.of(), 0, Optional.empty(), Map.of(), List.of());
         } else {
             completeAt = walk(walk -> walk.report(BackupProof.ageOf(site, walk, claim)))
                     .completeAt();

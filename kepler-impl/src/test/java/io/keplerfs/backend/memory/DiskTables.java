@@ -230,6 +230,7 @@ public final class DiskTables {
                 tables.usage = new Store.Usage(
                         tables.usage.chunks() + sign,
                         tables.usage.chunkBytes() + (long) sign * chunk.bytes().length,
+                        Long.MAX_VALUE,
                         Long.MAX_VALUE);
             }
         }

@@ -9,6 +9,7 @@ import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
 import io.keplerfs.spi.ClusterCard;
+import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
@@ -212,7 +213,7 @@ class MemoryNetworkTest {
 
     private Transport transport(NodeId id, Transport.Handler handler) throws IOException {
         Transport transport = network.newTransport();
-        assertThat(transport.start(new Transport.Local(id, "", 0, "", DAEMONS), handler))
+        assertThat(transport.start(new Transport.Local(id, "", 0, Keyring.of(""), DAEMONS), handler))
                 .isZero();
         opened.add(transport);
         return transport;
@@ -245,7 +246,7 @@ class MemoryNetworkTest {
                         self,
                         List.of(),
                         List.of(),
-                        "",
+                        Keyring.of(""),
                         Network.LAN,
                         Duration.ofSeconds(1),
                         Duration.ofMillis(500),

@@ -2,6 +2,7 @@ package io.keplerfs.backend.swim;
 
 import io.keplerfs.backend.swim.EnvelopeCodec.Envelope;
 import io.keplerfs.spi.ClusterCard;
+import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.values.MemberState;
@@ -64,7 +65,7 @@ final class GossipNode {
                 self,
                 seeds,
                 known,
-                "",
+                Keyring.of(""),
                 Network.LAN,
                 network.timings.probeInterval(),
                 network.timings.probeTimeout(),

@@ -2,6 +2,7 @@ package io.keplerfs.backend.swim;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.keplerfs.spi.ClusterCard;
+import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.values.MemberState;
@@ -70,7 +71,7 @@ final class LoopbackNode implements Membership.Host, AutoCloseable {
                         self,
                         seeds,
                         List.of(),
-                        secret,
+                        Keyring.of(secret),
                         Network.LAN,
                         probeInterval,
                         probeTimeout,

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.base.net.Lobby;
+import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Peer;
 import io.keplerfs.spi.Transport;
@@ -219,7 +220,7 @@ class StrangersTest {
     void aPortThatIsTakenSaysWhichSettingChangesIt() throws Exception {
         TcpTransport second = new TcpTransport(System::nanoTime, new SecureRandom(), Optional.empty());
         Transport.Local taken = new Transport.Local(
-                new NodeId(new UUID(9, 9)), "127.0.0.1", node.peer().transferPort(), "", Thread::new);
+                new NodeId(new UUID(9, 9)), "127.0.0.1", node.peer().transferPort(), Keyring.of(""), Thread::new);
 
         assertThatThrownBy(() -> second.start(taken, TcpNodes::echo))
                 .isInstanceOf(IOException.class)

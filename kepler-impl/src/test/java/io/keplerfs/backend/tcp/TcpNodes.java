@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.base.net.TlsIdentity;
+import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.Lane;
 import io.keplerfs.spi.Message;
 import io.keplerfs.spi.Peer;
@@ -96,7 +97,8 @@ final class TcpNodes implements AutoCloseable {
                 new TcpTransport(System::nanoTime, new SecureRandom(), certificates, timings.build(), BUDGET_BYTES);
         transports.add(transport);
         NodeId id = new NodeId(UUID.randomUUID());
-        int port = transport.start(new Transport.Local(id, "127.0.0.1", 0, secret, this::newThread), handler);
+        int port =
+                transport.start(new Transport.Local(id, "127.0.0.1", 0, Keyring.of(secret), this::newThread), handler);
         return new Node(transport, new Peer(id, "127.0.0.1", port));
     }
 

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ClusterChangesTest {
-    private static final NodeHealth HEALTH = new NodeHealth(true, true, 1, false, "all members answer");
+    private static final NodeHealth HEALTH = new NodeHealth(true, true, 1, false, "all members answer", "");
     private static final NodeAddress ADDRESS = new NodeAddress("h", 1, 2, 3);
 
     @Test
@@ -103,7 +103,8 @@ class ClusterChangesTest {
     }
 
     static ClusterStatus status(long epoch, boolean settled, Member... members) {
-        return new ClusterStatus(id(1), HEALTH, Optional.empty(), epoch, settled, 3, 0, 0, 0, List.of(members));
+        return new ClusterStatus(
+                id(1), HEALTH, Optional.empty(), epoch, settled, 3, 0, 0, 0, List.of(members), Optional.empty());
     }
 
     static Member member(int number, MemberState state) {

@@ -34,7 +34,7 @@ class MonitorTest {
             meter.received(5L * period);
             IntStream.range(0, 1000)
                     .forEach(answer -> meter.answered(answer < 5 ? 900_000_000 : answer < 20 ? 50_000_000 : 1000));
-            meter.endPeriod(TrafficMeter.PERIOD.toNanos(), new Store.Usage(1, 2, 3));
+            meter.endPeriod(TrafficMeter.PERIOD.toNanos(), new Store.Usage(1, 2, 3, Long.MAX_VALUE));
         }
         assertThat(meter.samples(true)).hasSize(120);
         assertThat(meter.samples(false).get(0).receivedPerSecond()).isEqualTo(199);

@@ -101,7 +101,7 @@ class ChainTest {
                     return disksGoOn.thenCompose(go -> store.writeChunk((ChunkId) given[0], (ByteBuffer) given[1]));
                 }
                 return method.getName().equals("usage") && full.contains(owner)
-                        ? new Store.Usage(0, 0, 0)
+                        ? new Store.Usage(0, 0, 0, Long.MAX_VALUE)
                         : method.invoke(store, given);
             });
             Rpc rpc = network.attach(owner, new SimProcess(world, 0));

@@ -122,7 +122,7 @@ class ChunkServerTest {
 
     @Test
     void newBytesThatNobodyAskedForLeaveTheRoomOfCopies() {
-        usage = new Store.Usage(0, 0, usage.newBytesFloor());
+        usage = new Store.Usage(0, 0, usage.newBytesFloor(), Long.MAX_VALUE);
         CompletableFuture<Void> stored = other.put(OWNER, HASHED, PIN, BYTES);
         allow("write");
 
@@ -133,7 +133,7 @@ class ChunkServerTest {
     @Test
     void aFullOwnerConfirmsTheCopyThatItHas() {
         store.writeChunk(CHUNK, BYTES).join();
-        usage = new Store.Usage(0, 0, 0);
+        usage = new Store.Usage(0, 0, 0, Long.MAX_VALUE);
         CompletableFuture<Void> stored = other.put(OWNER, HASHED, PIN, BYTES);
         allow("write");
 

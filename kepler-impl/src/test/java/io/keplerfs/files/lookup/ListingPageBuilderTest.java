@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ListOptions;
 import io.keplerfs.ListPage;
+import io.keplerfs.Notes;
 import io.keplerfs.sim.SeedReplay;
 import io.keplerfs.sim.Seeds;
 import io.keplerfs.spi.Fold;
@@ -25,7 +26,16 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class ListingPageBuilderTest {
     private static FileInfo file(String key) {
         return new FileInfo(
-                "b", key, 0, new VersionId(new UUID(0, 1)), "x/y", Map.of(), Instant.EPOCH, Optional.empty());
+                "b",
+                key,
+                0,
+                new VersionId(new UUID(0, 1)),
+                "x/y",
+                Map.of(),
+                Instant.EPOCH,
+                Optional.empty(),
+                Notes.NONE,
+                false);
     }
 
     /** Builds one page from these keys, as the lister does. */

@@ -48,7 +48,8 @@ class FollowFormatsTest {
     void state() throws IOException {
         FollowerState state = FollowerState.fromBytes(sample("state-1")).orElseThrow();
 
-        assertThat(state.isOf(new BucketInfo("box", Instant.ofEpochMilli(1767225500000L)), MIRROR))
+        assertThat(state.isOf(
+                        new BucketInfo("box", Instant.ofEpochMilli(1767225500000L), BucketSettings.DEFAULTS), MIRROR))
                 .isTrue();
         assertThat(state.cursor).hasValue("AQID");
         assertThat(state.completeMillis()).hasValue(1767225700000L);
@@ -60,7 +61,13 @@ class FollowFormatsTest {
         FailedChanges failed = FailedChanges.fromBytes(sample("failed-1")).orElseThrow();
 
         assertThat(failed.changes())
-                .containsExactly(new Change("a.jpg", VersionId.parse("0195000000007000800000000000002a"), true, ""));
+                .containsExactly(new Change(
+                        "a.jpg",
+                        VersionId.parse("0195000000007000800000000000002a"),
+                        true,
+                        "",
+                        Optional.empty(),
+                        false));
         assertThat(failed.toBytes()).isEqualTo(sample("failed-1"));
     }
 }

@@ -11,6 +11,7 @@ import io.keplerfs.Hold;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.BucketImport;
 import io.keplerfs.admin.BucketImport.Outcome;
@@ -495,7 +496,16 @@ class BucketImportTest {
     @Test
     void aRecordedMarkIsStillRead() {
         FileInfo file = new FileInfo(
-                "photos", "a", 1, VersionId.notBefore(1, 2), "text/plain", Map.of(), Instant.EPOCH, Optional.empty());
+                "photos",
+                "a",
+                1,
+                VersionId.notBefore(1, 2),
+                "text/plain",
+                Map.of(),
+                Instant.EPOCH,
+                Optional.empty(),
+                Notes.NONE,
+                false);
         FileInfo marked = file.withNotes(file.notes()
                 .with("s3.tags", "{\"k\":\"v\"}")
                 .with("s3.expires", "0")

@@ -286,9 +286,9 @@ class BackupIndexTest {
             two.source.delete(key);
         }
         List<Change> page = List.of(
-                new Change("a", VersionId.NONE, true, ""),
-                new Change("b", VersionId.NONE, false, ""),
-                new Change("c", VersionId.NONE, true, ""));
+                new Change("a", VersionId.NONE, true, "", Optional.empty(), false),
+                new Change("b", VersionId.NONE, false, "", Optional.empty(), false),
+                new Change("c", VersionId.NONE, true, "", Optional.empty(), false));
 
         mirror.beforeChanges(page);
         mirror.deliver(page.get(0));
@@ -476,14 +476,14 @@ class BackupIndexTest {
         two.keepsIndex = false;
         write("a", "b");
         assertThat(indexObjects()).isEmpty();
-        assertThat(restore()).isEqualTo(new Report(Map.of(RESTORED, 2L), 2));
+        assertThat(restore()).isEqualTo(new Report(Map.of(RESTORED, 2L), 2, Optional.empty(), Map.of(), List.of()));
         assertThat(two.restore(newName(), CURRENT.withMaxAge(Duration.ofDays(1)))
                         .isClean())
                 .isFalse();
 
         two.keepsIndex = true;
         page();
-        assertThat(restore()).isEqualTo(new Report(Map.of(RESTORED, 2L), 2));
+        assertThat(restore()).isEqualTo(new Report(Map.of(RESTORED, 2L), 2, Optional.empty(), Map.of(), List.of()));
         compareIfAsked();
         two.copies.delete("a");
 
@@ -500,7 +500,7 @@ class BackupIndexTest {
         two.source.delete("a");
         page("a");
 
-        assertThat(restore()).isEqualTo(new Report(Map.of(RESTORED, 1L), 1));
+        assertThat(restore()).isEqualTo(new Report(Map.of(RESTORED, 1L), 1, Optional.empty(), Map.of(), List.of()));
     }
 
     @Test

@@ -473,7 +473,7 @@ class CopyMacTest {
             for (boolean hasHit = true; hasHit; files++) {
                 String key = "file" + files;
                 putInParts(key);
-                mirror.deliver(new Change(key, VersionId.NONE, false, ""));
+                mirror.deliver(new Change(key, VersionId.NONE, false, "", Optional.empty(), false));
                 StoredContent copy = stored(copies, key);
                 Damage damage = new Damage(files);
                 byte[] bytes = damage.of(new String(bytesOf(copy), ISO_8859_1)).getBytes(ISO_8859_1);

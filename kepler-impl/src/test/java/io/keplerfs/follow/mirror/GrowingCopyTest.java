@@ -228,7 +228,7 @@ class GrowingCopyTest {
             useS3();
         }
         MirrorDelivery mirror = two.begin(two.source, MirrorOptions.defaults(), site, 1);
-        Change change = new Change("log", VersionId.NONE, false, "");
+        Change change = new Change("log", VersionId.NONE, false, "", Optional.empty(), false);
         two.source.append("log", bytes(sizeBytes));
         for (int copy = 0; copy <= Pacing.GROWTHS_OF_A_LOG; copy++) {
             assertThat(mirror.delayOf(change)).isZero();

@@ -192,7 +192,7 @@ class MirrorDeliveryTest {
         two.source.delete("a");
         two.forcedEpoch = 7;
 
-        assertThatThrownBy(() -> mirror.deliver(new Change("a", VersionId.NONE, false, "")))
+        assertThatThrownBy(() -> mirror.deliver(new Change("a", VersionId.NONE, false, "", Optional.empty(), false)))
                 .hasMessageContaining("forced a view");
         assertThatThrownBy(() -> two.begin(2))
                 .isInstanceOf(OperatorNeededException.class)

@@ -82,7 +82,9 @@ class MirrorFormatsTest {
                         "text/plain",
                         Map.of("by", "ann"),
                         Instant.ofEpochMilli(1767225600000L),
-                        Optional.empty())
+                        Optional.empty(),
+                        Notes.NONE,
+                        false)
                 .withNotes(Notes.NONE.withTag("tag").with("colour", "red"));
         String sha256 = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
         String sample = "1 3eb1bd439947eb765c1ffaaab7390911 " + sha256 + " 1767225600000 00c0ffee00c0ffee 7";

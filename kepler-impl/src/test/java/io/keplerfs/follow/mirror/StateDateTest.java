@@ -20,7 +20,7 @@ class StateDateTest {
     private static final StateDate OF_A_USER = new StateDate(NOW, StateDate.Writer.USER);
 
     private static FileInfo file(String key, VersionId id, Instant date) {
-        return new FileInfo("books", key, 1, id, "text/plain", Map.of(), date, Optional.empty());
+        return new FileInfo("books", key, 1, id, "text/plain", Map.of(), date, Optional.empty(), Notes.NONE, false);
     }
 
     @ParameterizedTest

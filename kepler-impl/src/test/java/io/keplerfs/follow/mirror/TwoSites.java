@@ -127,11 +127,11 @@ final class TwoSites {
     /** Delivers one page, and returns the bytes that were sent. */
     static long deliver(MirrorDelivery mirror, String... keys) throws IOException {
         mirror.beforeChanges(Stream.of(keys)
-                .map(key -> new Change(key, VersionId.NONE, false, ""))
+                .map(key -> new Change(key, VersionId.NONE, false, "", Optional.empty(), false))
                 .toList());
         long bytes = 0;
         for (String key : keys) {
-            bytes += mirror.deliver(new Change(key, VersionId.NONE, false, ""));
+            bytes += mirror.deliver(new Change(key, VersionId.NONE, false, "", Optional.empty(), false));
         }
         return bytes;
     }

@@ -168,7 +168,7 @@ class BoundsTest {
     }
 
     private static CompletableFuture<NodeHealth> healthy(String reason) {
-        return CompletableFuture.completedFuture(new NodeHealth(true, true, 1, true, reason));
+        return CompletableFuture.completedFuture(new NodeHealth(true, true, 1, true, reason, ""));
     }
 
     private static void awaitEviction(GatewayFixture http) {

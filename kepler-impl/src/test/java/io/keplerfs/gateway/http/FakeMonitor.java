@@ -25,7 +25,17 @@ public final class FakeMonitor implements ClusterMonitor {
 
     public static final ClusterSnapshot QUIET = new ClusterSnapshot(
             new ClusterStatus(
-                    SELF, new NodeHealth(true, true, 1, false, ""), Optional.empty(), 1, true, 3, 0, 0, 0, List.of()),
+                    SELF,
+                    new NodeHealth(true, true, 1, false, "", ""),
+                    Optional.empty(),
+                    1,
+                    true,
+                    3,
+                    0,
+                    0,
+                    0,
+                    List.of(),
+                    Optional.empty()),
             Map.of(),
             Map.of(),
             Map.of(),

@@ -67,7 +67,7 @@ public final class GatewayFixture implements AutoCloseable {
 
     public volatile LongSupplier clusterMillis = System::currentTimeMillis;
 
-    volatile NodeHealth health = new NodeHealth(true, true, 1, true, "");
+    volatile NodeHealth health = new NodeHealth(true, true, 1, true, "", "");
 
     public GatewayFixture() throws IOException {
         this(TestLimits.defaults());

@@ -274,13 +274,13 @@ class GatewayRoutesTest {
         assertThat(http.get("/health/live?cache=buster").status()).isEqualTo(200);
         assertThat(http.get("/health/ready").status()).isEqualTo(200);
 
-        http.health = new NodeHealth(true, false, 0, false, "waiting for a majority");
+        http.health = new NodeHealth(true, false, 0, false, "waiting for a majority", "");
         assertThat(http.get("/health/live").status()).isEqualTo(200);
         Answer notReady = http.get("/health/ready");
         assertThat(notReady.status()).isEqualTo(503);
         assertThat(notReady.json().get("reason").getAsString()).isEqualTo("waiting for a majority");
 
-        http.health = new NodeHealth(false, false, 0, false, "disk is gone");
+        http.health = new NodeHealth(false, false, 0, false, "disk is gone", "");
         assertThat(http.get("/health/live").status()).isEqualTo(503);
     }
 
@@ -288,7 +288,7 @@ class GatewayRoutesTest {
     void aProbeSaysWhetherANodeMayBeStopped() throws IOException {
         assertThat(http.get("/health/redundant").status()).isEqualTo(200);
 
-        http.health = new NodeHealth(true, true, 0.75, false, "no answer from b");
+        http.health = new NodeHealth(true, true, 0.75, false, "no answer from b", "");
         Answer notNow = http.get("/health/redundant");
         assertThat(notNow.status()).isEqualTo(503);
         assertThat(notNow.text().strip())

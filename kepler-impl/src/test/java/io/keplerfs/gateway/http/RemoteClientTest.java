@@ -21,6 +21,7 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
+import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
@@ -310,7 +311,9 @@ class RemoteClientTest {
                 "text/plain",
                 winner.metadata(),
                 winner.modifiedAt(),
-                Optional.empty());
+                Optional.empty(),
+                Notes.NONE,
+                false);
         fixture.bucket.addConflict(loser, content);
         fixture.cluster.addConflict("box", "a/later", content);
         Conflicts conflicts = box.conflicts();

@@ -108,7 +108,11 @@ final class SampleCluster implements InvocationHandler {
                 new ListPage(List.of(file), prefixes, optional("b")),
                 new VersionPage(List.of(version), prefixes, optional("b"), optional(VERSION)),
                 new ConflictPage(List.of(new Conflict(file, optional(VERSION), LATER)), optional("b")),
-                new ChangePage(List.of(new Change("a", VERSION, full, "c1")), "c2", !full),
+                new ChangePage(
+                        List.of(new Change("a", VERSION, full, "c1", Optional.empty(), false)),
+                        "c2",
+                        !full,
+                        Optional.empty()),
                 new PartUploadPage(List.of(upload), optional("b")),
                 new PartInfo(3, 5_000_000, full ? "cd".repeat(32) : "tag", receipt, NOW),
                 new BucketInfo("box", NOW, full ? settings : BucketSettings.DEFAULTS));
@@ -119,19 +123,21 @@ final class SampleCluster implements InvocationHandler {
         NodeAddress address = new NodeAddress("10.0.0.1", 3000, 4000, 5000);
         Optional<Contact> contact = optional(new Contact(Duration.ofMillis(420), optional(Duration.ofNanos(15_000))));
         Member member = new Member(ONE, "a", "east", 2, address, MemberState.SUSPECT, 3, full, 0.25, 12, -1, contact);
-        NodeHealth health = new NodeHealth(true, full, 1, false, "a reason");
+        NodeHealth health = new NodeHealth(true, full, 1, false, "a reason", "");
         ChunkReport.Need need = new ChunkReport.Need(VERSION, "box", "a", ChunkReport.Need.State.INTENT, NOW);
         ChunkReport.Copy copy = new ChunkReport.Copy(ONE, full, ChunkReport.Copy.State.TRASH, "why", List.of(need));
         JobProgress job = new JobProgress(
                 RepairJob.ANTI_ENTROPY, JobProgress.State.RUNNING, 1, 2, 30, 400, full ? 5 : 0, 6, optional(NOW));
         Backlog backlog = new Backlog(Priority.ONE_COPY_LEFT, 12, 7, 20_000);
-        RepairStatus repair = new RepairStatus(ONE, "a", List.of(job), List.of(backlog), 8, 9, 10, 11);
+        RepairStatus repair =
+                new RepairStatus(ONE, "a", List.of(job), List.of(backlog), 8, 9, 10, 11, List.of(), Optional.empty());
         ViewStatus.Member draining = new ViewStatus.Member(ONE, "a", "east", 2, ViewStatus.State.DRAINING, 12);
         User user = new User("alice", "Alice", optional("alice@example.org"));
         return Stream.of(
                 CHUNK,
                 member,
-                new ClusterStatus(ONE, health, optional(new UUID(8, 9)), 7, full, 3, 4, 5, 6, List.of(member)),
+                new ClusterStatus(
+                        ONE, health, optional(new UUID(8, 9)), 7, full, 3, 4, 5, 6, List.of(member), Optional.empty()),
                 new ChunkReport(CHUNK, 7, full, List.of(copy)),
                 new RepairReport(List.of(repair), List.of(TWO)),
                 new ViewStatus(7, full, 3, 5, List.of(draining), List.of(TWO), "an obstacle"),
@@ -156,7 +162,8 @@ final class SampleCluster implements InvocationHandler {
                         optional(MirrorOptions.defaults()),
                         full
                                 ? List.of(new EventFilter("photos", List.of(EventFilter.CREATED), "in/", ".jpg"))
-                                : List.of()),
+                                : List.of(),
+                        List.of()),
                 new FollowerStatus.FailedKey("a", "a reason"),
                 new AccessKey("ID1", "ci", Rights.NONE.with(Right.READ, "logs-*"), NOW, optional(LATER), full, user));
     }

@@ -98,7 +98,7 @@ public final class TroubledStore extends ForwardingStore {
                         .sum();
         long registers = BYTE * node.diskContent.tables.valueBytes();
         long free = Math.max(0, totalBytes - foreignBytes - chunks - registers);
-        return new Usage(node.diskContent.files.size(), chunks, free, totalBytes, registers);
+        return new Usage(node.diskContent.files.size(), chunks, free, totalBytes, registers, 0);
     }
 
     @Override

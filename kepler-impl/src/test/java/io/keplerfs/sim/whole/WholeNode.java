@@ -20,6 +20,7 @@ import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.context.TestCalls;
 import io.keplerfs.node.NodeParts;
 import io.keplerfs.sim.SimProcess;
+import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.spi.Reference;
@@ -248,7 +249,7 @@ public class WholeNode {
         List<MemberInfo> known =
                 store.read(tables -> NodeParts.known(tables, self)).join();
         try {
-            transport.start(new Transport.Local(id, "", 0, "", Thread::new), built.handler());
+            transport.start(new Transport.Local(id, "", 0, Keyring.of(""), Thread::new), built.handler());
         } catch (java.io.IOException impossible) {
             throw new IllegalStateException(impossible);
         }
@@ -345,7 +346,7 @@ public class WholeNode {
                         self,
                         founds ? List.of() : List.of("seed:1"),
                         known,
-                        "",
+                        Keyring.of(""),
                         Network.LAN,
                         Duration.ofSeconds(1),
                         Duration.ofMillis(500),

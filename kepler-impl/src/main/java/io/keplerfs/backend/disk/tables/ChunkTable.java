@@ -65,7 +65,10 @@ public interface ChunkTable extends SqlTable {
     /** Number and total size of the live chunks. */
     default Store.Usage chunkTotals() {
         return new Store.Usage(
-                sql().number("SELECT chunks FROM chunk_totals"), sql().number("SELECT bytes FROM chunk_totals"), 0);
+                sql().number("SELECT chunks FROM chunk_totals"),
+                sql().number("SELECT bytes FROM chunk_totals"),
+                0,
+                Long.MAX_VALUE);
     }
 
     /** Counts all live chunks again. Only damaged rows make that necessary. */

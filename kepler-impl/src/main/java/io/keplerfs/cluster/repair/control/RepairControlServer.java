@@ -103,7 +103,16 @@ public final class RepairControlServer {
         this.listeners = listeners;
 
         this.latest = new RepairStatus(
-                node.self(), "", List.of(), List.of(), 0, node.bandwidth().bytesPerSecond(), 0, 0);
+                node.self(),
+                "",
+                List.of(),
+                List.of(),
+                0,
+                node.bandwidth().bytesPerSecond(),
+                0,
+                0,
+                List.of(),
+                Optional.empty());
         node.rpc().answer(MessageKind.REPAIR, (from, head, body) -> {
             Command command = head.constant(Command.class);
             String job = head.text();

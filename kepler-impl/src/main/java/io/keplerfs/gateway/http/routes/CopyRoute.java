@@ -5,6 +5,7 @@ import io.keplerfs.Bucket;
 import io.keplerfs.Copy;
 import io.keplerfs.CopyResult;
 import io.keplerfs.FileInfo;
+import io.keplerfs.Notes;
 import io.keplerfs.PartUpload;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
@@ -142,6 +143,8 @@ record CopyRoute(Admission admission) {
                         options.contentType(),
                         options.metadata(),
                         file.modifiedAt(),
-                        file.receipt());
+                        file.receipt(),
+                        Notes.NONE,
+                        false);
     }
 }

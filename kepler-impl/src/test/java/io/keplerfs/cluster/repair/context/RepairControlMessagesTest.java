@@ -26,7 +26,8 @@ class RepairControlMessagesTest {
             4,
             List.of(
                     new RecurringJob("a", Optional.empty(), 5, 5),
-                    new RecurringJob("b", Optional.of(Instant.ofEpochMilli(7)), 2, 1)));
+                    new RecurringJob("b", Optional.of(Instant.ofEpochMilli(7)), 2, 1)),
+            Optional.empty());
 
     /** The whole answer of a release without recurring jobs, and all that it reads of one. */
     private static ByteBuffer olderAnswer() {
@@ -40,7 +41,7 @@ class RepairControlMessagesTest {
     @Test
     void theAnswerOfAnOlderNodeHasNoJobs() {
         assertThat(RepairControlMessages.readAnswer(new WireReader(olderAnswer()), NODE, "a"))
-                .isEqualTo(new RepairStatus(NODE, "a", List.of(), List.of(), 1, 2, 3, 4));
+                .isEqualTo(new RepairStatus(NODE, "a", List.of(), List.of(), 1, 2, 3, 4, List.of(), Optional.empty()));
     }
 
     @Test

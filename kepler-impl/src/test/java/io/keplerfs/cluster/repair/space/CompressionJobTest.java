@@ -52,7 +52,7 @@ class CompressionJobTest {
 
         @Override
         public Usage usage() {
-            return new Usage(stored, (long) stored * SIZE, Long.MAX_VALUE);
+            return new Usage(stored, (long) stored * SIZE, Long.MAX_VALUE, Long.MAX_VALUE);
         }
 
         @Override

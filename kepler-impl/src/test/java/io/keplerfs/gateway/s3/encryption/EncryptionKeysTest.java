@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.net.InetAddresses;
 import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketSettings;
 import io.keplerfs.Notes;
 import io.keplerfs.base.encryption.KeyFile;
 import io.keplerfs.base.encryption.WrappingKeys;
@@ -30,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 class EncryptionKeysTest {
     private static final String OLD = "default " + "A".repeat(42) + "E=";
     private static final String NEW = "default " + "B".repeat(42) + "E=";
-    private static final BucketInfo BUCKET = new BucketInfo("bucket", Instant.EPOCH);
+    private static final BucketInfo BUCKET = new BucketInfo("bucket", Instant.EPOCH, BucketSettings.DEFAULTS);
 
     @TempDir
     Path directory;
