@@ -25,7 +25,7 @@ jobs:
       matrix:
         java: [17, 25]
     steps:
-      # Without git, the checkout has no history, from which the old releases are built.
+      # Without git, the checkout has no history, from which the tests take the old releases and the last manual.
       - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends git ca-certificates
       - uses: actions/checkout@v4
         with:

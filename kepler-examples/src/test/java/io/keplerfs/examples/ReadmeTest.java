@@ -65,6 +65,7 @@ class ReadmeTest {
                 .map(code -> "| " + code.code() + " | " + code.meaning() + " |")
                 .toList();
 
+        assertThat(ExitCode.values()).extracting(ExitCode::code).doesNotHaveDuplicates();
         assertThat(Files.readAllLines(START)).containsSubsequence(expected);
     }
 

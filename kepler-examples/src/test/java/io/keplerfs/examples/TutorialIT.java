@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.cli.daemon.FreePorts;
+import io.keplerfs.manual.Manual;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,10 +18,12 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Follows docs/tutorial.md with real processes, and compares their output with the page. Only ports and class path differ. */
 @Tag("long")
@@ -91,9 +94,18 @@ class TutorialIT {
         byName.values().forEach(Instance::kill);
     }
 
-    @Test
-    void everyStepPrintsWhatThePageShows() throws IOException {
-        String page = withFreePorts(Files.readString(Path.of("..", "docs", "tutorial.md")));
+    /** Today's program and transcript, and those of the last release if they differ. */
+    static Stream<String> tutorials() throws IOException {
+        return Stream.of(Manual.today(), Manual.ofLastRelease())
+                .map(manual -> manual.page("docs/tutorial.md"))
+                .map(page -> "```java\n" + blocks(page, "java") + "```\n```console\n" + blocks(page, "console") + "```")
+                .distinct();
+    }
+
+    @ParameterizedTest(name = "{index}")
+    @MethodSource("tutorials")
+    void everyStepPrintsWhatThePageShows(String tutorial) throws IOException {
+        String page = withFreePorts(tutorial);
         Files.writeString(home.resolve("App.java"), blocks(page, "java"));
         Deque<String> transcript =
                 new ArrayDeque<>(blocks(page, "console").lines().toList());

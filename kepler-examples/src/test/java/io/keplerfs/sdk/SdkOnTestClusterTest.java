@@ -11,14 +11,10 @@ import io.keplerfs.junit.KeplerBucket;
 import io.keplerfs.junit.KeplerTest;
 import io.keplerfs.junit.KeplerTestCluster;
 import io.keplerfs.junit.S3Access;
-import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
@@ -72,25 +68,6 @@ class SdkOnTestClusterTest {
             client.putObject(put -> put.bucket("reports").key("q3.txt"), RequestBody.fromString("hello"));
         }
         assertArrayEquals("hello".getBytes(UTF_8), bucket.get("q3.txt"));
-    }
-
-    /** The module of GuideSamplesTest has no SDK. */
-    @Test
-    void theSampleOfTheGuideIsTheTestAbove() throws IOException {
-        List<String> samples = Pattern.compile("(?s)```java\\R(.*?)```")
-                .matcher(Files.readString(Path.of("../docs/java/junit.md")))
-                .results()
-                .map(block -> block.group(1).replaceAll("\\s+", ""))
-                .filter(code -> code.contains("S3Client.builder()"))
-                .toList();
-        String source = Files.readString(Path.of("src/test/java/io/keplerfs/sdk/SdkOnTestClusterTest.java"))
-                .replaceAll("\\s+", "");
-
-        assertThat(samples).hasSize(1);
-        assertThat(source)
-                .contains(samples.get(0)
-                        .replaceFirst("class\\w+\\{", "classSdkOnTestClusterTest{")
-                        .split("(?=@Test)|}$"));
     }
 
     @Test

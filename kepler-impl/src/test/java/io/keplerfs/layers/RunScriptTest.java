@@ -38,7 +38,7 @@ class RunScriptTest {
     @BeforeEach
     void makeASampleProject() throws Exception {
         project = new SampleProject(root, MAVEN, "run", "resume.sh", "stages.sh", "tests");
-        String stages = "lint analysis compatibility archive user-projects released-tests fuzz";
+        String stages = "lint analysis api-changes archive user-projects fuzz";
         for (String script : (stages + " build-last-release slowest-tests code-lines").split(" ", -1)) {
             project.script(".ci/" + script, "echo runs " + script + "; [ \"$FAILS\" != " + script + " ]");
         }
@@ -56,11 +56,11 @@ class RunScriptTest {
 
     @Test
     void aRepetitionBuildsAndRunsOnlyTheStageThatHasFailed() throws Exception {
-        assertThat(project.run(1, "FAILS=fuzz .ci/run all")).contains(VERIFIES, "runs released-tests", "FAILED: fuzz");
+        assertThat(project.run(1, "FAILS=fuzz .ci/run all")).contains(VERIFIES, "runs archive", "FAILED: fuzz");
 
         assertThat(project.run(0, ".ci/run all"))
                 .contains("-DskipTests package", "runs fuzz", "all passed")
-                .doesNotContain(VERIFIES, "runs released-tests", "surefire:test");
+                .doesNotContain(VERIFIES, "runs archive", "surefire:test");
     }
 
     @ParameterizedTest
@@ -90,7 +90,7 @@ class RunScriptTest {
     @Test
     void aRunStopsWhenItsTimeIsOver() throws Exception {
         assertThat(project.run(3, "DURING_VERIFY='sleep 600' .ci/run all --minutes 0.01"))
-                .contains("The time is over", "  released-tests\n")
+                .contains("The time is over", "  archive\n")
                 .doesNotContain("all passed");
         assertThat(project.run(2, ".ci/run all --minutes soon")).contains("needs a number");
     }

@@ -17,8 +17,8 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.ListOptions;
 import io.keplerfs.Notes;
+import io.keplerfs.PublicTypes;
 import io.keplerfs.PutOptions;
-import io.keplerfs.Released;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.BucketImport;
 import io.keplerfs.admin.ClusterAdmin;
@@ -253,9 +253,7 @@ class ToStringTest {
                 add(all.toArray());
             } else if (object.getClass().getName().matches("io\\.keplerfs\\..*|.*Proxy.*")) {
                 SAMPLES.add(object);
-                if (object instanceof Record
-                        && Released.names("api-types")
-                                .contains(object.getClass().getName())) {
+                if (object instanceof Record && PublicTypes.all().contains(object.getClass())) {
                     Arrays.stream(object.getClass().getRecordComponents()).forEach(part -> add(valueOf(part, object)));
                 }
             }
@@ -300,16 +298,16 @@ class ToStringTest {
 
     /** Records, enums and exceptions get a text from the JDK. An SPI is implemented by the application. */
     @Test
-    void everyOtherTypeOfTheApiHasASample() throws ClassNotFoundException {
+    void everyOtherTypeOfTheApiHasASample() {
         List<String> missing = new ArrayList<>();
-        for (String name : Released.names("api-types")) {
-            Class<?> type = Class.forName(name, false, getClass().getClassLoader());
+        for (Class<?> type : PublicTypes.all()) {
+            String name = type.getName();
             boolean isExempt = type.isRecord()
                     || type.isEnum()
                     || type.isAnnotation()
                     || Throwable.class.isAssignableFrom(type)
                     || name.startsWith("io.keplerfs.spi.")
-                    || Released.names("internal-types").contains(name.replaceAll("\\$.*", ""))
+                    || PublicTypes.internal().contains(type.getNestHost())
                     || CALLBACKS.contains(type.getSimpleName())
                     || type == KeplerOptions.class
                     || Arrays.stream(type.getDeclaredMethods())

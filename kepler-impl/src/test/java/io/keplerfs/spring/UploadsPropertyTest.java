@@ -12,7 +12,6 @@ import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.NotFoundException;
-import io.keplerfs.Released;
 import io.keplerfs.jdbc.SweepReport;
 import io.keplerfs.jdbc.UploadSweeper;
 import io.keplerfs.spring.sweeps.SweepMeters;
@@ -175,11 +174,6 @@ class UploadsPropertyTest {
             KeplerEndpoint endpoint = context.getBean(KeplerEndpoint.class);
             SimpleMeterRegistry meters = new SimpleMeterRegistry();
             context.getBean(SweepMeters.class).bindTo(meters);
-            Released.check(
-                    "sweep-meters",
-                    meters.getMeters().stream()
-                            .map(meter -> meter.getId().getName())
-                            .toList());
             String key = store(context.getBean(KeplerTemplate.class), "documents/");
 
             await().untilAsserted(() -> assertThat(health(context).getDetails().get("uploads"))

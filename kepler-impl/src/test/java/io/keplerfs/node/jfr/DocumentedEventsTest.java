@@ -1,6 +1,7 @@
 package io.keplerfs.node.jfr;
 
-import io.keplerfs.Released;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.nio.file.DirectoryStream;
@@ -8,14 +9,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import jdk.jfr.Event;
 import jdk.jfr.Name;
 import org.junit.jupiter.api.Test;
 
-class ReleasedEventsTest {
+class DocumentedEventsTest {
     /** Reads the classes, because a recorder would stay initialised for the other tests of this JVM. */
     @Test
-    void everyEventKeepsItsNameAndItsFields() throws Exception {
+    void theManualHasEveryEventWithItsFields() throws Exception {
         Path folder = Path.of(
                         FlightEvents.class.getResource("FlightEvents.class").toURI())
                 .getParent();
@@ -31,7 +33,23 @@ class ReleasedEventsTest {
             }
         }
 
-        Released.check("flight-events", names);
+        assertThat(names).isNotEmpty().containsExactlyInAnyOrderElementsOf(documented());
+    }
+
+    private static List<String> documented() throws Exception {
+        List<String> names = new ArrayList<>();
+        for (String row : Files.readAllLines(Path.of("../docs/reference/metrics.md"))) {
+            if (row.startsWith("| `io.keplerfs.")) {
+                List<String> words = Pattern.compile("`(.+?)`")
+                        .matcher(row)
+                        .results()
+                        .map(code -> code.group(1))
+                        .toList();
+                names.addAll(List.of(words.get(0), words.get(0) + " node"));
+                words.stream().skip(1).forEach(field -> names.add(words.get(0) + " " + field));
+            }
+        }
+        return names;
     }
 
     private static void collect(Class<?> event, List<String> names) {

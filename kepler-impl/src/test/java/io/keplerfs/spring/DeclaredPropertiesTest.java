@@ -8,7 +8,6 @@ import com.google.common.io.Resources;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
 import io.keplerfs.InMemoryNetwork;
-import io.keplerfs.Released;
 import java.io.IOException;
 import java.net.URL;
 import java.util.ArrayList;
@@ -24,19 +23,18 @@ import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
 
-/** Each property that was released must still be read. A name in the metadata is not enough. */
+/** Each property of the metadata must be read. Its name there is not enough. */
 @Tag("long")
-class ReleasedPropertiesTest {
-    private static final String LIST = "spring-properties";
+class DeclaredPropertiesTest {
     private static final String PROBLEMS = "kepler.web.problems";
     private static final String HEALTH = "management.health.kepler.enabled";
     private static final Set<String> OF_CLIENTS = Set.of("kepler.urls", "kepler.key", "kepler.ca-file");
 
-    @Test
-    void theMetadataHasTheRecordedProperties() throws IOException {
+    static Stream<String> properties() throws IOException {
         List<String> names = new ArrayList<>();
-        for (URL file : Collections.list(
-                getClass().getClassLoader().getResources("META-INF/spring-configuration-metadata.json"))) {
+        for (URL file : Collections.list(DeclaredPropertiesTest.class
+                .getClassLoader()
+                .getResources("META-INF/spring-configuration-metadata.json"))) {
             for (JsonElement property : JsonParser.parseString(Resources.toString(file, UTF_8))
                     .getAsJsonObject()
                     .getAsJsonArray("properties")) {
@@ -44,12 +42,7 @@ class ReleasedPropertiesTest {
             }
         }
 
-        Released.check(
-                LIST, names.stream().filter(name -> name.contains("kepler")).toList());
-    }
-
-    static Stream<String> properties() {
-        return Released.names(LIST).stream().filter(name -> !name.equals(PROBLEMS) && !name.equals(HEALTH));
+        return names.stream().filter(name -> name.contains("kepler") && !name.equals(PROBLEMS) && !name.equals(HEALTH));
     }
 
     /** Only code that reads a property can notice that its placeholder is not set. */

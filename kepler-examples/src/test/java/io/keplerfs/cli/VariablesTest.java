@@ -9,7 +9,6 @@ import io.keplerfs.Credentials;
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
-import io.keplerfs.Released;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -20,33 +19,26 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Each environment variable that was released must still do something. A name in the help is not enough. */
+/** Each environment variable must do something. A name in the help is not enough. */
 @Tag("long")
-class ReleasedVariablesTest {
-    private static final String NODE = "node-variables";
-    private static final String CLIENT = "client-variables";
-
+class VariablesTest {
     /** No setting has this value by default. So it shows in the options, or in the reason why it is refused. */
     private static final String ODD = "odd";
 
     @TempDir
     private Path directory;
 
-    @Test
-    void theVariablesOfANode() {
-        String config = new Terminal().run("node", "--print-config", "--json").out();
-
-        Released.check(NODE, JsonParser.parseString(config).getAsJsonObject().keySet());
-    }
-
     static Set<String> nodeVariables() {
-        return Released.names(NODE);
+        String config = new Terminal().run("node", "--print-config", "--json").out();
+        return JsonParser.parseString(config).getAsJsonObject().keySet();
     }
 
     @ParameterizedTest
@@ -120,7 +112,7 @@ class ReleasedVariablesTest {
                 effect(
                         "CLUSTER_SECRET_FILE",
                         name -> assertThat(credentials(name, fileWith(ODD))).isEqualTo(root)),
-                effect("KEPLER_FENCING_TOKEN", ReleasedVariablesTest::assertLockSets),
+                effect("KEPLER_FENCING_TOKEN", VariablesTest::assertLockSets),
                 effect(
                         "AWS_ACCESS_KEY_ID",
                         name -> assertThat(bench("http", name, ODD)).contains("Credential=odd/")),
@@ -152,19 +144,11 @@ class ReleasedVariablesTest {
     }
 
     /** The commands have no table of their variables. So a new one gets its line in {@link #clientEffects}. */
-    @Test
-    void theVariablesOfTheOtherCommands() {
-        Released.check(CLIENT, clientEffects().keySet());
-    }
-
-    static Set<String> clientVariables() {
-        return Released.names(CLIENT);
-    }
-
-    @ParameterizedTest
-    @MethodSource("clientVariables")
-    void aCommandFollowsItsVariable(String variable) throws Exception {
-        clientEffects().get(variable).check(variable);
+    @TestFactory
+    Stream<DynamicTest> aCommandFollowsItsVariable() {
+        return clientEffects().entrySet().stream()
+                .map(one -> DynamicTest.dynamicTest(
+                        one.getKey(), () -> one.getValue().check(one.getKey())));
     }
 
     private static Credentials credentials(String variable, String value) {
