@@ -54,9 +54,6 @@ class DocumentedNamesTest {
             "java.util.",
             "java.util.function.");
 
-    /** The first cell of a row. The table of from-earlier-builds.md has the calls there that do not exist. */
-    private static final Pattern OLD_CALL = Pattern.compile("^\\|[^|]*", Pattern.MULTILINE);
-
     private final Map<String, List<String>> sources = new HashMap<>();
 
     DocumentedNamesTest() throws IOException {
@@ -88,17 +85,10 @@ class DocumentedNamesTest {
                     .filter(document -> document.toString().endsWith(".md"))
                     .map(document -> DynamicTest.dynamicTest(
                             document.getFileName().toString(),
-                            () -> assertThat(missingNames(withoutOldCalls(document)))
+                            () -> assertThat(missingNames(Files.readString(document)))
                                     .filteredOn(name -> !isWordOfS3(document, name))
                                     .isEmpty()));
         }
-    }
-
-    private static String withoutOldCalls(Path document) throws IOException {
-        String text = Files.readString(document);
-        return document.endsWith("from-earlier-builds.md")
-                ? OLD_CALL.matcher(text).replaceAll("")
-                : text;
     }
 
     /** Operations, errors, elements and headers of S3 look like types. */
