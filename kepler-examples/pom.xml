@@ -22,9 +22,8 @@
   <dependencies>
     <dependency><groupId>io.keplerfs</groupId><artifactId>kepler-api</artifactId></dependency>
     <dependency><groupId>io.keplerfs</groupId><artifactId>kepler-impl</artifactId><scope>runtime</scope></dependency>
-    <!-- Optional in kepler-impl: the HTTP gateway and the remote client. -->
+    <!-- Optional in kepler-impl: the HTTP gateway and its checksums. -->
     <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http</artifactId><version>${netty.version}</version><scope>runtime</scope></dependency>
-    <dependency><groupId>com.squareup.okhttp3</groupId><artifactId>okhttp-jvm</artifactId><version>${okhttp.version}</version><scope>runtime</scope></dependency>
     <dependency><groupId>com.dynatrace.hash4j</groupId><artifactId>hash4j</artifactId><version>${hash4j.version}</version><scope>runtime</scope></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
     <dependency><groupId>me.tongfei</groupId><artifactId>progressbar</artifactId><version>${progressbar.version}</version></dependency>

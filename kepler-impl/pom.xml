@@ -27,9 +27,16 @@
         <exclusion><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></exclusion>
       </exclusions>
     </dependency>
+    <!-- In Maven, the artifact okhttp of version 5 has no classes. -->
+    <dependency>
+      <groupId>com.squareup.okhttp3</groupId><artifactId>okhttp-jvm</artifactId><version>${okhttp.version}</version>
+      <exclusions><exclusion><groupId>org.jetbrains</groupId><artifactId>annotations</artifactId></exclusion></exclusions>
+    </dependency>
     <dependency><groupId>org.xerial</groupId><artifactId>sqlite-jdbc</artifactId><version>${sqlite.version}</version></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
     <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><version>${errorprone.annotations.version}</version><scope>provided</scope></dependency>
+    <!-- The compiler warns without the annotations that OkHttp's classes carry. -->
+    <dependency><groupId>org.jetbrains</groupId><artifactId>annotations</artifactId><version>13.0</version><scope>provided</scope></dependency>
     <dependency><groupId>org.webjars.npm</groupId><artifactId>preact</artifactId><version>${preact.version}</version><scope>provided</scope></dependency>
     <dependency><groupId>org.mvnpm</groupId><artifactId>htm</artifactId><version>${htm.version}</version><scope>provided</scope></dependency>
 
@@ -37,8 +44,6 @@
     <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http</artifactId><version>${netty.version}</version><optional>true</optional></dependency>
     <!-- For the XXHASH checksums of S3. -->
     <dependency><groupId>com.dynatrace.hash4j</groupId><artifactId>hash4j</artifactId><version>${hash4j.version}</version><optional>true</optional></dependency>
-    <!-- For the remote client. -->
-    <dependency><groupId>com.squareup.okhttp3</groupId><artifactId>okhttp-jvm</artifactId><version>${okhttp.version}</version><optional>true</optional></dependency>
     <!-- For io.keplerfs.micrometer. -->
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version><optional>true</optional></dependency>
     <!-- For io.keplerfs.spring. -->

@@ -49,7 +49,7 @@ install_libraries() {
 # The properties have names of their own, because -Dnetty.version would also overrule Spring Boot.
 class_path() {
   maven -f "$work/pom.xml" -Dkepler.version="$(value version)" -Dkepler.netty="$(value netty.version)" \
-    -Dkepler.okhttp="$(value okhttp.version)" -Dkepler.awssdk="$(value awssdk.version)" \
+    -Dkepler.awssdk="$(value awssdk.version)" \
     -Dmdep.outputFile="$work/class-path" "$@" dependency:build-classpath
   cat "$work/class-path"
 }

@@ -26,6 +26,13 @@
 
   <profiles>
     <profile>
+      <!-- It stands before the node, so its jars come first. -->
+      <id>okhttp4-first</id>
+      <dependencies>
+        <dependency><groupId>com.squareup.okhttp3</groupId><artifactId>okhttp</artifactId><version>4.12.0</version></dependency>
+      </dependencies>
+    </profile>
+    <profile>
       <id>node</id>
       <dependencies>
         <dependency><groupId>io.keplerfs</groupId><artifactId>kepler-impl</artifactId></dependency>
@@ -54,9 +61,9 @@
       </dependencies>
     </profile>
     <profile>
-      <id>client</id>
+      <id>okhttp4-last</id>
       <dependencies>
-        <dependency><groupId>com.squareup.okhttp3</groupId><artifactId>okhttp-jvm</artifactId><version>${kepler.okhttp}</version></dependency>
+        <dependency><groupId>com.squareup.okhttp3</groupId><artifactId>okhttp</artifactId><version>4.12.0</version></dependency>
       </dependencies>
     </profile>
     <profile>

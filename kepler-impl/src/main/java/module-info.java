@@ -13,13 +13,12 @@ module io.keplerfs.impl {
     requires static io.netty.handler;
     requires static io.netty.transport;
     requires static java.desktop;
-    requires java.net.http;
     requires java.sql;
     requires static jdk.jfr;
     requires jdk.management;
     requires jdk.unsupported;
-    requires static okhttp3;
-    requires static okio;
+    requires okhttp3;
+    requires okio;
     requires org.slf4j;
     requires org.xerial.sqlitejdbc;
     requires static com.fasterxml.jackson.annotation;

@@ -149,7 +149,7 @@ public final class Target {
     }
 
     /**
-     * Another KeplerFS cluster. The application needs OkHttp for it, as for {@code KeplerCluster.connect}.
+     * Another KeplerFS cluster. It needs OkHttp 5.1 or later, as does {@code KeplerCluster.connect}.
      *
      * @param urls one or more of its gateways, separated by commas
      * @param accessKeyId empty, as the secret is, if the gateways are open

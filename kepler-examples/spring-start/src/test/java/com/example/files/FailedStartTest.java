@@ -10,15 +10,15 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
-/** Checks what Spring Boot prints when it cannot start. This project has neither Netty nor OkHttp. */
+/** Checks what Spring Boot prints when it cannot start. This project has no Netty. */
 @ExtendWith(OutputCaptureExtension.class)
 class FailedStartTest {
     @ParameterizedTest
     @CsvSource({
         "--kepler.http-port=0, Add the dependency io.netty:netty-codec-http",
-        "--kepler.mode=client, Add the dependency com.squareup.okhttp3:okhttp-jvm"
+        "--kepler.mode=client, Set kepler.urls"
     })
-    void aMissingLibraryIsNamed(String argument, String advice, CapturedOutput output) {
+    void whatIsMissingIsNamed(String argument, String advice, CapturedOutput output) {
         assertThatRuntimeException()
                 .isThrownBy(() -> SpringApplication.run(
                         FilesApplication.class, argument, "--spring.main.web-application-type=none"));

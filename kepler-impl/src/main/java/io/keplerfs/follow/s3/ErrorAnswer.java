@@ -7,10 +7,10 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
+import io.keplerfs.follow.targets.AnswerHeaders;
 import io.keplerfs.text.Excerpt;
 import io.keplerfs.text.Xml;
 import java.io.IOException;
-import java.net.http.HttpHeaders;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
@@ -63,11 +63,11 @@ final class ErrorAnswer extends IOException {
 
     private final int status;
     private final String code;
-    private final transient HttpHeaders headers;
+    private final transient AnswerHeaders headers;
     private final transient Xml document;
 
     /** @param document the element Error, which has no children if the answer has none */
-    ErrorAnswer(SiteRequest request, int status, HttpHeaders headers, Xml document) {
+    ErrorAnswer(SiteRequest request, int status, AnswerHeaders headers, Xml document) {
         super(request.describe() + " got " + status + words(document));
         this.status = status;
         this.code = document.text("Code").orElse("").strip();
@@ -174,10 +174,7 @@ final class ErrorAnswer extends IOException {
                     this);
         } else if (status == 407) {
             return new ForbiddenException(
-                    "the proxy of " + site
-                            + " refuses the login. Give it in the field 'proxy'. For https, also start Java"
-                            + " with -Djdk.http.auth.tunneling.disabledSchemes= : " + getMessage(),
-                    this);
+                    "the proxy of " + site + " refuses the login. Give it in the field 'proxy': " + getMessage(), this);
         } else if (status == 413 || status == 414 || OF_THE_FILE.contains(code)) {
             return asRefusedFile(site);
         } else if (is("NoSuchBucket")) {

@@ -3,12 +3,11 @@ package io.keplerfs.follow.s3;
 import com.google.common.base.Ascii;
 import io.keplerfs.follow.mirror.Site.Listed;
 import io.keplerfs.follow.s3.ServerPage.Line;
+import io.keplerfs.follow.targets.AnswerHeaders;
 import io.keplerfs.text.Xml;
 import java.io.IOException;
-import java.net.http.HttpHeaders;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -16,8 +15,6 @@ import java.util.stream.Stream;
 /** The document with which a server has answered ListObjectsV2 or ListObjectVersions. Its names are not decoded yet. */
 record ListingAnswer(SiteRequest request, Xml result) {
     private static final Set<String> LINES = Set.of("Contents", "Version", "DeleteMarker");
-
-    private static final HttpHeaders NO_HEADERS = HttpHeaders.of(Map.of(), (name, value) -> true);
 
     /** Stands for the answer of a server that ignores the parameter {@code versions}. */
     private static final Xml IGNORED_VERSIONS =
@@ -31,7 +28,7 @@ record ListingAnswer(SiteRequest request, Xml result) {
                         ? sender.document(sent, "ListVersionsResult", "ListBucketResult")
                         : sender.document(sent, "ListBucketResult"));
         if (answer.hasGenerations() && answer.result.child("Contents").isPresent()) {
-            throw new ErrorAnswer(request, 501, NO_HEADERS, IGNORED_VERSIONS);
+            throw new ErrorAnswer(request, 501, AnswerHeaders.NONE, IGNORED_VERSIONS);
         }
         return answer;
     }

@@ -3,11 +3,11 @@ package io.keplerfs.follow.s3;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.base.wire.BlockStream;
 import io.keplerfs.follow.mirror.Site;
+import io.keplerfs.follow.targets.TargetAnswer;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
-import java.net.http.HttpResponse;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +39,7 @@ record ObjectContent(
     private InputStream open(long from, long end) throws IOException {
         boolean isWhole = from == 0 && end == sizeBytes();
         String range = from + "-" + (end - 1);
-        HttpResponse<InputStream> answer;
+        TargetAnswer answer;
         try {
             answer = sender.send(isWhole ? get : get.withHeader("range", "bytes=" + range), opened -> opened);
         } catch (ErrorAnswer error) {

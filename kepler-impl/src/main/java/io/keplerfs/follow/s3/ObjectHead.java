@@ -1,38 +1,36 @@
 package io.keplerfs.follow.s3;
 
+import com.google.common.primitives.Longs;
 import io.keplerfs.follow.mirror.Origin;
+import io.keplerfs.follow.targets.AnswerHeaders;
+import io.keplerfs.follow.targets.TargetAnswer;
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.http.HttpHeaders;
-import java.net.http.HttpResponse;
 import java.util.Optional;
 import java.util.OptionalLong;
 
 /** What a HEAD says of a name. */
-record ObjectHead(int status, HttpHeaders headers) {
+record ObjectHead(int status, AnswerHeaders headers) {
     static final String ORIGIN = "x-amz-meta-kepler-origin";
 
     static ObjectHead of(S3Sender sender, String name, Optional<String> version) throws IOException {
-        HttpResponse<InputStream> answer =
-                sender.head(SiteRequest.of("HEAD", name).withVersion(version));
+        TargetAnswer answer = sender.head(SiteRequest.of("HEAD", name).withVersion(version));
         return new ObjectHead(answer.statusCode(), answer.headers());
     }
 
     /** Google may answer with its own prefix. */
-    static Optional<String> metadata(HttpHeaders headers, String name) {
+    static Optional<String> metadata(AnswerHeaders headers, String name) {
         return headers.firstValue(name).or(() -> headers.firstValue(name.replace("x-amz-", "x-goog-")));
     }
 
     /** A value that is no number counts as absent. */
-    static OptionalLong number(HttpHeaders headers, String name) {
-        try {
-            return headers.firstValueAsLong(name);
-        } catch (NumberFormatException noNumber) {
-            return OptionalLong.empty();
-        }
+    static OptionalLong number(AnswerHeaders headers, String name) {
+        return headers.firstValue(name)
+                .map(Longs::tryParse)
+                .map(OptionalLong::of)
+                .orElse(OptionalLong.empty());
     }
 
-    static boolean isMarker(HttpHeaders headers) {
+    static boolean isMarker(AnswerHeaders headers) {
         return headers.firstValue("x-amz-delete-marker").filter("true"::equals).isPresent();
     }
 

@@ -3,15 +3,15 @@ package io.keplerfs.follow.s3;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.common.base.Ascii;
 import com.google.common.base.CharMatcher;
 import io.keplerfs.FileInfo;
+import io.keplerfs.InvalidRequestException;
 import io.keplerfs.Notes;
 import io.keplerfs.follow.mirror.Site;
+import io.keplerfs.follow.targets.AnswerHeaders;
 import io.keplerfs.text.S3Notes;
 import java.io.ByteArrayOutputStream;
 import java.net.URLDecoder;
-import java.net.http.HttpHeaders;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
@@ -37,15 +37,20 @@ final class PlainHeaders {
 
     private PlainHeaders() {}
 
-    static Site.Description describe(HttpHeaders headers) {
+    /** @throws InvalidRequestException if a header that the file would keep is no UTF-8 */
+    static Site.Description describe(AnswerHeaders headers) throws InvalidRequestException {
         Map<String, String> metadata = new HashMap<>();
         Notes notes = Notes.NONE;
         for (Map.Entry<String, List<String>> header : headers.map().entrySet()) {
-            String name = Ascii.toLowerCase(header.getKey());
+            String name = header.getKey();
             String value = String.join(",", header.getValue());
             Matcher ofUser = METADATA.matcher(name);
             String note = S3Notes.OF_HEADERS.get(name);
-            if (ofUser.matches()) {
+            if (AnswerHeaders.hasLostBytes(value)
+                    && (ofUser.matches() || note != null || name.equals("content-type"))) {
+                throw new InvalidRequestException(
+                        "the header " + name + " of the object is no UTF-8. Set it again at the source");
+            } else if (ofUser.matches()) {
                 metadata.put(ofUser.group(1), text(value));
             } else if (note != null && !value.isEmpty()) {
                 notes = notes.with(note, value);

@@ -7,7 +7,11 @@ import com.google.common.base.Throwables;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.s3.SigningKey;
+import io.keplerfs.follow.targets.AnswerHeaders;
+import io.keplerfs.follow.targets.TargetAnswer;
+import io.keplerfs.follow.targets.TargetConnections.SourceException;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.follow.targets.TargetStalledException;
 import io.keplerfs.text.MalformedXmlException;
 import io.keplerfs.text.Xml;
 import io.keplerfs.values.Target;
@@ -20,11 +24,6 @@ import java.io.InterruptedIOException;
 import java.net.ConnectException;
 import java.net.URI;
 import java.net.UnknownHostException;
-import java.net.http.HttpHeaders;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.HttpTimeoutException;
-import java.nio.channels.UnresolvedAddressException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -64,7 +63,7 @@ final class S3Sender {
 
     /** Reads a successful answer. If it breaks off, the request is sent again. */
     interface Reader<T> {
-        T read(HttpResponse<InputStream> answer) throws IOException;
+        T read(TargetAnswer answer) throws IOException;
     }
 
     private final TargetLink link;
@@ -103,7 +102,7 @@ final class S3Sender {
     }
 
     @CanIgnoreReturnValue
-    HttpHeaders headers(SiteRequest request) throws IOException {
+    AnswerHeaders headers(SiteRequest request) throws IOException {
         return send(request, answer -> {
             bytes(answer);
             return answer.headers();
@@ -125,7 +124,7 @@ final class S3Sender {
     }
 
     /** Returns the answer to a HEAD, also if it says that there is no such object. */
-    HttpResponse<InputStream> head(SiteRequest request) throws IOException {
+    TargetAnswer head(SiteRequest request) throws IOException {
         return send(request, answer -> {
             bytes(answer);
             return answer;
@@ -134,10 +133,10 @@ final class S3Sender {
 
     /** For a request that only tidies up, and must not hold up the failure that has caused it. */
     void sendOnce(SiteRequest request) throws IOException {
-        bytes(successful(request, link.credentials(), new WatchedExchange()));
+        bytes(successful(request, link.credentials()));
     }
 
-    static byte[] bytes(HttpResponse<InputStream> answer) throws IOException {
+    static byte[] bytes(TargetAnswer answer) throws IOException {
         try (InputStream body = answer.body()) {
             byte[] bytes = body.readNBytes(MAX_ANSWER_BYTES + 1);
             if (bytes.length > MAX_ANSWER_BYTES) {
@@ -167,14 +166,15 @@ final class S3Sender {
     }
 
     private <T> T attempt(SiteRequest request, Reader<T> reader) throws IOException {
-        WatchedExchange exchange = new WatchedExchange();
         TargetCredentials key = link.credentials();
         try {
-            return reader.read(successful(request, key, exchange));
+            return reader.read(successful(request, key));
+        } catch (SourceException ofBody) {
+            throw ofBody.failure();
+        } catch (InterruptedIOException closing) {
+            throw closing;
         } catch (IOException failure) {
-            throw Objects.requireNonNullElse(
-                    exchange.sourceFailure(),
-                    failure instanceof InterruptedIOException ? failure : new FailedAttempt(failure, key));
+            throw new FailedAttempt(failure, key);
         }
     }
 
@@ -191,7 +191,7 @@ final class S3Sender {
     }
 
     private Optional<Duration> pauseAfter(IOException thrown, int attempt) throws IOException {
-        if (!(thrown instanceof FailedAttempt last) || last.failure instanceof HttpTimeoutException) {
+        if (!(thrown instanceof FailedAttempt last) || last.failure instanceof TargetStalledException) {
             return Optional.empty();
         }
         if (!(last.failure instanceof ErrorAnswer error)) {
@@ -209,14 +209,15 @@ final class S3Sender {
     }
 
     UnavailableException unavailable(SiteRequest request, IOException failure) {
-        Throwable root = Throwables.getRootCause(failure);
-        String reason = root instanceof UnresolvedAddressException || root instanceof UnknownHostException
+        String reason = Throwables.getCausalChain(failure).stream().anyMatch(UnknownHostException.class::isInstance)
                 ? "its host name is unknown"
-                : Throwables.getCausalChain(failure).stream()
-                        .map(Throwable::getMessage)
-                        .filter(Objects::nonNull)
-                        .findFirst()
-                        .orElse(failure instanceof ConnectException ? "it takes no connection" : failure.toString());
+                : failure instanceof ConnectException
+                        ? "it takes no connection"
+                        : Throwables.getCausalChain(failure).stream()
+                                .map(Throwable::getMessage)
+                                .filter(Objects::nonNull)
+                                .findFirst()
+                                .orElse(failure.toString());
         return new UnavailableException(
                 site + " is not available" + link.throughProxy() + ": " + request.describe() + ": " + reason, failure);
     }
@@ -242,9 +243,8 @@ final class S3Sender {
         return false;
     }
 
-    private HttpResponse<InputStream> successful(SiteRequest request, TargetCredentials key, WatchedExchange exchange)
-            throws IOException {
-        HttpResponse<InputStream> answer = once(request, key, exchange);
+    private TargetAnswer successful(SiteRequest request, TargetCredentials key) throws IOException {
+        TargetAnswer answer = once(request, key);
         server = answer.headers().firstValue("Server").orElse("");
         int status = answer.statusCode();
         boolean isHead = request.method().equals("HEAD");
@@ -252,11 +252,10 @@ final class S3Sender {
         if (status / 100 == 2 || (isHead && (status == 404 || isMarker))) {
             return answer;
         }
-        // The JDK gives no body to the refusal of a tunnel.
-        Xml document = answer.body() == null ? Xml.of("") : parse(bytes(answer));
+        Xml document = parse(bytes(answer));
         if (isHead && (status == 400 || status == 403)) {
             // The answer to a HEAD has no document, so a GET asks for the reason.
-            HttpResponse<InputStream> second = once(request.withMethod("GET"), key, new WatchedExchange());
+            TargetAnswer second = once(request.withMethod("GET"), key);
             if (second.statusCode() / 100 == 2) {
                 second.body().close();
             } else {
@@ -266,19 +265,28 @@ final class S3Sender {
         throw new ErrorAnswer(request, status, answer.headers(), document);
     }
 
-    private HttpResponse<InputStream> once(SiteRequest request, TargetCredentials key, WatchedExchange exchange)
-            throws IOException {
+    private TargetAnswer once(SiteRequest request, TargetCredentials key) throws IOException {
         Duration patience = request.copies()
                         || (request.method().equals("POST") && request.body().sizeBytes() > 0)
                 ? stall.multipliedBy(STALLS_OF_A_POST)
                 : stall;
         URI url = link.resolved(address.uri(request.name(), request.query()));
-        HttpRequest.Builder builder = link.request(url);
-        signedHeaders(request, url.getRawAuthority(), key).forEach(builder::header);
-        return exchange.send(link, builder, request, patience);
+        try (InputStream body = open(request.body())) {
+            Map<String, String> headers = signedHeaders(request, url.getRawAuthority(), key);
+            return link.connections()
+                    .send(request.method(), url, headers, body, request.body().sizeBytes(), patience);
+        }
     }
 
-    /** Returns all headers to send but Host, which the JDK adds. */
+    private static InputStream open(SiteRequest.Body body) throws SourceException {
+        try {
+            return body.opener().open();
+        } catch (IOException failure) {
+            throw new SourceException(failure);
+        }
+    }
+
+    /** Returns all headers to send but Host, which comes from the URL. */
     Map<String, String> signedHeaders(SiteRequest request, String host, TargetCredentials key) {
         String time = SigningKey.TIME.format(link.clock().wall().plus(skew));
         String scope = time.substring(0, time.indexOf('T')) + "/" + region + "/s3/aws4_request";

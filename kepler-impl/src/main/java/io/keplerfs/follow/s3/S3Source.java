@@ -4,12 +4,12 @@ import com.google.common.base.Ascii;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.follow.mirror.Site;
+import io.keplerfs.follow.targets.TargetAnswer;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.work.Retry;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.http.HttpResponse;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -133,7 +133,7 @@ public final class S3Source {
     }
 
     private Download download(Listed object, StoredDownload stored) throws IOException {
-        HttpResponse<InputStream> answer = stored.answer();
+        TargetAnswer answer = stored.answer();
         ObjectHead head = new ObjectHead(answer.statusCode(), answer.headers());
         String etag = unquoted(head.etag());
         boolean isListedVersion = etag.equals(object.etag());
@@ -170,7 +170,7 @@ public final class S3Source {
         long leftBytes = object.sizeBytes();
         try {
             for (int number = 1; number <= count && leftBytes >= 0; number++) {
-                HttpResponse<InputStream> part = sender.head(
+                TargetAnswer part = sender.head(
                         SiteRequest.of("HEAD", object.key()).withParameter("partNumber", Integer.toString(number)));
                 long sizeBytes =
                         ObjectHead.number(part.headers(), "Content-Length").orElse(-1);
@@ -198,7 +198,7 @@ public final class S3Source {
             return false;
         }
         try {
-            HttpResponse<InputStream> head =
+            TargetAnswer head =
                     sender.head(SiteRequest.of("HEAD", object.key()).withHeader("x-amz-checksum-mode", "ENABLED"));
             return head.statusCode() / 100 == 2
                     && head.headers().map().keySet().stream()

@@ -1,10 +1,10 @@
 package io.keplerfs.follow.s3;
 
 import io.keplerfs.ForbiddenException;
+import io.keplerfs.follow.targets.TargetAnswer;
 import io.keplerfs.text.Xml;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.http.HttpResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -80,8 +80,7 @@ final class SourceTags {
     }
 
     /** Empty if the server has ignored the parameter, and sends the object. */
-    private static Optional<Xml> document(
-            SiteRequest request, HttpResponse<InputStream> answer, String etag, boolean mayLackTags)
+    private static Optional<Xml> document(SiteRequest request, TargetAnswer answer, String etag, boolean mayLackTags)
             throws IOException {
         try (InputStream body = answer.body()) {
             Xml document = S3Sender.parse(body.readNBytes(MAX_DOCUMENT_BYTES));

@@ -4,10 +4,10 @@ import com.google.common.base.Ascii;
 import com.google.common.io.ByteStreams;
 import com.google.common.primitives.Longs;
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.follow.targets.TargetAnswer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.http.HttpResponse;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -18,11 +18,11 @@ import java.util.OptionalLong;
  * @param get gives these bytes again
  * @param sizeBytes of the stored bytes, also if the answer does not tell it
  */
-record StoredDownload(SiteRequest get, HttpResponse<InputStream> answer, long sizeBytes) {
+record StoredDownload(SiteRequest get, TargetAnswer answer, long sizeBytes) {
     /** The caller closes the body of the answer. */
     static StoredDownload open(S3Sender sender, S3Source.Listed listed) throws IOException {
         SiteRequest plain = SiteRequest.of("GET", listed.key()).withHeader(S3Sender.ACCEPT_ENCODING, "identity");
-        HttpResponse<InputStream> first = sender.send(plain, opened -> opened);
+        TargetAnswer first = sender.send(plain, opened -> opened);
         OptionalLong length = lengthOf(first);
         boolean isListed = isOf(first, listed);
         boolean isUnpacked = !isGzip(first, "Content-Encoding") && isGzip(first, "x-goog-stored-content-encoding");
@@ -33,7 +33,7 @@ record StoredDownload(SiteRequest get, HttpResponse<InputStream> answer, long si
         long sizeBytes = isListed ? listed.sizeBytes() : newSize(sender, listed.key());
         if (!isGzip(first, "Content-Encoding")) {
             SiteRequest packed = plain.withHeader(S3Sender.ACCEPT_ENCODING, "gzip");
-            HttpResponse<InputStream> second = sender.send(packed, opened -> opened);
+            TargetAnswer second = sender.send(packed, opened -> opened);
             if (!isGzip(second, "Content-Encoding")) {
                 return of(packed, second, sizeBytes);
             } else if (isUnpacked || lengthOf(second).equals(OptionalLong.of(sizeBytes))) {
@@ -47,12 +47,12 @@ record StoredDownload(SiteRequest get, HttpResponse<InputStream> answer, long si
         return of(plain, sender.send(plain, opened -> opened), sizeBytes);
     }
 
-    private static StoredDownload of(SiteRequest get, HttpResponse<InputStream> answer, long expectedBytes) {
+    private static StoredDownload of(SiteRequest get, TargetAnswer answer, long expectedBytes) {
         return new StoredDownload(get, answer, lengthOf(answer).orElse(expectedBytes));
     }
 
     /** A proxy may drop the ETag. */
-    private static boolean isOf(HttpResponse<InputStream> answer, S3Source.Listed listed) {
+    private static boolean isOf(TargetAnswer answer, S3Source.Listed listed) {
         String etag = S3Source.unquoted(new ObjectHead(answer.statusCode(), answer.headers()).etag());
         return etag.equals(listed.etag()) || (etag.isEmpty() && lengthOf(answer).isEmpty());
     }
@@ -79,11 +79,11 @@ record StoredDownload(SiteRequest get, HttpResponse<InputStream> answer, long si
         });
     }
 
-    private static OptionalLong lengthOf(HttpResponse<InputStream> answer) {
+    private static OptionalLong lengthOf(TargetAnswer answer) {
         return ObjectHead.number(answer.headers(), "Content-Length");
     }
 
-    private static boolean isGzip(HttpResponse<InputStream> answer, String header) {
+    private static boolean isGzip(TargetAnswer answer, String header) {
         return Ascii.toLowerCase(answer.headers().firstValue(header).orElse("")).contains("gzip");
     }
 }

@@ -1,5 +1,5 @@
 /**
- * Keeps the copies of a mirror at any server with the API of S3. It needs only the HTTP client of the JDK.
+ * Keeps the copies of a mirror at any server with the API of S3.
  *
  * <pre>
  * S3Site       the calls of a mirror
@@ -8,7 +8,7 @@
  * listings     SiteListing → PageGaps, GoogleVersions → ServerPages → ListingAnswer → ServerPage
  *              ListedNames and KeySpelling decode keys;  ListingProgress notices a listing that jumps or goes back
  * names        EscapedNames and ProviderNames for keys that servers change;  FolderClashes for a file beside a folder of its name
- * requests     SiteRequest → S3Sender signs and repeats → WatchedExchange, AnswerStream;  S3Address;  ErrorAnswer says whose fault it is
+ * requests     SiteRequest → S3Sender signs and repeats → TargetConnections;  S3Address;  ErrorAnswer says whose fault it is
  * </pre>
  *
  * <p>S3 servers disagree on how they encode keys and the marker at which the next page begins, and a misread marker

@@ -116,7 +116,7 @@ public final class TargetsFile {
     private static void checkAuthorities(Target target) {
         try {
             if (target.caFile().isPresent()) {
-                TargetTrust.of(target);
+                TargetTrust.chainsOf(target);
             }
         } catch (IOException unusable) {
             throw new IllegalArgumentException(unusable.getMessage(), unusable);

@@ -4,24 +4,22 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Throwables;
 import com.google.common.hash.Hashing;
+import io.keplerfs.follow.targets.TargetConnections;
 import io.keplerfs.follow.targets.TargetDownException;
 import io.keplerfs.follow.targets.TargetLink;
+import io.keplerfs.follow.targets.TargetStalledException;
 import io.keplerfs.values.TargetCredentials;
 import io.keplerfs.work.Retry;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.ConnectException;
+import java.net.NoRouteToHostException;
 import java.net.UnknownHostException;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.HttpTimeoutException;
-import java.nio.channels.UnresolvedAddressException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.Map;
 import javax.net.ssl.SSLException;
 
 /**
@@ -35,9 +33,6 @@ record Receiver(TargetLink link, Duration timeout) {
     static final String SIGNATURE = "X-Kepler-Signature";
 
     static final Duration TIMEOUT = Duration.ofSeconds(15);
-
-    /** A body is read and dropped for so long, which keeps the connection for the next event. */
-    private static final Duration BODY_TIMEOUT = Duration.ofMillis(250);
 
     /** Servers of HTTP/1.0 close each connection without saying so, and several such connections may wait for their next use. */
     private static final int ATTEMPTS = 4;
@@ -55,10 +50,10 @@ record Receiver(TargetLink link, Duration timeout) {
     int post(String json) throws IOException {
         byte[] body = json.getBytes(UTF_8);
         link.pace(body.length);
-        return Retry.atOnce(ATTEMPTS, HungUpException.class).call(() -> exchange(signed(body)));
+        return Retry.atOnce(ATTEMPTS, HungUpException.class).call(() -> exchange(signed(body), body));
     }
 
-    private HttpRequest signed(byte[] body) throws IOException {
+    private Map<String, String> signed(byte[] body) throws IOException {
         TargetCredentials credentials = link.credentials();
         long seconds = link.clock().wall().getEpochSecond();
         String hmac = Hashing.hmacSha256(credentials.secret().getBytes(UTF_8))
@@ -67,58 +62,38 @@ record Receiver(TargetLink link, Duration timeout) {
                 .putBytes(body)
                 .hash()
                 .toString();
-        HttpRequest.Builder request;
-        try {
-            request = link.request(link.resolved(link.target().url()));
-        } catch (UnknownHostException unknown) {
-            throw explain(unknown);
-        }
+        Map<String, String> headers = new HashMap<>();
         if (!credentials.authorization().isEmpty()) {
-            request.header("Authorization", credentials.authorization());
+            headers.put("Authorization", credentials.authorization());
         }
-        return request.timeout(timeout)
-                .header("Content-Type", "application/json")
-                .header("User-Agent", "KeplerFS")
-                .header(SIGNATURE, "t=" + seconds + ",v1=" + hmac)
-                .POST(HttpRequest.BodyPublishers.ofByteArray(body))
-                .build();
+        headers.put("Content-Type", "application/json");
+        headers.put(SIGNATURE, "t=" + seconds + ",v1=" + hmac);
+        return headers;
     }
 
-    private int exchange(HttpRequest request) throws IOException {
-        CompletableFuture<Integer> status = new CompletableFuture<>();
-        CompletableFuture<HttpResponse<Void>> answer = link.send(request, head -> {
-            status.complete(head.statusCode());
-            return HttpResponse.BodySubscribers.discarding();
-        });
+    private int exchange(Map<String, String> headers, byte[] body) throws IOException {
+        TargetConnections connections = link.connections();
         try {
-            CompletableFuture.anyOf(status, answer).get(timeout.toMillis(), TimeUnit.MILLISECONDS);
-            answer.get(BODY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (ExecutionException | TimeoutException failure) {
-            if (!status.isDone()) {
-                throw explain(failure);
-            }
-        } catch (InterruptedException closing) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted while waiting for target " + link.target());
-        } finally {
-            answer.cancel(true);
+            return connections.post(
+                    link.resolved(link.target().url()), headers, new ByteArrayInputStream(body), body.length, timeout);
+        } catch (InterruptedIOException closing) {
+            throw closing;
+        } catch (IOException failure) {
+            throw explain(failure);
         }
-        return status.join();
     }
 
-    /** The texts of the JDK may quote the answer, so only those of TLS are passed on. */
-    private IOException explain(Exception failure) {
+    /** The texts of OkHttp may quote the answer, so only those of TLS are passed on. */
+    private IOException explain(IOException failure) {
         String target = "target " + link.target() + link.throughProxy();
         List<Throwable> causes = Throwables.getCausalChain(failure);
-        if (causes.stream()
-                .anyMatch(cause ->
-                        cause instanceof UnresolvedAddressException || cause instanceof UnknownHostException)) {
+        if (causes.stream().anyMatch(UnknownHostException.class::isInstance)) {
             return new TargetDownException(target + " has a host name that is not known", failure);
         }
         for (Throwable cause : causes) {
-            if (cause instanceof TimeoutException || cause instanceof HttpTimeoutException) {
+            if (cause instanceof TargetStalledException) {
                 return new TargetDownException(target + " has not answered in time", failure);
-            } else if (cause instanceof ConnectException) {
+            } else if (cause instanceof ConnectException || cause instanceof NoRouteToHostException) {
                 return new TargetDownException(target + " takes no connection", failure);
             } else if (cause instanceof SSLException) {
                 return new TargetDownException("TLS with " + target + " has failed: " + cause.getMessage(), failure);

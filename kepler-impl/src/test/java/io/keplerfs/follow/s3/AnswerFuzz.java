@@ -6,16 +6,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Ascii;
 import io.keplerfs.CorruptFileException;
+import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.Notes;
 import io.keplerfs.follow.mirror.MirrorMark;
 import io.keplerfs.follow.mirror.Origin;
 import io.keplerfs.follow.mirror.Site;
+import io.keplerfs.follow.targets.AnswerHeaders;
 import io.keplerfs.fuzz.Parsers;
 import io.keplerfs.text.MalformedXmlException;
 import io.keplerfs.text.Xml;
 import java.io.IOException;
-import java.net.http.HttpHeaders;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -41,7 +42,7 @@ public final class AnswerFuzz {
     public static void check(byte[] input) {
         String text = new String(input, ISO_8859_1);
         int end = text.contains("\n\n") ? text.indexOf("\n\n") : text.length();
-        HttpHeaders headers = headers(text.substring(0, end));
+        AnswerHeaders headers = headers(text.substring(0, end));
         byte[] body = Arrays.copyOfRange(input, Math.min(input.length, end + 2), input.length);
         Xml document = S3Sender.parse(body);
 
@@ -53,17 +54,16 @@ public final class AnswerFuzz {
         checkListing(new ListingAnswer(VERSIONS, document));
     }
 
-    private static HttpHeaders headers(String lines) {
-        // HttpHeaders refuses names that differ only in case, also beyond ASCII.
-        Map<String, List<String>> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    private static AnswerHeaders headers(String lines) {
+        Map<String, List<String>> headers = new TreeMap<>();
         for (String line : lines.split("\n")) {
             String[] header = line.split(":", 2);
             String name = Ascii.toLowerCase(header[0].trim());
             if (header.length == 2 && !name.isEmpty()) {
-                headers.computeIfAbsent(name, first -> new ArrayList<>()).add(header[1]);
+                headers.computeIfAbsent(name, first -> new ArrayList<>()).add(header[1].trim());
             }
         }
-        return HttpHeaders.of(headers, (name, value) -> true);
+        return new AnswerHeaders(headers);
     }
 
     private static void checkHead(ObjectHead head) {
@@ -71,10 +71,14 @@ public final class AnswerFuzz {
                 head.exists() || (head.origin().isEmpty() && head.sizeBytes() == 0),
                 "only an empty object passes for a folder");
         require(head.origin().map(Origin::toText).flatMap(Origin::parse).equals(head.origin()), "an origin reads back");
-        require(!PlainHeaders.describe(head.headers()).contentType().isBlank(), "an imported file has a type");
+        try {
+            require(!PlainHeaders.describe(head.headers()).contentType().isBlank(), "an imported file has a type");
+        } catch (InvalidRequestException refused) {
+            require(AnswerHeaders.hasLostBytes(head.headers().toString()), "only lost bytes refuse an object");
+        }
     }
 
-    private static void checkDescription(HttpHeaders headers) {
+    private static void checkDescription(AnswerHeaders headers) {
         if (ObjectHead.metadata(headers, DescriptionHeader.NAME).orElse("").matches("1 sha256:[0-9a-f]{64}")) {
             return;
         }
