@@ -60,7 +60,7 @@ public record BucketSettings(Versioning versioning, boolean holds, Map<String, S
         return withExpiry(ExpiryRule.files(prefix, age));
     }
 
-    /** Adds a rule, or replaces the one with its prefix and kind. Rules need format level 3. */
+    /** Adds a rule, or replaces the one with its prefix and kind. */
     public BucketSettings withExpiry(ExpiryRule rule) {
         List<ExpiryRule> rules = new ArrayList<>(expiry());
         rules.removeIf(old -> old.prefix().equals(rule.prefix()) && old.kind() == rule.kind());

@@ -12,11 +12,11 @@ import java.util.Optional;
  * @param changes at most one for each key
  * @param cursor continues the feed behind this page. A page without changes has one too
  * @param more whether further changes are waiting. If not, pause before you ask again
- * @param caughtUpAt the time of the cluster at which no owner had further changes. Empty if there are more, if an owner was
- *     unreachable, and through a node of an older release
+ * @param caughtUpAt the time of the cluster at which no owner had further changes. Empty if there are more, or if an owner was
+ *     unreachable
  */
 public record ChangePage(List<Change> changes, String cursor, boolean more, Optional<Instant> caughtUpAt) {
-    /** Before a cursor, it asks to skip the changes that are older than the first page. A node of an older release refuses it. */
+    /** Before a cursor, it asks to skip the changes that are older than the first page. */
     public static final String SKIP = "skip.";
 
     /** A write gets its time before it commits. This is far more than a commit takes, and than the clocks of two nodes differ. */

@@ -22,8 +22,8 @@ public interface DataKeys {
      *
      * @param current data keys that the first key of their name had wrapped already
      * @param rewrapped those that it wraps now
-     * @param left those that an old key still wraps: of open uploads, of conflicts, and of files that changed meanwhile. From format
-     *     level 3 on, a node also counts as one if it has another first key, is unreachable, or has a running put or a pending fast
+     * @param left those that an old key still wraps: of open uploads, of conflicts, and of files that changed meanwhile. A node
+     *     also counts as one if it has another first key, is unreachable, or has a running put or a pending fast
      *     write under an old key
      * @param unreadable those that no key of the node unwraps
      * @param examples names up to {@value #MOST_EXAMPLES} of the last two kinds, and of the buckets in which copies of a mirror
@@ -103,8 +103,7 @@ public interface DataKeys {
 
         /**
          * Whether the last pass has found every data key under the first key of its name. The keys after the first can then go, see
-         * {@link #keysThatCanGo}. Below format level 3, check yourself that all nodes have the same first key.
-         * Backups and versions at a mirror from before still need them.
+         * {@link #keysThatCanGo}. Backups and versions at a mirror from before still need them.
          */
         public boolean oldKeysCanGo() {
             return last.rewrapped + last.left + last.unreadable == 0;

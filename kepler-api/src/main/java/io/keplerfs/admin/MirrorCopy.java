@@ -195,7 +195,7 @@ public interface MirrorCopy extends AutoCloseable {
      * @param counts the number of files with each outcome that has occurred
      * @param bytes the size of the files that are equal or restored
      * @param completeAt the backup has all changes before this time, by the clock of its source. It is at most about an hour ago while
-     *     the mirror keeps up. Empty if the backup has no index, as before format level 3. A clean restore then does not show that
+     *     the mirror keeps up. Empty if the backup has no index. A clean restore then does not show that
      *     no file is missing
      * @param differingSettings the settings in which the bucket differs from the backup after the call, such as {@code policy}, each
      *     with a sentence that says how. They do not keep the report from being clean

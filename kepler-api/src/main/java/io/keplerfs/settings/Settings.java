@@ -150,8 +150,7 @@ public final class Settings {
                             + " a storage plugin, and at most a quarter of a chunk. Appends, joins and versioned buckets stop at 64 KiB."
                             + " Fast writes and later versions of a key stop at 64 KiB too, and by default at 16 KiB");
     public static final Setting<Boolean> COMPRESS = declare("compress", BOOLEAN, false)
-            .means(
-                    "Whether the node compresses new small files, and the chunks on its disk. The cluster must be at format level 3 or higher");
+            .means("Whether the node compresses new small files, and the chunks on its disk");
     public static final Setting<Long> REBALANCE_BANDWIDTH = declare(
                     "rebalance-bytes-per-second", "REBALANCE_BANDWIDTH_MBPS", BANDWIDTH, 50L * MEGABYTE)
             .means("Bandwidth for repair and rebalancing on this node", "In MB/s");

@@ -177,7 +177,7 @@ public interface Store extends AutoCloseable {
 
     /**
      * Examines a chunk, and keeps it in compressed form if that saves space. Its id, its size and the bytes that reads return stay
-     * the same, also after a power cut at any moment. The node calls this for one chunk at a time, from format level 3 on. Fails
+     * the same, also after a power cut at any moment. The node calls this for one chunk at a time. Fails
      * with {@link DiskFullException} if there is no room to work.
      *
      * @return the size of the chunk. 0 if it is not live, or was examined before

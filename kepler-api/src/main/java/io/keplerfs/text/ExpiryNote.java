@@ -5,7 +5,7 @@ import java.util.Map;
 /**
  * Names the notes of a bucket that hold its expiry rules, for those who copy or guard settings.
  *
- * <p>The rules need format level 3. The note of the round has the times of the last and the next run, in milliseconds.
+ * <p>The note of the round has the times of the last and the next run, in milliseconds.
  */
 public final class ExpiryNote {
     public static final String RULES = "kepler.expiry";
