@@ -2,7 +2,6 @@ package io.keplerfs.micrometer;
 
 import io.keplerfs.KeplerNode;
 import io.keplerfs.admin.NodeAdmin;
-import io.keplerfs.node.host.LibraryFamily;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
@@ -34,22 +33,9 @@ public final class KeplerMeters implements MeterBinder, AutoCloseable {
         this.node = Objects.requireNonNull(node, "node");
     }
 
-    /**
-     * Registers the meters. Binding to the same registry twice is harmless.
-     *
-     * @throws IllegalStateException if the jars of Micrometer do not fit together
-     */
+    /** Registers the meters. Binding to the same registry twice is harmless. */
     @Override
     public synchronized void bindTo(MeterRegistry registry) {
-        try {
-            register(registry);
-        } catch (LinkageError failure) {
-            LibraryFamily.MICROMETER.throwIfMismatch("KeplerMeters", failure);
-            throw failure;
-        }
-    }
-
-    private void register(MeterRegistry registry) {
         List<Runnable> removal = new ArrayList<>();
         if (removals.putIfAbsent(registry, removal) != null) {
             return;

@@ -1,7 +1,6 @@
 package io.keplerfs.micrometer;
 
 import io.keplerfs.KeplerCluster;
-import io.keplerfs.node.host.LibraryFamily;
 import io.micrometer.observation.ObservationRegistry;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -49,19 +48,10 @@ public final class KeplerObservations {
     /**
      * Returns a cluster whose calls are observed, as are those of its buckets and all other handles. Closing it closes the given one.
      * A cluster that is observed already gets these settings in place of its former ones.
-     *
-     * @throws IllegalStateException if the jars of Micrometer do not fit together
      */
     public KeplerCluster observe(KeplerCluster cluster) {
         Objects.requireNonNull(cluster, "cluster");
-        LibraryFamily.MICROMETER.check("KeplerObservations", KeplerObservations::trial);
         return (KeplerCluster)
                 ObservedHandle.wrap(KeplerCluster.class, cluster, new Spans(registry, showsKeys), Subject.NONE);
-    }
-
-    private static void trial() {
-        ObservationRegistry own = ObservationRegistry.create();
-        own.observationConfig().observationHandler(context -> true);
-        new Spans(() -> own, true).start("trial", new Subject("a", "b"), null).end(null);
     }
 }

@@ -8,15 +8,11 @@ import io.keplerfs.gateway.http.HttpGateway;
 import io.keplerfs.gateway.http.call.GatewayAccess;
 import io.keplerfs.gateway.http.call.GatewayOptions;
 import io.keplerfs.gateway.s3.S3Gateway;
-import io.keplerfs.gateway.web.NettyTrial;
 import io.keplerfs.gateway.web.WebOptions;
 import io.keplerfs.gateway.web.WebServer;
 import io.keplerfs.gateway.web.message.GatewayLimits;
 import io.keplerfs.gateway.web.message.TrustedProxies;
-import io.keplerfs.node.host.LibraryFamily;
-import io.keplerfs.node.host.LibraryMismatchException;
 import io.keplerfs.node.host.OptionalLibrary;
-import io.keplerfs.settings.Settings;
 import io.keplerfs.values.Measure;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -69,15 +65,12 @@ public final class Gateways {
         this.server = new WebServer(web, monitor.traffic());
     }
 
-    /**
-     * Whether a port is on and can run. The HTTP gateway is on by default, so a node starts without it if Netty is missing.
-     * Netty leaves a thread-local value behind, so this must not run on a thread of the application.
-     */
+    /** Whether a port is on and can run. The HTTP gateway is on by default, so a node starts without it if Netty is missing. */
     static boolean areWanted(KeplerOptions options) {
         if (options.httpPort() == KeplerOptions.NO_HTTP && !options.s3().isOn()) {
             return false;
         } else if (OptionalLibrary.NETTY.isUsable()) {
-            return nettyFits(options);
+            return true;
         } else if (options.s3().isOn()) {
             throw new IllegalStateException("the S3 endpoint cannot start, because Netty is missing or too old. "
                     + OptionalLibrary.NETTY.advice());
@@ -88,29 +81,6 @@ public final class Gateways {
                 options.label(),
                 OptionalLibrary.NETTY.advice());
         return false;
-    }
-
-    /** An application that has chosen no port may have Netty only through other libraries, and never use the gateway. */
-    private static boolean nettyFits(KeplerOptions options) {
-        try {
-            LibraryFamily.NETTY.check(
-                    nameOf(options), () -> NettyTrial.run(options.httpTls().isPresent()));
-            return true;
-        } catch (LibraryMismatchException mismatch) {
-            if (options.s3().isOn() || options.find(Settings.HTTP_PORT).orElse(0) > 0) {
-                throw mismatch;
-            }
-            log.warn(
-                    "node {} starts without a gateway: {}. If you want no gateway, set httpPort(KeplerOptions.NO_HTTP)",
-                    options.label(),
-                    mismatch.getMessage());
-            return false;
-        }
-    }
-
-    /** What needs Netty, for messages. */
-    static String nameOf(KeplerOptions options) {
-        return options.s3().isOn() ? "the S3 endpoint" : "the HTTP gateway";
     }
 
     WebServer server() {

@@ -48,7 +48,6 @@ public final class NodeProvider implements KeplerProvider {
             throw new IllegalStateException("the remote client cannot start, because OkHttp is missing or too old. "
                     + OptionalLibrary.OKHTTP.advice());
         }
-        OptionalLibrary.checkOkHttp("the remote client");
         NodeThreads threads = new NodeThreads("client");
         return RemoteCluster.connect(
                 gateways,

@@ -6,7 +6,7 @@
  * entry:     KeplerNode.start → NodeProvider → NodeStartup → EmbeddedNode (what the application gets)
  * building:  NodeStartup → store, ThreadLoop, transport, membership, ClusterSecrets → NodeParts (all other parts)
  *            → Gateways (HTTP and S3). CloseStack closes them all in the opposite order
- * libraries: OptionalLibrary says whether the gateway and the remote client can run, LibraryFamily whether their jars fit together
+ * libraries: OptionalLibrary says whether the gateway and the remote client can run
  * running:   Transport → NodeRpc → servers of all packages
  *            Membership → Members → store, listeners
  * operators: StatusService, HealthService → ClusterContact, NodeViews → CapacityCheck, Backups
@@ -19,10 +19,8 @@
  * {@code kepler node} halts. An embedded node records the failure, and its {@code Watchdog} ends the calls. It does not
  * try to recover, because a future can swallow the error in any step.
  *
- * <p>Netty and OkHttp are optional and not relocated, so an application can fix a vulnerability on its own. The gateway
- * uses what Netty 4.1 and 4.2 both have, and refuses ambiguous requests itself. At its start, a node tries out the
- * libraries that it finds instead of comparing their versions, because many combinations work, and a merged jar has no
- * versions. The price is that a rare path can still fail later.
+ * <p>Netty is optional. No library is relocated, so an application can fix a vulnerability on its own. The gateway uses what
+ * Netty 4.1 and 4.2 both have, and refuses ambiguous requests itself.
  */
 @NullMarked
 package io.keplerfs.node;

@@ -2,7 +2,6 @@ package io.keplerfs.spring;
 
 import io.keplerfs.Credentials;
 import io.keplerfs.KeplerCluster;
-import io.keplerfs.node.host.LibraryMismatchException;
 import io.keplerfs.node.host.OptionalLibrary;
 import io.keplerfs.text.SecretText;
 import io.keplerfs.text.SystemText;
@@ -37,8 +36,6 @@ final class ClientConfiguration {
         try {
             return ClusterDecorator.apply(
                     decorator, KeplerCluster.connect(String.join(",", urls), credentials(properties)));
-        } catch (LibraryMismatchException mismatch) {
-            throw new SetupException(mismatch.problem(), mismatch.advice(), mismatch);
         } catch (IllegalArgumentException refused) {
             throw new SetupException(
                     "The KeplerFS client cannot start: " + PropertyNames.translate(refused),

@@ -8,7 +8,6 @@ import io.keplerfs.SeedProvider;
 import io.keplerfs.node.DrainAtShutdown;
 import io.keplerfs.node.HostedNode;
 import io.keplerfs.node.WeakSecretException;
-import io.keplerfs.node.host.LibraryMismatchException;
 import io.keplerfs.node.host.OptionalLibrary;
 import io.keplerfs.values.OnShutdown;
 import java.io.IOException;
@@ -83,8 +82,6 @@ final class NodeConfiguration {
             context.addApplicationListener(
                     new ApplicationProgress(context, HostedNode.of(node).orElseThrow()));
             return node;
-        } catch (LibraryMismatchException mismatch) {
-            throw new SetupException(mismatch.problem(), mismatch.advice(), mismatch);
         } catch (IOException | IllegalArgumentException refused) {
             throw explain(refused, options);
         }

@@ -2,10 +2,7 @@ package io.keplerfs.spring;
 
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.micrometer.KeplerObservations;
-import io.keplerfs.node.host.LibraryMismatchException;
 import io.micrometer.observation.ObservationRegistry;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -17,7 +14,6 @@ import org.springframework.context.annotation.Lazy;
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass(name = "io.micrometer.observation.ObservationRegistry")
 final class ObservationConfiguration {
-    private static final Logger log = LoggerFactory.getLogger(ObservationConfiguration.class);
 
     @Bean
     @Lazy(false)
@@ -47,13 +43,7 @@ final class ObservationConfiguration {
                 return cluster;
             }
             KeplerObservations observations = KeplerObservations.ofCurrent(() -> registry);
-            try {
-                return (showsKeys ? observations.withKeys() : observations).observe(cluster);
-            } catch (LibraryMismatchException mismatch) {
-                // The application has not asked for spans, and runs without them.
-                log.warn("the calls of KeplerFS do not show in traces: {}", mismatch.getMessage());
-                return cluster;
-            }
+            return (showsKeys ? observations.withKeys() : observations).observe(cluster);
         }
 
         @Override

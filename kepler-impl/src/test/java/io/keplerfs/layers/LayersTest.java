@@ -108,7 +108,7 @@ class LayersTest {
                     "gateway.web.message",
                     "BodyPipe BodyReceiver CollectedBody DiscardedBody GatewayLimits"
                             + " Problem RefusedRequestException Reply RequestText RequestValidator Sender TrustedProxies"),
-            entry("node.host", "LibraryFamily LibraryMismatchException OptionalLibrary"));
+            entry("node.host", "OptionalLibrary"));
 
     private static final int MOST_TOP_PACKAGES = 12;
     private static final int MOST_CLASSES_IN_A_PACKAGE = 40;

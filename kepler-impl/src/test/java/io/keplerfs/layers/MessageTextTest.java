@@ -30,7 +30,6 @@ class MessageTextTest {
             Map.entry("Remark.java", "a released record has only a text"),
             Map.entry("GatewayTrust.java", "the JDK has no type for a server without TLS"),
             Map.entry("WatchedDisk.java", "the JDK has no type for a full or broken disk"),
-            Map.entry("LibraryFamily.java", "the JDK names a missing class only in the message"),
             Map.entry("XmlParser.java", "the JDK has no type for its limits"),
             Map.entry("ErrorReport.java", "shortens the text of a server for display"),
             Map.entry("RebuildCommand.java", "does not print the name of a file twice"),

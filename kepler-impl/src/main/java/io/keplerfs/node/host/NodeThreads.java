@@ -5,12 +5,9 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.keplerfs.base.async.NodeFailure;
 import io.keplerfs.work.IsolatedThreads;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -32,11 +29,6 @@ public final class NodeThreads {
     public <T> T aside(String role, Callable<T> work) throws IOException {
         FutureTask<T> task = new FutureTask<>(work);
         of(role).newThread(task).start();
-        return resultOf(task);
-    }
-
-    /** Waits for the work of another thread, also through an interrupt, and throws what that work has thrown. */
-    public static <T> T resultOf(Future<T> task) throws IOException {
         try {
             return Objects.requireNonNull(Uninterruptibles.getUninterruptibly(task));
         } catch (ExecutionException failed) {
@@ -44,15 +36,6 @@ public final class NodeThreads {
             Throwables.throwIfInstanceOf(cause, IOException.class);
             Throwables.throwIfUnchecked(cause);
             throw new IOException(cause);
-        }
-    }
-
-    /** Runs {@link LibraryFamily#check} {@linkplain #aside aside}. */
-    public void check(LibraryFamily family, String user, LibraryFamily.Trial trial) {
-        try {
-            aside("trial", Executors.callable(() -> family.check(user, trial), true));
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
         }
     }
 

@@ -2,10 +2,8 @@ package io.keplerfs.node.host;
 
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.gson.JsonObject;
-import org.slf4j.LoggerFactory;
-import org.slf4j.MDC;
 
-/** Refuses a Guava or Gson that is too old and an SLF4J that cannot log, before a call fails halfway. Each check calls the newest method that KeplerFS needs. */
+/** Refuses a Guava or Gson that is too old, before a call fails halfway. Each check calls the newest method that KeplerFS needs. */
 public final class RequiredLibraries {
     private RequiredLibraries() {}
 
@@ -21,10 +19,6 @@ public final class RequiredLibraries {
         } catch (LinkageError old) {
             throw tooOld("Gson", "com.google.code.gson:gson 2.8.2", old);
         }
-        LibraryFamily.SLF4J.check("KeplerFS", () -> {
-            var unusedLogger = LoggerFactory.getLogger(RequiredLibraries.class);
-            var unusedContext = MDC.getMDCAdapter();
-        });
     }
 
     private static IllegalStateException tooOld(String library, String oldest, LinkageError cause) {
