@@ -2,7 +2,6 @@ package io.keplerfs.backend.swim;
 
 import io.keplerfs.backend.swim.DropLog.Reason;
 import io.keplerfs.backend.swim.EnvelopeCodec.Envelope;
-import io.keplerfs.base.async.ElasticPool;
 import io.keplerfs.base.net.Lobby;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
@@ -16,6 +15,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.SynchronousQueue;
@@ -68,7 +68,7 @@ final class TcpExchanges implements AutoCloseable {
     private final AddressResolver resolver;
     private final TrafficCounters counters;
     private final LongSupplier nanoClock;
-    private final ElasticPool asking;
+    private final ThreadPoolExecutor asking;
     private final ThreadPoolExecutor answering;
     private final Map<Socket, Long> deadlines = new ConcurrentHashMap<>();
     private volatile boolean closed;
@@ -83,7 +83,9 @@ final class TcpExchanges implements AutoCloseable {
         this.resolver = resolver;
         this.counters = counters;
         this.nanoClock = nanoClock;
-        asking = new ElasticPool(MAX_ASKING, MAX_WAITING_TO_ASK, Duration.ofSeconds(5), threads);
+        asking = new ThreadPoolExecutor(
+                MAX_ASKING, MAX_ASKING, 5, TimeUnit.SECONDS, new LinkedBlockingQueue<>(MAX_WAITING_TO_ASK), threads);
+        asking.allowCoreThreadTimeOut(true);
         answering = new ThreadPoolExecutor(0, MAX_ANSWERING, 5, TimeUnit.SECONDS, new SynchronousQueue<>(), threads);
     }
 
@@ -101,7 +103,11 @@ final class TcpExchanges implements AutoCloseable {
 
     /** Allows this many requests in progress beyond the usual number. */
     void allowFurther(int requests) {
-        asking.setMaxThreads(MAX_ASKING + requests);
+        int threads = MAX_ASKING + requests;
+        // The pool refuses a core size above its maximum, also between two calls.
+        asking.setMaximumPoolSize(Math.max(threads, asking.getCorePoolSize()));
+        asking.setCorePoolSize(threads);
+        asking.setMaximumPoolSize(threads);
     }
 
     /** Runs a task that may wait for the network. Returns false if too many are waiting. */
