@@ -58,16 +58,13 @@ public record MirrorAdmin(
         Loop loop)
         implements Mirrors, WebhookOptions.Replacement {
 
-    /** What a trial has found, and the state in which that leaves the mirror. */
-    public record Problem(State state, String text) {}
-
     /** Tries targets, and never blocks. */
     public interface Trials {
         /** For a node that sends to no target. */
         Trials NONE = (target, source, options) -> completedFuture(Optional.empty());
 
         /** Completes with nothing if the target would take the mirror. */
-        CompletableFuture<Optional<Problem>> run(Target target, BucketInfo source, MirrorOptions options);
+        CompletableFuture<Optional<FollowerProblem>> run(Target target, BucketInfo source, MirrorOptions options);
 
         /** See {@link Mirrors#keyWarning}. */
         default CompletableFuture<Optional<String>> keyWarning(Target target, String bucket) {
@@ -97,14 +94,14 @@ public record MirrorAdmin(
     }
 
     /** The rule is stored by then, so a target that is down delays the mirror and does not prevent it. */
-    private CompletableFuture<Optional<Problem>> tried(BucketInfo source, FollowRule wanted) {
+    private CompletableFuture<Optional<FollowerProblem>> tried(BucketInfo source, FollowRule wanted) {
         Target own = targets.get(wanted.target());
         if (FollowRule.in(source.settings(), wanted.target())
                 .filter(FollowRule::paused)
                 .isPresent()) {
             return completedFuture(Optional.empty());
         } else if (own == null) {
-            return completedFuture(Optional.of(new Problem(
+            return completedFuture(Optional.of(new FollowerProblem(
                     State.STARTING,
                     "the target was not tried, because this node lacks it. See 'kepler mirror list', and name '"
                             + wanted.target() + "' in TARGETS_FILE (targetsFile) of every node")));
@@ -125,7 +122,7 @@ public record MirrorAdmin(
     }
 
     /** That a target was not tried matters only while no follower has anything to say. */
-    private static FollowerStatus with(FollowerStatus status, Optional<Problem> problem) {
+    private static FollowerStatus with(FollowerStatus status, Optional<FollowerProblem> problem) {
         return problem.filter(found -> found.state() != State.STARTING || status.state() == State.STARTING)
                 .map(found -> new FollowerStatus(
                         status.bucket(),
@@ -281,8 +278,9 @@ public record MirrorAdmin(
                 .thenCompose(allowed -> change(
                         bucket,
                         settings -> FollowRule.in(settings, target).isPresent() ? settings : wanted.addTo(settings)))
-                .thenCompose(source ->
-                        rule.kind() == Kind.MIRROR ? tried(source, wanted) : completedFuture(Optional.<Problem>empty()))
+                .thenCompose(source -> rule.kind() == Kind.MIRROR
+                        ? tried(source, wanted)
+                        : completedFuture(Optional.<FollowerProblem>empty()))
                 .thenCompose(problem -> status(bucket, target).thenApply(status -> with(status, problem)));
     }
 

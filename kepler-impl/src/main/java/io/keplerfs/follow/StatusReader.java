@@ -17,7 +17,6 @@ import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.notes.FollowRule;
 import io.keplerfs.base.notes.ReservedNotes;
 import io.keplerfs.base.wire.BucketNames;
-import io.keplerfs.follow.MirrorAdmin.Problem;
 import io.keplerfs.follow.feed.BucketFollower;
 import io.keplerfs.follow.feed.FollowerState;
 import io.keplerfs.follow.feed.SystemBucket;
@@ -156,9 +155,9 @@ final class StatusReader {
     }
 
     /** Says why no node works for the target. After a restart, a node first waits until the old lease must have ended. */
-    private Optional<Problem> obstacle(FollowRule rule, long renewedMillis, boolean isOurs) {
+    private Optional<FollowerProblem> obstacle(FollowRule rule, long renewedMillis, boolean isOurs) {
         if (!isOurs) {
-            return Optional.of(new Problem(State.UNATTENDED, SystemBucket.TAKEN));
+            return Optional.of(new FollowerProblem(State.UNATTENDED, SystemBucket.TAKEN));
         }
         boolean hasTarget = ownTargets.contains(rule.target());
         long signOfLife = renewedMillis > 0 ? renewedMillis : rule.startMillis();
@@ -167,11 +166,11 @@ final class StatusReader {
         }
         return Optional.of(
                 hasTarget
-                        ? new Problem(
+                        ? new FollowerProblem(
                                 State.RETRYING,
                                 "no node has taken over yet. This node has the target, and does so within 20 s of a start or an"
                                         + " outage. If it takes longer, see its log")
-                        : new Problem(
+                        : new FollowerProblem(
                                 State.UNATTENDED,
                                 "no running node has the target '" + rule.target()
                                         + "', unless one has just started. Name it in TARGETS_FILE (targetsFile) of every node"));
@@ -182,7 +181,7 @@ final class StatusReader {
     }
 
     private FollowerStatus status(
-            String bucket, FollowRule rule, Optional<FollowerState> stored, Optional<Problem> obstacle) {
+            String bucket, FollowRule rule, Optional<FollowerState> stored, Optional<FollowerProblem> obstacle) {
         Optional<Long> complete = stored.isPresent()
                 ? stored.get().completeMillis()
                 : rule.from().flatMap(cursor -> BucketFollower.completeMillis(bucket, cursor));

@@ -6,7 +6,6 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.admin.FollowerStatus.State;
 import io.keplerfs.admin.MirrorOptions;
-import io.keplerfs.follow.MirrorAdmin.Problem;
 import io.keplerfs.follow.mirror.MirrorTrial;
 import io.keplerfs.follow.mirror.Site;
 import io.keplerfs.follow.targets.OperatorNeededException;
@@ -33,8 +32,8 @@ public final class TargetTrials implements MirrorAdmin.Trials, AutoCloseable {
 
     private static final int MOST_THREADS = 64;
 
-    private static final Optional<Problem> NOT_TRIED =
-            Optional.of(new Problem(State.STARTING, "the target was not tried, because this node is busy or closing"));
+    private static final Optional<FollowerProblem> NOT_TRIED = Optional.of(
+            new FollowerProblem(State.STARTING, "the target was not tried, because this node is busy or closing"));
 
     private final FollowEnvironment environment;
     private final ExecutorService threads;
@@ -46,7 +45,7 @@ public final class TargetTrials implements MirrorAdmin.Trials, AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<Optional<Problem>> run(Target target, BucketInfo source, MirrorOptions options) {
+    public CompletableFuture<Optional<FollowerProblem>> run(Target target, BucketInfo source, MirrorOptions options) {
         try {
             return CompletableFuture.supplyAsync(() -> withinTimeout(target, source, options), threads);
         } catch (RejectedExecutionException busy) {
@@ -94,14 +93,14 @@ public final class TargetTrials implements MirrorAdmin.Trials, AutoCloseable {
         }
     }
 
-    private Optional<Problem> withinTimeout(Target target, BucketInfo source, MirrorOptions options) {
+    private Optional<FollowerProblem> withinTimeout(Target target, BucketInfo source, MirrorOptions options) {
         try {
             return atSite(target, source.name(), site -> {
                 MirrorTrial.run(site, source, target.name(), options);
                 return Optional.empty();
             });
         } catch (TimeoutException silent) {
-            return Optional.of(new Problem(
+            return Optional.of(new FollowerProblem(
                     State.RETRYING, "target " + target + " has not answered within " + TIMEOUT.toSeconds() + " s"));
         } catch (ExecutionException failed) {
             return Optional.of(problemOf(Objects.requireNonNullElse(failed.getCause(), failed)));
@@ -113,12 +112,12 @@ public final class TargetTrials implements MirrorAdmin.Trials, AutoCloseable {
     }
 
     /** A refusal does not pass without an operator, while an outage may. */
-    private static Problem problemOf(Throwable failure) {
+    private static FollowerProblem problemOf(Throwable failure) {
         boolean isRefusal = failure instanceof OperatorNeededException
                 || failure instanceof ForbiddenException
                 || failure instanceof NotFoundException
                 || failure instanceof InvalidRequestException;
-        return new Problem(
+        return new FollowerProblem(
                 isRefusal ? State.STOPPED : State.RETRYING, Objects.toString(failure.getMessage(), failure.toString()));
     }
 
