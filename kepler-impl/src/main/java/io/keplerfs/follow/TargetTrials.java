@@ -21,9 +21,11 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 
 /** Tries the target of a new mirror. Each trial has one thread that talks to the target, and one that watches the time. Thread-safe. */
 public final class TargetTrials implements MirrorAdmin.Trials, AutoCloseable {
@@ -35,13 +37,13 @@ public final class TargetTrials implements MirrorAdmin.Trials, AutoCloseable {
     private static final Optional<FollowerProblem> NOT_TRIED = Optional.of(
             new FollowerProblem(State.STARTING, "the target was not tried, because this node is busy or closing"));
 
-    private final FollowEnvironment environment;
+    private final Function<Target, TargetLink> links;
     private final ExecutorService threads;
 
-    public TargetTrials(FollowEnvironment environment) {
-        this.environment = environment;
-        this.threads = new ThreadPoolExecutor(
-                0, MOST_THREADS, 0, TimeUnit.SECONDS, new SynchronousQueue<>(), environment.threads());
+    /** @param links opens a new link to a target */
+    public TargetTrials(Function<Target, TargetLink> links, ThreadFactory factory) {
+        this.links = links;
+        this.threads = new ThreadPoolExecutor(0, MOST_THREADS, 0, TimeUnit.SECONDS, new SynchronousQueue<>(), factory);
     }
 
     @Override
@@ -81,8 +83,7 @@ public final class TargetTrials implements MirrorAdmin.Trials, AutoCloseable {
 
     private <T> T atSite(Target target, String bucket, Trial<T> trial)
             throws IOException, ExecutionException, TimeoutException, InterruptedException {
-        try (TargetLink link =
-                        new TargetLink(target, environment.clock(), environment.threads(), environment.random());
+        try (TargetLink link = links.apply(target);
                 Site site = Sites.open(link, bucket)) {
             Future<T> result = threads.submit(() -> trial.run(site));
             try {

@@ -10,6 +10,7 @@ import io.keplerfs.backend.swim.SwimMembership;
 import io.keplerfs.backend.tcp.TcpTransport;
 import io.keplerfs.base.net.SeedHistory;
 import io.keplerfs.base.net.TlsIdentity;
+import io.keplerfs.node.discovery.Discovery;
 import io.keplerfs.node.host.CloseStack;
 import io.keplerfs.node.host.NodeThreads;
 import io.keplerfs.node.salvage.RestoreDrill;
@@ -152,8 +153,15 @@ final class Backends {
         return swim.flatMap(used -> seedProvider).map(SeedHistory::provider);
     }
 
+    /** Empty unless the membership uses a seed provider that registers nodes. */
+    Optional<Discovery.Registry> registry() {
+        return swim.flatMap(used -> seedProvider
+                .filter(history -> history.provider().registersNodes())
+                .map(history -> new Discovery.Registry(history, used::registryProblem, options.autopilot())));
+    }
+
     /** Tells the seed provider where this node listens. Call it before the node starts. */
-    void register(NodeAddress address, NodeParts parts) {
+    void register(NodeAddress address, Discovery discovery) {
         if (swim.isEmpty() || seedProvider.isEmpty()) {
             return;
         }
@@ -163,8 +171,7 @@ final class Backends {
         closeStack.add(() -> deregister(history));
         if (provider.registersNodes()) {
             PlugInGaps.ofRegistry(options, provider).ifPresent(log::warn);
-            parts.useRegistry(history, swim.get()::registryProblem, options.autopilot());
-            closeStack.add(parts::lookForFirstFile);
+            closeStack.add(discovery::lookForFirstFile);
         }
     }
 

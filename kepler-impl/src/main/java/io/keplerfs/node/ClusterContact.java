@@ -6,6 +6,7 @@ import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.cluster.view.Views;
+import io.keplerfs.node.discovery.Discovery;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
 import io.keplerfs.values.MemberState;
@@ -16,22 +17,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/**
- * Tells which members answer this node, and what keeps this node out of their cluster. Thread-safe.
- *
- * @param founding still empty when the first health check of a starting node comes
- * @param registryProblem says why a node that has met nobody gets no seeds, or returns an empty text
- */
-record ClusterContact(
-        Rpc rpc,
-        Membership membership,
-        Members members,
-        Supplier<Optional<ClusterEntry>> founding,
-        Supplier<String> registryProblem,
-        CapacityCheck capacity) {
+/** Tells which members answer this node, and what keeps this node out of their cluster. Thread-safe. */
+record ClusterContact(Rpc rpc, Membership membership, Members members, Discovery discovery, CapacityCheck capacity) {
     /** A health check must answer within a second, also while a member is silent. */
     private static final Duration HEALTH_TIMEOUT = Duration.ofMillis(500);
 
@@ -78,7 +67,8 @@ record ClusterContact(
     private CompletableFuture<Optional<View>> clusterOutside(Optional<Ownership> known) {
         return known.isPresent()
                 ? CompletableFuture.completedFuture(known.map(Ownership::newest))
-                : founding.get()
+                : discovery
+                        .entry()
                         .map(joining -> joining.viewToJoin(HEALTH_TIMEOUT))
                         .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()));
     }
@@ -101,7 +91,7 @@ record ClusterContact(
                         + " and still answers. This node takes its place when it is dead. If both are to run, give one of "
                         + "them another NODE_ID and data directory")
                 .or(() -> cluster.map(view -> reasonToWait(view, label)))
-                .or(() -> founding.get().map(ClusterEntry::progress).filter(progress -> !progress.isEmpty()))
+                .or(() -> discovery.entry().map(ClusterEntry::progress).filter(progress -> !progress.isEmpty()))
                 .orElse("not a member of a cluster yet");
     }
 

@@ -199,7 +199,8 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
 
     @Override
     public NodeHealth health() {
-        NodeHealth now = parts.withMirrors(health(true), /* withCauses= */ true).join();
+        NodeHealth now =
+                parts.mirroring().addTo(health(true), /* withCauses= */ true).join();
         if (now.ready()) {
             // A caller that waits only until the node is ready needs no join.
             polling.noteLook();

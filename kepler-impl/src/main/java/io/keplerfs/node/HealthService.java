@@ -159,8 +159,7 @@ record HealthService(
 
     /** A node that is ready needs no seeds, so it ignores failures of their registry. It only names other clusters there. */
     private NodeHealth withRegistry(NodeHealth own) {
-        String problem =
-                own.ready() ? otherClusters.get() : contact.registryProblem().get();
+        String problem = own.ready() ? otherClusters.get() : contact.discovery().registryProblem();
         return problem.isEmpty()
                 ? own
                 : new NodeHealth(

@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 record ProbedHealth(NodeParts parts) implements HealthCheck {
     @Override
     public CompletableFuture<NodeHealth> health(boolean withRedundant) {
-        return forPlatform(withRedundant).thenCompose(own -> parts.withMirrors(own, /* withCauses= */ false));
+        return forPlatform(withRedundant).thenCompose(own -> parts.mirroring().addTo(own, /* withCauses= */ false));
     }
 
     private CompletableFuture<NodeHealth> forPlatform(boolean withRedundant) {

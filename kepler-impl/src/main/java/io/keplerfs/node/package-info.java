@@ -6,6 +6,7 @@
  * entry:     KeplerNode.start → NodeProvider → NodeStartup → EmbeddedNode (what the application gets)
  * building:  NodeStartup → store, ThreadLoop, transport, membership, ClusterSecrets → NodeParts (all other parts)
  *            → Gateways (HTTP and S3). CloseStack closes them all in the opposite order
+ * policy:    Discovery (how the node enters its cluster), Mirroring (what mirrors and the backup mean for calls, health and stop)
  * libraries: OptionalLibrary says whether the gateway and the remote client can run
  * running:   Transport → NodeRpc → servers of all packages
  *            Membership → Members → store, listeners

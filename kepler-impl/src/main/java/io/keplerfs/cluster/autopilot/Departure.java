@@ -20,7 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -54,7 +53,7 @@ public final class Departure {
     private final BiFunction<Ownership, List<NodeId>, CompletableFuture<Void>> requireRoom;
     private final AntiEntropy antiEntropy;
     private final UniqueData unique;
-    private final Supplier<Optional<? extends StopDuty>> duty;
+    private final Optional<? extends StopDuty> duty;
     private final AtomicBoolean hasBegun = new AtomicBoolean();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
@@ -71,7 +70,7 @@ public final class Departure {
             BiFunction<Ownership, List<NodeId>, CompletableFuture<Void>> requireRoom,
             AntiEntropy antiEntropy,
             UniqueData unique,
-            Supplier<Optional<? extends StopDuty>> duty) {
+            Optional<? extends StopDuty> duty) {
         this.duty = duty;
         this.loop = admin.loop();
         this.self = admin.rpc().self();
@@ -87,7 +86,7 @@ public final class Departure {
     /** Keeps this node from joining, and completes when it may be closed. Never fails. A second call waits for the first. Thread-safe. */
     public CompletableFuture<Void> begin(Duration timeout) {
         views.candidacy().close();
-        if (!views.candidacy().autopilot().handsOver() && duty.get().isEmpty()) {
+        if (!views.candidacy().autopilot().handsOver() && duty.isEmpty()) {
             return completedFuture(null);
         }
         if (hasBegun.compareAndSet(false, true)) {
@@ -117,7 +116,7 @@ public final class Departure {
                 log.warn(
                         "this node stops after {} s without a complete hand-over. Keep its disk if you can",
                         timeout.toSeconds());
-                duty.get().ifPresent(StopDuty::abandon);
+                duty.ifPresent(StopDuty::abandon);
                 end();
             } else {
                 loop.schedule(LOOK_EVERY, () -> look(timeout));
@@ -141,7 +140,7 @@ public final class Departure {
     /** A new node may still arrive and take the data, so this wait is one of the states. */
     private StopState unlessBackupIsDue(StopState state) {
         boolean keepsData = state == StopState.KEEPS_PLACE || state == StopState.DRAIN_CANCELLED;
-        return keepsData && duty.get().filter(work -> !work.isDone()).isPresent() ? StopState.AWAITING_BACKUP : state;
+        return keepsData && duty.filter(work -> !work.isDone()).isPresent() ? StopState.AWAITING_BACKUP : state;
     }
 
     /** Finds the state without changing anything. */
@@ -189,10 +188,9 @@ public final class Departure {
                 log.warn(
                         "this node was evicted before its hand-over had ended. Keep its disk until the cluster is redundant");
             case DRAIN_CANCELLED -> logStop("the other owners could not take its data");
-            case AWAITING_BACKUP ->
-                duty.get().orElseThrow().advance(views.ownership().orElseThrow());
+            case AWAITING_BACKUP -> duty.orElseThrow().advance(views.ownership().orElseThrow());
             case NO_MAJORITY -> {
-                duty.get().ifPresent(StopDuty::abandon);
+                duty.ifPresent(StopDuty::abandon);
                 logStop("too few other owners run to take its data");
             }
             case KEEPS_PLACE -> logKeptPlace(views.ownership().orElseThrow(), hasUndeliveredWrites);
@@ -200,7 +198,7 @@ public final class Departure {
     }
 
     private void logKeptPlace(Ownership now, boolean hasUndeliveredWrites) {
-        if (duty.get().isPresent()) {
+        if (duty.isPresent()) {
             logStop("it has not handed its data over, and leaves the files to the other owners or the backup");
             return;
         } else if (hasUndeliveredWrites) {

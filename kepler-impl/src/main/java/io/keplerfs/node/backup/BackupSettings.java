@@ -2,6 +2,7 @@ package io.keplerfs.node.backup;
 
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.SeedProvider;
+import io.keplerfs.follow.MirrorAdmin;
 import io.keplerfs.follow.backup.BackupPlan;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.values.Target;
@@ -10,12 +11,25 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Reads the {@link BackupPlan} from the options of a node, and refuses one that cannot work. */
+/** Reads the {@link NodeTargets} from the options of a node, and refuses a backup that cannot work. */
 public record BackupSettings(KeplerOptions options, Map<String, Target> targets, Optional<SeedProvider> discovery) {
+    private static final Logger log = LoggerFactory.getLogger(BackupSettings.class);
+
     /** What a node says if {@link #isIgnored}. */
-    public static final String IGNORED =
+    private static final String IGNORED =
             "this node is on loopback and does not use discovery, so it makes no backup and restores none";
+
+    /** @throws IllegalArgumentException if the settings contradict each other */
+    public NodeTargets read(MirrorAdmin.Trials trials, Supplier<Keyring> secrets) {
+        if (isIgnored()) {
+            log.warn("{}", IGNORED);
+            return new NodeTargets(targets, trials, Optional.empty(), List.of(IGNORED));
+        }
+        return new NodeTargets(targets, trials, plan(secrets), List.of());
+    }
 
     /** Whether the options name a target to back up to or to restore from. */
     private boolean nameATarget() {
@@ -27,7 +41,7 @@ public record BackupSettings(KeplerOptions options, Map<String, Target> targets,
     }
 
     /** Whether the node keeps away from its discovery, as on a developer's machine. It then keeps away from the backup too. */
-    public boolean isIgnored() {
+    private boolean isIgnored() {
         return nameATarget()
                 && discovery.filter(provider -> provider.ignores(options)).isPresent();
     }
@@ -37,7 +51,7 @@ public record BackupSettings(KeplerOptions options, Map<String, Target> targets,
      *
      * @throws IllegalArgumentException if the settings contradict each other
      */
-    public Optional<BackupPlan> plan(Supplier<Keyring> secrets) {
+    private Optional<BackupPlan> plan(Supplier<Keyring> secrets) {
         if (!nameATarget()) {
             return Optional.empty();
         }

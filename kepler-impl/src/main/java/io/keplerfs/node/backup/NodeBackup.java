@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,6 +54,7 @@ public final class NodeBackup {
 
     private final BackupPlan plan;
     private final Store store;
+    private final RestoreTurn turn;
     private final CallGate gate;
     private volatile Optional<RestoreRecord> restore = Optional.empty();
     private volatile String lackOfMirrors = "";
@@ -71,7 +71,8 @@ public final class NodeBackup {
     private record Stay(boolean hasServed, CompletableFuture<Boolean> left) {}
 
     /** Reads the store, so do not call it on the loop. */
-    public NodeBackup(BackupPlan plan, Loop loop, Store store) {
+    public NodeBackup(BackupPlan plan, Loop loop, Store store, RestoreTurn turn) {
+        this.turn = turn;
         this.plan = plan;
         this.store = store;
         boolean hasServed = store.read(tables -> tables.setting(HAS_SERVED)
@@ -88,6 +89,11 @@ public final class NodeBackup {
 
     public CallGate gate() {
         return gate;
+    }
+
+    /** Whether calls must wait, because a restore runs or may be due. */
+    public boolean keepsCallsOut() {
+        return gate.obstacle().isPresent();
     }
 
     /** Empty if the node only restores. */
@@ -116,8 +122,7 @@ public final class NodeBackup {
      *
      * @return completes when the node has {@linkplain #leaveCluster left its cluster}. Then call this method again
      */
-    public CompletableFuture<Boolean> setUp(
-            BackupEnvironment environment, Predecessors predecessors, BooleanSupplier isForming)
+    public CompletableFuture<Boolean> setUp(BackupEnvironment environment, Predecessors predecessors)
             throws InterruptedException {
         Stay own = currentStay();
         new BackupSetup(plan, environment, new BackupSetup.Host() {
@@ -164,7 +169,7 @@ public final class NodeBackup {
 
                     @Override
                     public boolean isClusterForming() {
-                        return isForming.getAsBoolean();
+                        return turn.isClusterForming();
                     }
 
                     @Override

@@ -15,6 +15,8 @@ import io.keplerfs.jdbc.JdbcSeeds;
 import io.keplerfs.jdbc.VirtualSeeds;
 import io.keplerfs.node.NodeInternals;
 import io.keplerfs.node.NodeParts;
+import io.keplerfs.node.backup.NodeTargets;
+import io.keplerfs.node.discovery.Discovery;
 import io.keplerfs.sim.SimProcess;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
@@ -121,6 +123,16 @@ final class Instance extends WholeNode {
         return gossip;
     }
 
+    @Override
+    protected NodeTargets targets() {
+        return run.plan.hasBackup ? InstanceBackup.targetsOf(backupSettings) : NodeTargets.NONE;
+    }
+
+    @Override
+    protected Optional<Discovery.Registry> registry() {
+        return Optional.of(new Discovery.Registry(seeds.history(), seeds::problem, options.autopilot()));
+    }
+
     /** The files are so small that only the lowest bandwidth lets a move take any time. */
     @Override
     protected NodeParts.Policy policy() {
@@ -157,7 +169,6 @@ final class Instance extends WholeNode {
     protected void startJobs(NodeParts built, Membership.Local local) {
 
         built.views().onChange(ownership -> run.judge.learned(this, ownership));
-        built.useRegistry(seeds.history(), seeds::problem, options.autopilot());
         node().startWithProvider(replication, local);
         application = built.openToApplication();
         run.judge.nodeStarted(this, Duration.ofNanos(world.loop.nowNanos() - launchedNanos));
@@ -319,7 +330,8 @@ final class Instance extends WholeNode {
 
     /** Lets time pass. */
     NodeHealth askForHealth() {
-        return await(node().health(true).thenCompose(own -> node().parts().withMirrors(own, true)));
+        return await(node().health(true)
+                .thenCompose(own -> node().parts().mirroring().addTo(own, true)));
     }
 
     /** Lets time pass. */

@@ -3,12 +3,14 @@ package io.keplerfs.sim.platform;
 import com.google.common.base.Throwables;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.files.EmbeddedCluster;
+import io.keplerfs.follow.MirrorAdmin;
 import io.keplerfs.follow.backup.BackupEnvironment;
 import io.keplerfs.follow.backup.BackupPlan;
 import io.keplerfs.follow.mirror.MirrorDelivery;
 import io.keplerfs.follow.mirror.SourceNode;
 import io.keplerfs.node.NodeParts;
 import io.keplerfs.node.backup.NodeBackup;
+import io.keplerfs.node.backup.NodeTargets;
 import io.keplerfs.sim.whole.SimFollowers;
 import io.keplerfs.sim.whole.SimThreads;
 import io.keplerfs.sim.whole.World;
@@ -58,16 +60,21 @@ final class InstanceBackup {
         this.instance = instance;
         this.settings = settings;
         this.parts = parts;
-        parts.useTargets(Map.of(Offsite.TARGET.name(), Offsite.TARGET));
-        backup = parts.useBackup(new BackupPlan(
+        backup = parts.mirroring().backup().orElseThrow();
+        followers = new SimFollowers(world.threads, World.BUCKET, this::failed);
+        followers.ttl = Duration.ofSeconds(10);
+        followers.releasesLeases = true;
+    }
+
+    static NodeTargets targetsOf(Settings settings) {
+        BackupPlan plan = new BackupPlan(
                 List.of(World.BUCKET),
                 settings.bucketAtTarget.map(any -> Offsite.TARGET),
                 Optional.of(OF_PRODUCTION).filter(any -> settings.restoresFromProduction),
                 "shop",
-                () -> new Keyring(settings.secrets)));
-        followers = new SimFollowers(world.threads, World.BUCKET, this::failed);
-        followers.ttl = Duration.ofSeconds(10);
-        followers.releasesLeases = true;
+                () -> new Keyring(settings.secrets));
+        return new NodeTargets(
+                Map.of(Offsite.TARGET.name(), Offsite.TARGET), MirrorAdmin.Trials.NONE, Optional.of(plan), List.of());
     }
 
     private void failed(Throwable bug) {
@@ -109,7 +116,9 @@ final class InstanceBackup {
 
     private void setUp(BackupEnvironment environment) {
         world.threads
-                .start(instance.life(), () -> parts.setUpBackup(environment))
+                .start(
+                        instance.life(),
+                        () -> backup.setUp(environment, parts.discovery().predecessors()))
                 .whenComplete((left, failure) -> {
                     if (failure == null) {
                         instance.life().when(left, (done, never) -> setUp(environment));

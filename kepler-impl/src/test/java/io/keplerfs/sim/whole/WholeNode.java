@@ -19,6 +19,8 @@ import io.keplerfs.cluster.view.policy.Autopilot;
 import io.keplerfs.files.context.NodeContext;
 import io.keplerfs.files.context.TestCalls;
 import io.keplerfs.node.NodeParts;
+import io.keplerfs.node.backup.NodeTargets;
+import io.keplerfs.node.discovery.Discovery;
 import io.keplerfs.sim.SimProcess;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.spi.MemberInfo;
@@ -240,7 +242,10 @@ public class WholeNode {
                         TestCalls.of(name(), limits.budget()),
                         SignedLink.Signer.NONE,
                         Runnable::run,
-                        keys(loop)),
+                        keys(loop),
+                        targets(),
+                        registry(),
+                        Optional::empty),
                 policy(),
                 release);
         built(built);
@@ -274,6 +279,14 @@ public class WholeNode {
 
     protected Membership membership(SimProcess loop) {
         return world.membership().of(loop);
+    }
+
+    protected NodeTargets targets() {
+        return NodeTargets.NONE;
+    }
+
+    protected Optional<Discovery.Registry> registry() {
+        return Optional.empty();
     }
 
     protected NodeParts.Policy policy() {

@@ -1,4 +1,4 @@
-package io.keplerfs.node;
+package io.keplerfs.node.discovery;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.keplerfs.base.async.Loop;

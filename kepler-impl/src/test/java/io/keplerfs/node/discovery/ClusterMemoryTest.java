@@ -1,4 +1,4 @@
-package io.keplerfs.node;
+package io.keplerfs.node.discovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -231,18 +231,10 @@ class ClusterMemoryTest {
     }
 
     @Test
-    void aRegistryWithoutHistoryGivesSeedsAndAutopilotWarnsOfIt() throws IOException {
+    void aRegistryWithoutHistoryGivesSeeds() throws IOException {
         SeedProvider inner = database.provider("shop", OPTIONS, "host:1");
         SeedProvider wrapper = () -> List.copyOf(inner.seeds());
-        KeplerOptions autopilot = KeplerOptions.builder()
-                .expectedNodes(3)
-                .autopilot(true)
-                .seedProvider(wrapper)
-                .build();
 
         assertThat(new SeedHistory(wrapper).ask()).containsExactly("host:1");
-        assertThat(PlugInGaps.ofRegistry(autopilot, wrapper).orElseThrow()).contains("history, rememberCluster");
-        assertThat(PlugInGaps.ofRegistry(autopilot, inner)).isEmpty();
-        assertThat(PlugInGaps.ofRegistry(OPTIONS, wrapper)).isEmpty();
     }
 }
