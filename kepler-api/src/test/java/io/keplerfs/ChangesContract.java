@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.inner.InnerBucket;
-import io.keplerfs.inner.OldReleases;
 import io.keplerfs.nio.KeplerFileSystems;
 import io.keplerfs.work.FeedQuery;
 import java.io.IOException;
@@ -23,7 +22,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -171,28 +169,20 @@ public abstract class ChangesContract extends JoinContract {
 
     @Test
     void theOwnersLeaveOutOtherKeysAndAChangeEndsTheWaitOfAnEmptyPage() throws Exception {
-        leavesOutOtherKeysAndWaits(InnerBucket.of(bucket).orElseThrow()::changePageAsync);
-    }
-
-    @Test
-    void anOldClientStillSendsItsPrefixesAndItsWaitInTheCursor() throws Exception {
-        leavesOutOtherKeysAndWaits(query -> bucket.changePageAsync(OldReleases.asCursor(query)));
-    }
-
-    private void leavesOutOtherKeysAndWaits(Function<FeedQuery, CompletableFuture<ChangePage>> feed) throws Exception {
+        InnerBucket feed = InnerBucket.of(bucket).orElseThrow();
         List<String> inbox = List.of("in ü/", "a,b");
         write("other");
-        ChangePage first =
-                feed.apply(new FeedQuery(Optional.empty(), inbox, false)).get(30, SECONDS);
+        ChangePage first = feed.changePageAsync(new FeedQuery(Optional.empty(), inbox, false))
+                .get(30, SECONDS);
         assertThat(first.changes()).isEmpty();
         FeedQuery waits = new FeedQuery(Optional.of(first.cursor()), inbox, true);
 
-        CompletableFuture<ChangePage> held = feed.apply(waits);
+        CompletableFuture<ChangePage> held = feed.changePageAsync(waits);
         write("in ü/a");
 
         assertThat(held.get(30, SECONDS))
                 .matches(page -> page.more() || !page.changes().isEmpty());
-        assertThat(feed.apply(waits).get(30, SECONDS).changes())
+        assertThat(feed.changePageAsync(waits).get(30, SECONDS).changes())
                 .extracting(Change::key)
                 .containsExactly("in ü/a");
     }
@@ -222,7 +212,7 @@ public abstract class ChangesContract extends JoinContract {
                 .changePage(Optional.empty())
                 .cursor();
 
-        for (String wrong : List.of(other, "", "§", own.substring(0, 30), own + "AAAA", "wait." + other)) {
+        for (String wrong : List.of(other, "", "§", own.substring(0, 30), own + "AAAA", "wait." + own)) {
             assertThatThrownBy(() -> bucket.changePage(Optional.of(wrong)))
                     .isInstanceOf(InvalidRequestException.class)
                     .hasMessageContaining("no cursor of the bucket " + bucket.name());

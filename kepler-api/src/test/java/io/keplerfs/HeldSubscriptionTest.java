@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.inner.FeedSubscription;
 import io.keplerfs.inner.InnerBucket;
-import io.keplerfs.inner.OldReleases;
 import io.keplerfs.inner.OwnHandle;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.FeedQuery;
@@ -75,9 +74,13 @@ class HeldSubscriptionTest {
         subscription.join().only(List.of(prefixes));
     }
 
-    private CompletableFuture<ChangePage> expect(String text) throws InterruptedException {
+    private CompletableFuture<ChangePage> expect(String cursor, String... prefixes) throws InterruptedException {
         Call call = Objects.requireNonNull(calls.poll(30, SECONDS), "no call has come");
-        assertThat(OldReleases.asCursor(call.query())).isEqualTo(Optional.of(text));
+        assertThat(call.query())
+                .isEqualTo(
+                        prefixes.length == 0
+                                ? FeedQuery.plain(Optional.of(cursor))
+                                : new FeedQuery(Optional.of(cursor), List.of(prefixes), true));
         return call.page();
     }
 
@@ -91,42 +94,42 @@ class HeldSubscriptionTest {
 
     @Test
     void aNewPrefixEndsTheHeldCallAndTheFeedAsksAgainFromTheSameCursor() throws InterruptedException {
-        CompletableFuture<ChangePage> held = expect("wait.only.YQ.C1");
+        CompletableFuture<ChangePage> held = expect("C1", "a");
         only("a", "b");
 
-        expect("wait.only.YQ.only.Yg.C1").complete(pageWith("b1", "C2"));
+        expect("C1", "a", "b").complete(pageWith("b1", "C2"));
         assertThat(held).isCancelled();
         assertThat(received.poll(30, SECONDS)).isEqualTo("b1");
-        assertThat(expect("wait.only.YQ.only.Yg.C2")).isNotDone();
+        assertThat(expect("C2", "a", "b")).isNotDone();
         assertThat(subscription.join().cursor()).contains("C2");
     }
 
     @Test
     void aPageThatEndsAsANewPrefixComesDoesNotMoveTheCursor() throws InterruptedException {
-        CompletableFuture<ChangePage> held = expect("wait.only.YQ.C1");
+        CompletableFuture<ChangePage> held = expect("C1", "a");
         synchronized (subscription.join()) { // so the thread of the feed has its page, and cannot go on
             held.complete(pageWith("a1", "C2"));
             only("a", "b");
         }
 
-        expect("wait.only.YQ.only.Yg.C1").complete(pageWith("b1", "C3"));
+        expect("C1", "a", "b").complete(pageWith("b1", "C3"));
         assertThat(received.poll(30, SECONDS)).isEqualTo("b1");
     }
 
     @Test
     void aPrefixThatTheHeldCallCoversLetsItGoOn() throws InterruptedException {
-        CompletableFuture<ChangePage> held = expect("wait.only.YQ.C1");
+        CompletableFuture<ChangePage> held = expect("C1", "a");
         only("ab");
         held.complete(pageWith("ab1", "C2"));
 
-        assertThat(expect("wait.only.YWI.C2")).isNotDone();
+        assertThat(expect("C2", "ab")).isNotDone();
     }
 
     @Test
     void endlessNewPrefixesDoNotStarveTheFeed() throws InterruptedException {
-        for (String encoded : List.of("YQ b", "Yg c", "Yw d")) {
-            assertThat(expect("wait.only." + encoded.substring(0, 2) + ".C1")).isNotDone();
-            only(encoded.substring(3));
+        for (String step : List.of("ab", "bc", "cd")) {
+            assertThat(expect("C1", step.substring(0, 1))).isNotDone();
+            only(step.substring(1));
         }
         CompletableFuture<ChangePage> ofAllKeys = expect("C1");
         only("e");
@@ -137,7 +140,7 @@ class HeldSubscriptionTest {
 
     @Test
     void cancellingEndsTheHeldCallWithoutAnError() throws InterruptedException {
-        CompletableFuture<ChangePage> held = expect("wait.only.YQ.C1");
+        CompletableFuture<ChangePage> held = expect("C1", "a");
         subscription.join().cancel();
 
         await().until(held::isCancelled);
@@ -148,7 +151,7 @@ class HeldSubscriptionTest {
 
     @Test
     void aWrongCursorEndsTheFeed() throws InterruptedException {
-        expect("wait.only.YQ.C1").completeExceptionally(new InvalidRequestException("this is no cursor"));
+        expect("C1", "a").completeExceptionally(new InvalidRequestException("this is no cursor"));
 
         assertThat(received.poll(30, SECONDS)).isInstanceOf(InvalidRequestException.class);
     }

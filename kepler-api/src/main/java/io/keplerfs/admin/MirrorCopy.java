@@ -27,9 +27,8 @@ public interface MirrorCopy extends AutoCloseable {
     /**
      * Sends no request yet.
      *
-     * <p>If the application wraps the buckets of the cluster, the key and the MAC of each encrypted copy are checked with a multipart upload
-     * of one byte, which is then aborted. A wrapper that changes the tag of that upload or of its part leaves the MAC {@linkplain
-     * Finding#lacksMac unchecked}.
+     * <p>The key and the MAC of an encrypted copy are checked by a node. That needs the buckets of KeplerFS itself, and fails with
+     * a wrapper of them.
      *
      * @param cluster embedded or remote. It stays open
      * @param bucket the bucket in that cluster. {@link Target#bucket()} names the one at the target, if that has another name

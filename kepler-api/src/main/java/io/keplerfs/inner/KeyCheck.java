@@ -17,7 +17,7 @@ public record KeyCheck(String wrappedKey, Optional<Seal> seal) {
     public enum Mac {
         VALID,
         INVALID,
-        /** There was no seal, or the node lacks the key, or it is older than MACs. */
+        /** There was no seal, or the node lacks the key. */
         UNCHECKED
     }
 

@@ -5,6 +5,7 @@ import io.keplerfs.ForbiddenException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.text.AttributeNotes;
 import io.keplerfs.text.MoveNote;
 import java.util.Map;
@@ -18,7 +19,15 @@ public sealed interface PathChange {
                 || failure instanceof InvalidRequestException
                 || failure instanceof NotFoundException
                 || failure instanceof CorruptFileException
-                || OldReleases.lacksRoute(failure);
+                || isBlocked(failure);
+    }
+
+    /** Whether the route of a remote change leads to no node, as behind a proxy that does not pass it. Nothing has then happened. */
+    static boolean isBlocked(Throwable failure) {
+        // A blocking call throws a new exception, whose cause is that of the async call.
+        return failure instanceof UnavailableException
+                && failure.getCause() != null
+                && (failure.getCause() instanceof UnsupportedOperationException || isBlocked(failure.getCause()));
     }
 
     /** @param replaces whether the target may exist */

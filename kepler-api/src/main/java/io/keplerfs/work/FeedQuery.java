@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Asks for a page of the change feed, with two wishes that make it cheaper. A cluster below format level 5 ignores both, and so does a
- * bucket of an application. So the caller must still check each key, and pause between empty pages.
+ * Asks for a page of the change feed, with two wishes that make it cheaper. A bucket of an application
+ * ignores both. So the caller must still check each key, and pause between empty pages.
  *
  * @param cursor empty to begin with every file that exists
  * @param prefixes the page may leave out keys that begin with none of these. Its cursor then lies behind those keys too

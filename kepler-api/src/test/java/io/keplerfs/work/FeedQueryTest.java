@@ -3,8 +3,7 @@ package io.keplerfs.work;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.keplerfs.InvalidRequestException;
-import io.keplerfs.inner.OldReleases;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -13,32 +12,19 @@ import org.junit.jupiter.api.Test;
 
 class FeedQueryTest {
     @Test
-    void theTextKeepsEveryPart() throws InvalidRequestException {
-        for (Optional<String> cursor :
-                List.of(Optional.<String>empty(), Optional.of("AbC-_"), Optional.of("skip.AbC"))) {
-            for (List<String> prefixes : List.of(FeedQuery.ALL, List.of("a.b/", "only.", "ü ?&\n😀"))) {
-                for (boolean waits : List.of(true, false)) {
-                    FeedQuery query = new FeedQuery(cursor, prefixes, waits);
-                    assertThat(OldReleases.queryIn(OldReleases.asCursor(query))).isEqualTo(query);
-                }
-            }
+    void theEncodedPrefixesKeepEveryCharacter() {
+        for (List<String> prefixes : List.of(FeedQuery.ALL, List.of("a.b/", "a,b", "ü ?&\n😀"))) {
+            FeedQuery query = new FeedQuery(Optional.of("C"), prefixes, true);
+            assertThat(FeedQuery.decode(query.cursor(), query.encodedPrefixes(), true))
+                    .isEqualTo(query);
         }
-        assertThat(OldReleases.asCursor(new FeedQuery(Optional.of("C"), List.of("in/"), true)))
-                .contains("wait.only.aW4v.C");
-    }
-
-    @Test
-    void anEmptyTextStaysAWrongCursor() throws InvalidRequestException {
-        assertThat(OldReleases.queryIn(OldReleases.asCursor(new FeedQuery(Optional.of(""), List.of("in/"), true)))
-                        .cursor())
-                .contains("");
     }
 
     @Test
     void wrongOrTooManyPrefixesAreRefused() {
-        for (String wrong : List.of("only.§.C", "only.YQ.".repeat(65), "only." + "YWFh".repeat(700) + ".")) {
-            assertThatThrownBy(() -> OldReleases.queryIn(Optional.of(wrong)))
-                    .isInstanceOf(InvalidRequestException.class);
+        for (List<String> wrong : List.of(List.of("§"), Collections.nCopies(65, "YQ"), List.of("YWFh".repeat(700)))) {
+            assertThatThrownBy(() -> FeedQuery.decode(Optional.empty(), wrong, false))
+                    .isInstanceOf(IllegalArgumentException.class);
         }
     }
 

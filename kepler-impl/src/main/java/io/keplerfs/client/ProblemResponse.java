@@ -12,7 +12,6 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.access.AccessJson;
 import io.keplerfs.base.wire.StrictJson;
-import io.keplerfs.inner.KeyCheck;
 import io.keplerfs.inner.PathChange;
 import io.keplerfs.json.DeletionJson;
 import io.keplerfs.values.Target;
@@ -65,7 +64,7 @@ record ProblemResponse(boolean fromGateway, String type, String detail) {
 
     /** Whether the client can do without the route of this request. */
     static boolean hasFallback(Request request) {
-        return request.tag(PathChange.class) != null || request.tag(KeyCheck.class) != null;
+        return request.tag(PathChange.class) != null;
     }
 
     /**

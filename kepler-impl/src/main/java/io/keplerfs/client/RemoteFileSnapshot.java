@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Reads one version of a file over HTTP.
  *
- * <p>It has the content of a small file, and a {@link RemoteFile.Handle} for any other. A node from before format level 5 gives neither. Its streams then
+ * <p>It has the content of a small file, and a {@link RemoteFile.Handle} for any other. A snapshot from a HEAD request has neither. Its streams
  * throw UnavailableException if they request more bytes once the bucket no longer has the version.
  */
 record RemoteFileSnapshot(

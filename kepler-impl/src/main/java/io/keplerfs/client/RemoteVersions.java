@@ -81,7 +81,6 @@ record RemoteVersions(String bucket, RequestFactory requests, GatewayClient clie
                 as(UNFILTERED.file()));
     }
 
-    /** A node of an older release refuses the parameter as invalid. */
     CompletableFuture<FileInfo> replaceCurrentNotes(FileInfo seen, Notes notes, boolean overrideHold) {
         return client.write(
                 () -> requests.replace(
@@ -96,7 +95,6 @@ record RemoteVersions(String bucket, RequestFactory requests, GatewayClient clie
                 as(UNFILTERED.file()));
     }
 
-    /** A node of an older release refuses the parameter as invalid. */
     CompletableFuture<FileInfo> replaceNotesIfCurrent(FileInfo seen, Notes notes, boolean overrideHold) {
         return client.write(
                 () -> requests.replace(

@@ -273,7 +273,6 @@ final class RequestFactory {
         return checked("check a data key for " + bucket, what -> {
             JsonObject json = FileJson.KEY_CHECK.tree(check).getAsJsonObject();
             Request post = call("POST", ApiUrls.ofBucket("v1/key-checks/", bucket), json)
-                    .tag(KeyCheck.class, check)
                     .build();
             return GatewayRequest.read(what, post, PutOptions.DEFAULT_TIMEOUT);
         });
@@ -431,7 +430,7 @@ final class RequestFactory {
         });
     }
 
-    /** These conditions are parameters, because an older gateway refuses an unknown parameter, but ignores an unknown header. */
+    /** These conditions are parameters, because a gateway refuses an unknown parameter, but ignores an unknown header. */
     private static HttpUrl.Builder writeUrl(
             HttpUrl target, Durability durability, boolean ifPresent, Optional<String> ifTag) {
         HttpUrl.Builder url = target.newBuilder();

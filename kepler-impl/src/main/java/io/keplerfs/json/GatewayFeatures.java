@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
  * What each response of a gateway tells a client about newer routes. So the client need not find out with a write, whose outcome would be
  * unknown if a proxy lost the refusal.
  *
- * <p>The header has the names of the features, separated by spaces. A proxy may still block the routes of file systems and {@code
- * /v1/key-checks}. So before the client first uses one at an address, it sends {@code {"probe":true}}, which a node refuses with
+ * <p>The header has the names of the features, separated by spaces. A proxy may still block the routes of file systems.
+ * So before the client first uses one at an address, it sends {@code {"probe":true}}, which a node refuses with
  * 400.
  *
  * @param appends whether all nodes of the cluster have the route of appends

@@ -1,30 +1,23 @@
 package io.keplerfs.client;
 
 import static io.keplerfs.client.GatewaysOnLoopback.problem;
-import static io.keplerfs.client.GatewaysOnLoopback.request;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.keplerfs.ForbiddenException;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.inner.InnerBucket;
-import io.keplerfs.inner.KeyCheck;
-import io.keplerfs.inner.OldReleases;
 import io.keplerfs.inner.PathChange;
 import io.keplerfs.values.VersionId;
-import java.io.ByteArrayInputStream;
 import java.util.List;
-import java.util.Optional;
 import mockwebserver3.MockResponse;
-import mockwebserver3.RecordedRequest;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What an append sends to a gateway of an earlier release. */
+/** What appends and the changes of file systems do if their routes lead to no node. */
 class RemoteAppendsTest {
     private final GatewaysOnLoopback gateways = new GatewaysOnLoopback(1);
 
@@ -34,20 +27,13 @@ class RemoteAppendsTest {
     }
 
     @Test
-    void aGatewayWithoutTheRouteGetsALookupAndAConditionalPutWithAllBytes() throws Exception {
+    void aGatewayWithoutTheRouteFailsTheAppendAndIsNamedAsTheCause() {
         gateways.a().enqueue(problem(404, "no-such-route", "there is no route").build());
-        gateways.a().enqueue(problem(404, "not-found", "").body("").build());
-        gateways.a().enqueue(problem(403, "forbidden", "the end of the test").build());
 
-        assertThatThrownBy(() -> gateways.reports()
-                        .append("log", new ByteArrayInputStream("line".getBytes(UTF_8)), PutOptions.defaults()))
-                .isInstanceOf(ForbiddenException.class);
-
-        assertThat(request(gateways.a()).getUrl().encodedPath()).isEqualTo("/v1/appends/reports/log");
-        assertThat(request(gateways.a()).getUrl().encodedPath()).isEqualTo("/v1/files/reports/log");
-        RecordedRequest put = request(gateways.a());
-        assertThat(put.getHeaders().get("If-None-Match")).isEqualTo("*");
-        assertThat(put.getBodySize()).isEqualTo(4);
+        assertThatThrownBy(() -> gateways.reports().append("log", new byte[4]))
+                .isInstanceOf(UnavailableException.class)
+                .hasMessageContaining("update that node");
+        assertThat(gateways.a().getRequestCount()).isOne();
     }
 
     @Test
@@ -97,37 +83,7 @@ class RemoteAppendsTest {
         assertThatThrownBy(() -> InnerBucket.of(gateways.reports())
                         .orElseThrow()
                         .changePath("log", new PathChange.Delete(), PutOptions.defaults()))
-                .matches(OldReleases::lacksRoute);
-    }
-
-    @Test
-    void aStreamThatAProxyHasTakenForSuchAGatewayIsSentAgain() throws Exception {
-        gateways.a()
-                .enqueue(problem(404, "no-such-route", "there is no route")
-                        .add100Continue()
-                        .build());
-        gateways.a().enqueue(problem(404, "not-found", "").body("").build());
-        gateways.a().enqueue(problem(403, "forbidden", "the end of the test").build());
-
-        assertThatThrownBy(() -> gateways.reports().append("log", new byte[100_000]))
-                .isInstanceOf(ForbiddenException.class);
-
-        assertThat(request(gateways.a()).getBodySize()).isEqualTo(100_000);
-        request(gateways.a());
-        assertThat(request(gateways.a()).getBodySize()).isEqualTo(100_000);
-    }
-
-    @ParameterizedTest
-    @ValueSource(ints = {302, 400, 403, 404, 405, 503})
-    void aKeyCheckThatAProxyDoesNotPassCountsAsMissing(int status) {
-        gateways.a()
-                .enqueue(new MockResponse.Builder().code(status).body("<html>").build());
-
-        assertThatThrownBy(() -> InnerBucket.of(gateways.reports())
-                        .orElseThrow()
-                        .checkKeyAsync(new KeyCheck("key", Optional.empty()))
-                        .join())
-                .matches(OldReleases::lacksRoute);
+                .matches(PathChange::isBlocked);
     }
 
     @Test

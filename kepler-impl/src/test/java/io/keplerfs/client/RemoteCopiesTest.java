@@ -1,14 +1,13 @@
 package io.keplerfs.client;
 
 import static io.keplerfs.client.GatewaysOnLoopback.problem;
-import static io.keplerfs.client.GatewaysOnLoopback.request;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.Copy;
 import io.keplerfs.CopyResult;
-import io.keplerfs.NotFoundException;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
+import io.keplerfs.UnavailableException;
 import io.keplerfs.values.VersionId;
 import java.util.List;
 import java.util.Optional;
@@ -26,17 +25,17 @@ class RemoteCopiesTest {
     }
 
     @Test
-    void aGatewayOfAnEarlierReleaseGetsSingleCopies() throws Exception {
+    void aGatewayWithoutTheRouteFailsEachCopy() throws Exception {
         gateways.a().enqueue(problem(404, "no-such-route", "there is no route").build());
-        gateways.a().enqueue(problem(404, "not-found", "there is no source").build());
 
         assertThat(gateways.reports()
                         .copyBatch(List.of(Copy.of(Piece.of("reports", "a"), "b")))
                         .get(0)
-                        .failure())
-                .containsInstanceOf(NotFoundException.class);
-        assertThat(request(gateways.a()).getUrl().encodedPath()).isEqualTo("/v1/copies/reports");
-        assertThat(request(gateways.a()).getUrl().encodedPath()).isEqualTo("/v1/copies");
+                        .failure()
+                        .orElseThrow())
+                .isInstanceOf(UnavailableException.class)
+                .hasMessageContaining("update that node");
+        assertThat(gateways.a().getRequestCount()).isOne();
     }
 
     @Test

@@ -1,8 +1,8 @@
 package io.keplerfs.client;
 
 import static io.keplerfs.client.GatewaysOnLoopback.problem;
-import static io.keplerfs.client.GatewaysOnLoopback.request;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.Deletion;
 import io.keplerfs.IndeterminateException;
@@ -46,18 +46,12 @@ class RemoteDeletesTest {
     }
 
     @Test
-    void aGatewayOfAnEarlierReleaseGetsSingleDeletes() throws Exception {
+    void aGatewayWithoutTheRouteFailsTheDeletes() {
         gateways.a().enqueue(problem(404, "no-such-route", "there is no route").build());
-        MockResponse deleted = new MockResponse.Builder()
-                .code(204)
-                .addHeader("X-Kepler-Deleted", "true")
-                .build();
-        gateways.a().enqueue(deleted);
-        gateways.a().enqueue(deleted);
 
-        assertThat(gateways.reports().deleteAll(List.of("a", "b"))).isEqualTo(2);
-        assertThat(request(gateways.a()).getMethod()).isEqualTo("POST");
-        assertThat(request(gateways.a()).getMethod()).isEqualTo("DELETE");
+        assertThatThrownBy(() -> gateways.reports().deleteAll(List.of("a", "b")))
+                .hasMessageContaining("update that node");
+        assertThat(gateways.a().getRequestCount()).isOne();
     }
 
     @Test

@@ -26,7 +26,6 @@ class MessageTextTest {
     private static final String COMPARISON = "\\.(contains|startsWith|endsWith|matches|indexOf|equals)\\(\\s*";
 
     private static final Map<String, String> ALLOWED = Map.ofEntries(
-            Map.entry("OldReleases.java", "old nodes send only a text"),
             Map.entry("Remark.java", "a released record has only a text"),
             Map.entry("GatewayTrust.java", "the JDK has no type for a server without TLS"),
             Map.entry("WatchedDisk.java", "the JDK has no type for a full or broken disk"),

@@ -75,7 +75,7 @@ class NodeMoveTest {
     }
 
     @Test
-    void anOldNodeIsAskedOnlyOnce() throws IOException {
+    void aBlockedRouteIsTriedOnlyOnce() throws IOException {
         Files.writeString(INSTANCES.begin(Instances.Setup.EMBEDDED).resolve("a"), "content");
         Path root = direct((name, arguments, call) -> counted(name, arguments, () -> {
             if (name.equals("changePath")) {

@@ -4,7 +4,6 @@ import io.keplerfs.Bucket;
 import io.keplerfs.KeplerException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.inner.InnerBucket;
-import io.keplerfs.inner.OldReleases;
 import io.keplerfs.inner.PathChange;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
@@ -13,7 +12,7 @@ import java.util.Optional;
 
 /** Offers the changes of one file system to its node, which runs each as one call. Thread-safe. */
 public final class NodeCalls {
-    /** A node that lacks these calls may have been updated by then. */
+    /** A proxy that blocks these calls may pass them by then. */
     private static final Duration ASK_AGAIN_AFTER = Duration.ofMinutes(1);
 
     private final Optional<InnerBucket> node;
@@ -42,7 +41,7 @@ public final class NodeCalls {
         } catch (KeplerException failure) {
             if (!PathChange.isDeclined(failure)) {
                 throw failure;
-            } else if (OldReleases.lacksRoute(failure)) {
+            } else if (PathChange.isBlocked(failure)) {
                 asksFromNanos = repeats.environment().nanoTime() + ASK_AGAIN_AFTER.toNanos();
             }
             return Optional.empty();

@@ -81,7 +81,7 @@ record BackupComparison(
                                 "no mirror has written it, so it may not be a file of the first site");
             }
             Optional<String> obstacle =
-                    CopySeal.check(files, key, copy, site.open(copy)).obstacle();
+                    CopySeal.check(files, copy, site.open(copy)).obstacle();
             if (obstacle.isEmpty() && proof.wasDeletedWhilePrivate(key, copy) && promotionPublishes(key, copy)) {
                 return found(
                         key,

@@ -116,22 +116,18 @@ final class CopySeal {
     record Verdict(Optional<String> obstacle, boolean isAuthentic, String remark) {}
 
     /** Lets a node unwrap the data key and check the MAC. The bytes must still be checked against the hash in the origin. */
-    static Verdict check(Bucket bucket, String key, Site.Entry copy, Site.Content content) throws IOException {
+    static Verdict check(Bucket bucket, Site.Entry copy, Site.Content content) throws IOException {
         CopyCheck.requireDescription(copy, content);
         Notes notes = content.description().notes();
         if (!hasMac(copy)) {
-            return new Verdict(KeyProof.obstacle(bucket, key, notes), false, remarkOn(copy, notes));
+            return new Verdict(KeyProof.obstacle(bucket, notes), false, remarkOn(copy, notes));
         }
         Origin origin = copy.origin().orElseThrow();
         KeyCheck.Result answer = KeyProof.ofMac(
-                bucket, key, notes, new KeyCheck.Seal(digest(origin, copy.key(), content), origin.sealDigits()));
+                bucket, notes, new KeyCheck.Seal(digest(origin, copy.key(), content), origin.sealDigits()));
         return switch (answer.mac()) {
             case VALID -> new Verdict(Optional.empty(), true, "");
-            case UNCHECKED ->
-                new Verdict(
-                        answer.obstacle(),
-                        false,
-                        Remark.WITHOUT_MAC.addTo("the node runs an earlier release, which cannot check it"));
+            case UNCHECKED -> new Verdict(answer.obstacle(), false, Remark.WITHOUT_MAC.addTo("the node lacks the key"));
             case INVALID ->
                 throw new CorruptFileException("the copy of '" + copy.key()
                         + "' does not match its MAC, so it was damaged or changed at the target");

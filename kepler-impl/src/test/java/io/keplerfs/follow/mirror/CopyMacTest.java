@@ -24,7 +24,6 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.Notes;
 import io.keplerfs.PartUpload;
 import io.keplerfs.PutOptions;
-import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.DataKeys;
 import io.keplerfs.admin.MirrorCopy.Finding;
@@ -34,6 +33,8 @@ import io.keplerfs.admin.MirrorCopy.RestoreOptions;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.base.encryption.CopyNotes;
+import io.keplerfs.base.encryption.KeyProof;
+import io.keplerfs.base.encryption.SaltedTag;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.follow.s3.S3Site;
 import io.keplerfs.follow.targets.TargetLink;
@@ -212,22 +213,33 @@ class CopyMacTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void aMacIsCheckedAtAnOldNodeAndBehindAWrapper(boolean isOldNode) throws IOException {
-        mirrorWithOneWrongMac();
-        Intercepted lacksRoute = (name, arguments, call) -> {
-            if (name.equals("checkKeyAsync")) {
-                throw new UnavailableException("there is no such route", new UnsupportedOperationException());
-            }
-            return call.run();
-        };
-        UnaryOperator<Bucket> wrap = isOldNode ? lacksRoute::wrapInner : lacksRoute::wrap;
+    @Test
+    void aNodeAnswersTheQuestionAboutAMacThatAClientOfTheLastReleaseAsksWithATag() throws IOException {
+        two.mirror("intact");
+        Notes ofFile = two.source.head("intact").notes();
+        Notes question = Notes.NONE
+                .with(S3Notes.ENCRYPTION, ofFile.pairs().getOrDefault(S3Notes.ENCRYPTION, ""))
+                .withTag("kepler.mac:" + "0".repeat(64) + ":" + "0".repeat(16));
 
-        assertFindsForgery(Reflection.newProxy(KeplerCluster.class, (self, method, arguments) -> {
+        PartUpload trial = two.source.beginParts(
+                "trial", PutOptions.defaults().withStoredBytes().withNotes(question));
+
+        assertThat(SaltedTag.parse(trial.put(1, new byte[1]).tag()).name()).isEqualTo("kepler.mac:invalid");
+    }
+
+    @Test
+    void aWrapperOfTheBucketsCannotRestoreAnEncryptedCopyUnchecked() throws IOException {
+        mirrorWithOneWrongMac();
+        Intercepted passes = (name, arguments, call) -> call.run();
+        KeplerCluster wrapped = Reflection.newProxy(KeplerCluster.class, (self, method, arguments) -> {
             Object result = method.invoke(two.cluster, arguments);
-            return result instanceof Bucket bucket ? wrap.apply(bucket) : result;
-        }));
+            return result instanceof Bucket bucket ? passes.wrap(bucket) : result;
+        });
+
+        assertThatThrownBy(() -> KeyProof.obstacle(
+                        wrapped.bucket(two.source.name()),
+                        two.source.head("intact").notes()))
+                .hasMessageContaining("wrapper");
     }
 
     @Test
