@@ -298,8 +298,8 @@ public final class RestorePlan {
         return keepsVersionsAsTheyWere(S3Notes.LOCK) ? file : provider.withDefaultRetention(present, file, now);
     }
 
-    /** Whether a plain file passes by the encryption of the destination, whose cluster may not have the key yet. */
-    public boolean keepsPlainFilesPlain() {
+    /** Whether a rebuild has set the encryption of the destination, whose cluster may not have the key yet. */
+    public boolean bringsEncryption() {
         return keepsVersionsAsTheyWere(S3Notes.ENCRYPTION)
                 && original.encryptionKey().isPresent();
     }

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import com.google.gson.Gson;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Credentials;
@@ -17,7 +16,6 @@ import io.keplerfs.ForbiddenException;
 import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerOptions;
-import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.ClusterAdmin;
@@ -34,7 +32,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.net.http.HttpRequest;
-import java.nio.ByteBuffer;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -218,8 +215,8 @@ class EveryWayInTest {
                         .containsAll(files.stream().map(FileInfo::key).toList()));
         NodeMaintenance.of(ways.remote).backup(home.resolve("data/backup.db"));
 
-        assertThat(filesWith(control)).isNotEmpty();
-        assertThat(filesWith(PLANTED)).isEmpty();
+        assertThat(filesWith(home.resolve("data"), control)).isNotEmpty();
+        assertThat(filesWith(home.resolve("data"), PLANTED)).isEmpty();
         assertThatThrownBy(() -> copies.get("fast"))
                 .isInstanceOf(ForbiddenException.class)
                 .hasMessageContaining("lacks the key 'payroll'");
@@ -300,9 +297,9 @@ class EveryWayInTest {
         return found;
     }
 
-    private static List<Path> filesWith(String text) throws IOException {
+    static List<Path> filesWith(Path directory, String text) throws IOException {
         List<Path> found = new ArrayList<>();
-        Files.walkFileTree(home.resolve("data"), new SimpleFileVisitor<>() {
+        Files.walkFileTree(directory, new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
                 // Reading a lock file would end the lock of this process.
@@ -368,52 +365,17 @@ class EveryWayInTest {
                 .isTrue();
     }
 
-    /** The headers by which the gateway knows the client of ded580ac. */
-    private static HttpRequest.Builder old(String bucket, String key) {
-        return ways.request("files", bucket, key)
+    @Test
+    void onlyItsHeaderGivesAReaderTheStoredBytes() throws Exception {
+        Bucket bucket = bucket("readers", ENCRYPTED);
+        ways.writers().get("s3").write("readers", "a", planted(300));
+        HttpRequest.Builder get = ways.request("files", "readers", "a")
                 .header("User-Agent", "okhttp/5.1.0")
                 .header("X-Kepler-Timeout-Millis", "30000");
-    }
 
-    private static HttpRequest.BodyPublisher withNotes(byte[] bytes, Notes notes) {
-        byte[] json = new Gson()
-                .toJson(Map.of("tag", notes.tag(), "pairs", notes.pairs()))
-                .getBytes(UTF_8);
-        return HttpRequest.BodyPublishers.ofByteArray(ByteBuffer.allocate(bytes.length + 8 + json.length)
-                .putInt(bytes.length)
-                .put(bytes)
-                .putInt(0)
-                .put(json)
-                .array());
-    }
-
-    @Test
-    void theReleasedClientReadsWhatItHasPutAndRestoresStoredBytes() throws Exception {
-        Bucket bucket = bucket("released", ENCRYPTED);
-        byte[] content = planted(300);
-        ways.send(old("released", "own?notes=after-content").PUT(withNotes(content, Notes.NONE.with("a", "b"))));
-        ways.s3
-                .putObject(
-                        put -> put.bucket("released").key("s3").serverSideEncryption(ServerSideEncryption.AES256),
-                        AsyncRequestBody.fromBytes(content))
-                .get();
-
-        assertThat(stored(bucket, "own")).isNotEqualTo(content);
-        assertThat(ways.send(old("released", "own"))).isEqualTo(content);
-        byte[] backup = ways.send(old("released", "s3"));
-        assertThat(backup).isEqualTo(stored(bucket, "s3"));
-        HttpRequest.BodyPublisher restore =
-                withNotes(backup, bucket.find("s3").orElseThrow().notes());
-        ways.send(old("released", "restored?notes=after-content")
-                .header("If-None-Match", "*")
-                .PUT(restore));
-        assertThat(bucket.get("restored")).isEqualTo(content);
-        assertThat(ways.answer(old("released", "unclear?notes=after-content").PUT(restore))
-                        .statusCode())
-                .isEqualTo(400);
-        assertThat(bucket.exists("unclear")).isFalse();
-        assertThat(ways.answer(ways.request("files", "released", "own").header("X-Kepler-Bytes", "raw"))
-                        .statusCode())
+        assertThat(ways.send(get)).isEqualTo(planted(300));
+        assertThat(ways.send(get.setHeader("X-Kepler-Bytes", "stored"))).isEqualTo(stored(bucket, "a"));
+        assertThat(ways.answer(get.setHeader("X-Kepler-Bytes", "raw")).statusCode())
                 .isEqualTo(400);
     }
 

@@ -107,7 +107,8 @@ class EncryptedSalvageTest {
 
     @ParameterizedTest
     @CsvSource({"OFF, true", "ON, false"})
-    void filesComeBackReadableAndEncryptedAsBefore(Versioning versioning, boolean hasKeyMeanwhile) throws IOException {
+    void filesComeBackReadableAndPlainOnesAreEncryptedIfTheKeyIsThere(Versioning versioning, boolean hasKeyMeanwhile)
+            throws IOException {
         Map<FileInfo, Boolean> files;
         try (KeplerNode lost = start("lost", true)) {
             files = fill(lost.cluster(), versioning);
@@ -141,7 +142,7 @@ class EncryptedSalvageTest {
                             .as(file.key())
                             .isEqualTo(-1);
                 }
-                assertThat(found.info().isEncrypted()).as(file.key()).isEqualTo(entry.getValue());
+                assertThat(found.info().isEncrypted()).as(file.key()).isEqualTo(entry.getValue() || hasKeyMeanwhile);
             }
             assertThat(bucket.put("new", random(1)).isEncrypted()).isTrue();
         }

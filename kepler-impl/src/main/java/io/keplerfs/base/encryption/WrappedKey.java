@@ -18,6 +18,7 @@ import java.util.regex.Pattern;
  */
 public record WrappedKey(WrappingKey.Kind kind, String name, String base64) {
     private static final Pattern TEXT = Pattern.compile("(S3|KMS|CUSTOMER) ([^ ]*) ([^ ]*)");
+    private static final Pattern WELL_FORMED = Pattern.compile("(S3|KMS|CUSTOMER) [^ ]* [A-Za-z0-9+/]{54}==");
 
     public static WrappedKey of(DataKey key, WrappingKey wrapping) {
         String name = wrapping.kind() == WrappingKey.Kind.CUSTOMER ? "" : wrapping.name();
@@ -27,6 +28,13 @@ public record WrappedKey(WrappingKey.Kind kind, String name, String base64) {
     /** Empty if the object is not encrypted. A writer of stored bytes can give the note any text, which then no key unwraps. */
     public static Optional<WrappedKey> in(Notes notes) {
         return Optional.ofNullable(notes.pairs().get(S3Notes.ENCRYPTION)).map(WrappedKey::parse);
+    }
+
+    /** Whether these notes have a data key in the form in which a node writes it. */
+    public static boolean isWellFormedIn(Notes notes) {
+        return WELL_FORMED
+                .matcher(notes.pairs().getOrDefault(S3Notes.ENCRYPTION, ""))
+                .matches();
     }
 
     /** Whether everybody can unwrap the data key in these notes, because a node without a key file has written it. */

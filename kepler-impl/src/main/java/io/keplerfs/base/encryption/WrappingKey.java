@@ -18,6 +18,11 @@ public record WrappingKey(Kind kind, String name, SecretKey secret) {
         CUSTOMER
     }
 
+    /** Whether everybody can unwrap what this key wraps. It stands in for the default key on a node that has none. */
+    public boolean isUnprotected() {
+        return kind == Kind.S3 && name.isEmpty();
+    }
+
     /** The same key, as if somebody else had chosen it. */
     public WrappingKey as(Kind other) {
         return new WrappingKey(other, name, secret);

@@ -35,10 +35,11 @@ final class AppendOptions {
         if (asked.storedBytes()) {
             // The tag of encrypted bytes is that of their part.
             Notes notes = FileEncryption.hasKey(asked.notes()) ? asked.notes().withTag("") : asked.notes();
-            return options.withStoredBytes()
+            PutOptions stored = options.withStoredBytes()
                     .withContentType(asked.contentType())
                     .withMetadata(asked.metadata())
                     .withNotes(notes);
+            return asked.notesAtEnd().map(stored::withNotesAtEnd).orElse(stored);
         }
         Optional<FileInfo> old = base.map(version -> version.info(key));
         return AppendDescription.describe(options.withInheritance(), old, key.key(), asked)

@@ -147,8 +147,9 @@ public record FilePut(
                 .requireBucketFromBefore(call, bucket, asked.durability())
                 .thenCompose(record -> {
                     RegisterKey register = record.registerOf(bucket, key);
-                    return encryption.forNew(
+                    return encryption.forPut(
                             bucket,
+                            key,
                             record,
                             possibleHere(asked),
                             write -> store.apply(new PutTarget(register, write.options(), call), write));

@@ -106,9 +106,7 @@ public final class PartCompletion {
     public CompletableFuture<FileInfo> run(Optional<SortedMap<Integer, String>> choice) {
         return unlessDone(
                 choice,
-                open -> parts.put()
-                        .encryption()
-                        .requireShared(name.bucket(), open.notes(), given)
+                open -> parts.checkEncryption(name, open, given, call)
                         .thenCompose(allowed -> listParts())
                         .thenCompose(stored -> check(open, choice, stored))
                         .thenCompose(tags -> write(open, tags))

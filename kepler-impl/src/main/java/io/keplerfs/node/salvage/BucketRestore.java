@@ -24,12 +24,14 @@ import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.Salvage.Outcome;
 import io.keplerfs.admin.Salvage.Result;
+import io.keplerfs.base.encryption.CopyNotes;
 import io.keplerfs.base.encryption.KeyProof;
 import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.files.lookup.SalvagedVersion;
 import io.keplerfs.restore.RestoreDestination;
 import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.restore.UserFiles;
+import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.VersionId;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -70,14 +72,37 @@ record BucketRestore(
         Optional<BucketSettings> known = Optional.of(settings).filter(any -> hasSettings);
         RestorePlan plan = destination.prepare(
                 new RestorePlan.Backup(RestorePlan.Tool.REBUILD, name, known, false, false), appliesSettings);
-        restoreFiles(
-                plan,
-                Iterables.filter(
-                        files, versions -> Iterables.any(versions, version -> UserFiles.includes(version.info()))));
+        Iterable<Iterable<SalvagedVersion>> wanted = Iterables.filter(
+                files, versions -> Iterables.any(versions, version -> UserFiles.includes(version.info())));
+        if (plan.bringsEncryption()
+                && KeyProof.obstacleToEncrypt(bucket(), "trial").isPresent()
+                && Iterables.any(Iterables.concat(wanted), BucketRestore::needsEncryption)) {
+            restoreBeforeEncryption(plan, wanted);
+        } else {
+            restoreFiles(plan, wanted);
+        }
         for (String note : plan.lostNotes(destination.change(plan::afterFiles))) {
             losses.accept("the note " + note + " of the bucket " + name
                     + ". The cluster lacks this setting or has another one, and --apply-settings sets it. "
                     + RestorePlan.RISK_OF_APPLYING);
+        }
+    }
+
+    private static boolean needsEncryption(SalvagedVersion version) {
+        return !version.isMarker()
+                && !version.info().isEncrypted()
+                && !CopyNotes.isBookkeeping(version.info().key());
+    }
+
+    /** A cluster without the key, such as a drill, must still get the plain files. So its bucket encrypts only after them. */
+    private void restoreBeforeEncryption(RestorePlan plan, Iterable<Iterable<SalvagedVersion>> files)
+            throws IOException {
+        String rule = plan.present().notes().getOrDefault(S3Notes.ENCRYPTION, "");
+        try {
+            cluster.changeBucket(name, now -> now.withoutNote(S3Notes.ENCRYPTION));
+            restoreFiles(plan, files);
+        } finally {
+            cluster.changeBucket(name, now -> now.withNote(S3Notes.ENCRYPTION, rule));
         }
     }
 
@@ -186,14 +211,14 @@ record BucketRestore(
                 boolean hasNewId = isLost;
                 boolean versioned;
                 try {
-                    versioned = write(plan, version, restored, newest, hasNewId, written);
+                    versioned = write(version, restored, newest, hasNewId, written);
                 } catch (IndeterminateException forgotten) {
                     // The owners of a busy file that was deleted cannot tell whether they have had the old id.
                     if (!readsSetAside() || newest.isPresent() || file.versioned() || version.isMarker()) {
                         throw forgotten;
                     }
                     hasNewId = true;
-                    versioned = write(plan, version, restored, newest, hasNewId, written);
+                    versioned = write(version, restored, newest, hasNewId, written);
                 }
                 // Owners that remember the id of a version take the write for a repetition, and store nothing.
                 if (!hasNewId
@@ -268,7 +293,6 @@ record BucketRestore(
      * @param hasNewId true if no owner can tell what became of the old id, for example because the version replaces a stand-in
      */
     private boolean write(
-            RestorePlan plan,
             SalvagedVersion version,
             Optional<SalvagedVersion> restored,
             Optional<FileVersion> newest,
@@ -292,7 +316,7 @@ record BucketRestore(
             condition = newest.isEmpty() ? condition.retryOf(file.version()) : condition.withVersion(file.version());
         }
         condition = token.isPresent() ? condition.withFencingToken(token.getAsLong()) : condition;
-        UnaryOperator<PutOptions> meaning = plan.keepsPlainFilesPlain()
+        UnaryOperator<PutOptions> meaning = CopyNotes.isBookkeeping(file.key())
                 ? PutOptions::withStoredBytes
                 : options -> BucketRules.forBytesOf(file.notes(), options);
         UnaryOperator<PutOptions> described = options -> meaning.apply(options.withContentType(file.contentType())

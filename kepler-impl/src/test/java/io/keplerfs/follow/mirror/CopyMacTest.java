@@ -34,7 +34,6 @@ import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Quota;
 import io.keplerfs.base.encryption.CopyNotes;
 import io.keplerfs.base.encryption.KeyProof;
-import io.keplerfs.base.encryption.SaltedTag;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.follow.s3.S3Site;
 import io.keplerfs.follow.targets.TargetLink;
@@ -214,20 +213,6 @@ class CopyMacTest {
     }
 
     @Test
-    void aNodeAnswersTheQuestionAboutAMacThatAClientOfTheLastReleaseAsksWithATag() throws IOException {
-        two.mirror("intact");
-        Notes ofFile = two.source.head("intact").notes();
-        Notes question = Notes.NONE
-                .with(S3Notes.ENCRYPTION, ofFile.pairs().getOrDefault(S3Notes.ENCRYPTION, ""))
-                .withTag("kepler.mac:" + "0".repeat(64) + ":" + "0".repeat(16));
-
-        PartUpload trial = two.source.beginParts(
-                "trial", PutOptions.defaults().withStoredBytes().withNotes(question));
-
-        assertThat(SaltedTag.parse(trial.put(1, new byte[1]).tag()).name()).isEqualTo("kepler.mac:invalid");
-    }
-
-    @Test
     void aWrapperOfTheBucketsCannotRestoreAnEncryptedCopyUnchecked() throws IOException {
         mirrorWithOneWrongMac();
         Intercepted passes = (name, arguments, call) -> call.run();
@@ -238,15 +223,22 @@ class CopyMacTest {
 
         assertThatThrownBy(() -> KeyProof.obstacle(
                         wrapped.bucket(two.source.name()),
-                        two.source.head("intact").notes()))
+                        two.source.find("intact").orElseThrow().notes()))
                 .hasMessageContaining("wrapper");
+    }
+
+    private void putBeforeEncryption(Bucket bucket, String key, byte[] content) throws IOException {
+        BucketSettings encrypted = two.cluster.bucketInfo(bucket.name()).settings();
+        two.cluster.changeBucket(bucket.name(), settings -> settings.withoutNote(S3Notes.ENCRYPTION));
+        bucket.put(key, content);
+        two.cluster.changeBucket(bucket.name(), settings -> encrypted);
     }
 
     @Test
     void aRemovedMacIsCountedAndTheFlagRefusesItAndPlainCopies() throws IOException {
         MirrorDelivery mirror = two.mirror("pay 100", "intact");
         forge("pay 100", origin -> origin.withSeal(Origin.Seal.NONE, origin.sealDigits()));
-        two.source.put("plain", new byte[1], PutOptions.defaults().withStoredBytes());
+        putBeforeEncryption(two.source, "plain", new byte[1]);
         deliver(mirror, "plain");
 
         two.restore(newName(), RESTORE);
@@ -330,7 +322,7 @@ class CopyMacTest {
         BucketSettings lacksKey = BucketSettings.DEFAULTS.withEncryption("lost");
         Bucket plain =
                 two.cluster.bucket(two.cluster.createBucket(newName(), lacksKey).name());
-        plain.put("a", new byte[1], PutOptions.defaults().withStoredBytes());
+        putBeforeEncryption(plain, "a", new byte[1]);
         MirrorDelivery mirror = two.begin(plain, MirrorOptions.defaults(), two.site, 1);
         deliver(mirror, "a");
         mirror.afterChanges(true, false);
@@ -389,8 +381,7 @@ class CopyMacTest {
             Site site = new KeplerSite(target.cluster(), "copy");
             MirrorDelivery mirror = two.begin(two.source, MirrorOptions.defaults(), site, 1);
             putInParts("encrypted");
-            two.source.put(
-                    "plain", "plain".getBytes(UTF_8), PutOptions.defaults().withStoredBytes());
+            putBeforeEncryption(two.source, "plain", "plain".getBytes(UTF_8));
             deliver(mirror, "encrypted", "plain");
             mirror.afterChanges(true, false);
             Site.Description sent = stored(copies, "encrypted").description();

@@ -49,11 +49,11 @@ class RestorePlanTest {
             RESTORE        | drill past files | ''         | ''                                         | ''                       | ''
             RESTORE        | drill past  | versions lock   | versions lock                              | retained                 | ''
             RESTORE        | original past apply | versions | versions                                  | public                   | ''
-            REBUILD        | ''          | ''              | note-of-lock encrypt policy expiry         | public                   | ''
-            REBUILD        | interrupted | ''              | note-of-lock encrypt policy expiry         | public                   | ''
+            REBUILD        | ''          | ''              | note-of-lock encrypt policy expiry         | public encrypted         | ''
+            REBUILD        | interrupted | ''              | note-of-lock encrypt policy expiry         | public encrypted         | ''
             REBUILD        | ''          | encrypt         | encrypt                                    | encrypted                 | kepler.expiry,s3.lock,s3.policy
             REBUILD        | ''          | versions lock   | versions lock                              | retained                 | kepler.expiry,s3.encryption,s3.policy
-            REBUILD        | files apply | owner           | note-of-lock encrypt policy expiry owner   | public                   | ''
+            REBUILD        | files apply | owner           | note-of-lock encrypt policy expiry owner   | public encrypted         | ''
             REBUILD        | unknown     | 2h              | 2h                                         | ''                       | ''
             IMPORT         | unknown     | ''              | ''                                         | ''                       | ''
             IMPORT         | unknown     | versions lock encrypt | versions lock encrypt                | retained encrypted        | ''
@@ -142,7 +142,7 @@ class RestorePlanTest {
         if (!notes.hold().equals(Hold.NONE)) {
             words.add("retained");
         }
-        if (plan.present().encryptionKey().isPresent() && !plan.keepsPlainFilesPlain()) {
+        if (plan.present().encryptionKey().isPresent()) {
             words.add("encrypted");
         }
         return String.join(" ", words);

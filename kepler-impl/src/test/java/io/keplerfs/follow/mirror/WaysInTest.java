@@ -153,7 +153,8 @@ class WaysInTest {
             return true;
         } catch (IOException refused) {
             assertThat(refused)
-                    .hasMessageMatching("(?s).*(OTHER_VERSION_PRESENT|a fast write cannot tell their order).*");
+                    .hasMessageMatching(
+                            "(?s).*(OTHER_VERSION_PRESENT|a fast write cannot tell their order|only with their data key).*");
             assertThat(bucket.find(KEY)).isEqualTo(before);
             return false;
         }
@@ -173,7 +174,9 @@ class WaysInTest {
 
     private static String encryption(Way way) throws Exception {
         Bucket bucket = newBucket(PLAIN.withEncryption());
-        write(way, bucket);
+        if (!tryWrite(way, bucket)) {
+            return "refused";
+        }
         try (InputStream stored = bucket.open(KEY, GetOptions.defaults().withStoredBytes())) {
             return word(!Arrays.equals(stored.readAllBytes(), CONTENT));
         }

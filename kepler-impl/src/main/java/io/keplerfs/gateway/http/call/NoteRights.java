@@ -141,6 +141,10 @@ public record NoteRights(Caller caller, String bucket) {
         }
     }
 
+    public boolean hasAll() {
+        return lacking().isEmpty();
+    }
+
     public void requireAll(String action) throws RefusedRequestException {
         Optional<Right> lacking = lacking();
         if (lacking.isPresent()) {

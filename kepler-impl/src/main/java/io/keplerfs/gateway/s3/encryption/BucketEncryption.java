@@ -29,7 +29,7 @@ public final class BucketEncryption {
         return Xml.of(configuration.name(), Xml.of("Rule", elements)).withAttribute("xmlns", Xml.NAMESPACE);
     }
 
-    /** Names the default key in a rule for SSE-KMS without a key. Nodes of release eb7be69e refuse each put under such a rule. */
+    /** Names the default key in a rule for SSE-KMS without a key. */
     private static Xml checkedDefault(Xml byDefault, EncryptionKeys keys) {
         String algorithm = byDefault.required("SSEAlgorithm").text().strip();
         Optional<String> keyId =

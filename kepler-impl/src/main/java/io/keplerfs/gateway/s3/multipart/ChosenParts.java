@@ -95,7 +95,7 @@ record ChosenParts(SortedMap<Integer, Choice> byNumber) {
 
     /** A part of the native API has no checksum and no salt. So it fits only an upload that needs neither. */
     private static boolean fits(Choice choice, PartTag tag, MultipartUpload upload, Encryption encryption) {
-        // A node of an older release checks the checksum of a part, but keeps it only if the upload has an algorithm.
+        // A stored part may lack its checksum if the upload has no algorithm.
         boolean sameChecksum = tag.checksum(encryption)
                 .map(stored -> choice.checksums.stream().allMatch(stored::equals))
                 .orElse(upload.algorithm().isEmpty());

@@ -4,6 +4,7 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
+import io.keplerfs.base.rules.BucketRules;
 import io.keplerfs.gateway.s3.call.Call;
 import io.keplerfs.gateway.s3.call.RepeatedWrite;
 import io.keplerfs.gateway.s3.encryption.Encryption;
@@ -53,10 +54,11 @@ public record NewObject(String contentType, Map<String, String> metadata, Notes 
 
     /** Describes the object to the store, for a write that does not read its content. */
     public PutOptions addTo(PutOptions options) {
-        return options.withStoredBytes()
+        Notes all = encryption.addTo(notes);
+        return BucketRules.forBytesOf(all, options)
                 .withContentType(contentType)
                 .withMetadata(metadata)
-                .withNotes(encryption.addTo(notes));
+                .withNotes(all);
     }
 
     /** Stores content that has arrived as a whole. */
