@@ -190,21 +190,10 @@ final class RequestFactory {
                 "create bucket " + bucket,
                 what -> write(
                         what,
-                        request(forChange(
-                                        ApiUrls.bucket(bucket),
-                                        BucketSettings.DEFAULTS,
-                                        settings.orElse(BucketSettings.DEFAULTS)))
+                        request(ApiUrls.bucket(bucket))
                                 .put(settings.map(NotesJson::of)
                                         .map(RequestFactory::body)
                                         .orElse(RequestBody.EMPTY))));
-    }
-
-    static HttpUrl forChange(HttpUrl url, BucketSettings before, BucketSettings after) {
-        return before.expiry().containsAll(after.expiry())
-                ? url
-                : url.newBuilder()
-                        .addQueryParameter(NotesJson.NEEDS_EXPIRY, "true")
-                        .build();
     }
 
     /** Replaces what the caller has seen. It is not repeated, because the repetition of a success would look like a lost race. */

@@ -31,7 +31,7 @@ public final class NotesJson {
     /** Stands for notes that are too long for a header. */
     public static final String OMITTED = "omitted";
 
-    /** The parameter of a request with new expiry rules. An older gateway refuses it, but would store the rules and never apply them. */
+    /** A client of the last release sends this parameter with new expiry rules. It has no effect. */
     public static final String NEEDS_EXPIRY = "needsExpiry";
 
     private NotesJson() {}

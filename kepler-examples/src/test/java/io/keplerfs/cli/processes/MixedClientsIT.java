@@ -23,7 +23,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** File systems of the last release and of this one race in one directory, and keep the rules of docs/java/nio.md. */
+/**
+ * The remote client and the command of the last release work with the nodes of this one, and the other way round. File systems of both
+ * race in one directory, and keep the rules of docs/java/nio.md.
+ */
 @Tag("long")
 class MixedClientsIT {
     @TempDir
@@ -46,6 +49,58 @@ class MixedClientsIT {
                 check(bucket);
             }
             assertThat(nodes.logs()).doesNotContain(" ERROR ");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"old nodes", "new nodes"})
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    void theCommandOfTheOtherReleaseWritesAndReadsAnEncryptedBucket(String release) throws Exception {
+        ReleasedJar last = ReleasedJar.of(ReleasedJar.names().get(0));
+        Path keys = Files.writeString(home.resolve("keys"), "default " + "A".repeat(42) + "E=");
+        String small = Files.writeString(home.resolve("small"), "small").toString();
+        Path large = Files.writeString(home.resolve("large"), "large".repeat(2_000_000));
+        try (Daemons nodes = Daemons.prepare(home, 1, Map.of("S3_KEY_FILE", keys.toString()))) {
+            if (release.equals("old nodes")) {
+                last.install(nodes.a());
+            }
+            nodes.startAll();
+            Path command = release.equals("old nodes") ? Daemon.JAR : last.path();
+            for (List<String> words : List.of(
+                    List.of("buckets", "--create", "secret", "--encrypt", "secret"),
+                    List.of("buckets", "--expire", "secret/tmp/", "--after", "1d"),
+                    List.of("put", small, "secret/in/small"),
+                    List.of("put", "--resume", large.toString(), "secret/in/parts"),
+                    List.of("cp", "-r", "secret/in/", "secret/out/"),
+                    List.of("rm", "-r", "secret/in/"),
+                    List.of("get", "secret/out/parts", home.resolve("read").toString()))) {
+                run(command, nodes.a(), words);
+            }
+
+            assertThat(Files.mismatch(home.resolve("read"), large)).isEqualTo(-1);
+            try (KeplerCluster cluster = nodes.a().connect()) {
+                assertThat(cluster.bucket("secret").list(""))
+                        .allMatch(FileInfo::isEncrypted)
+                        .extracting(FileInfo::key)
+                        .containsExactly("out/parts", "out/small");
+                assertThat(cluster.bucket("secret").get("out/small"))
+                        .asString(UTF_8)
+                        .isEqualTo("small");
+            }
+        }
+    }
+
+    private void run(Path jar, Daemon node, List<String> words) throws Exception {
+        List<String> arguments = new ArrayList<>(List.of("-jar", jar.toString()));
+        arguments.addAll(words);
+        Path log = home.resolve("commands.log");
+        Process command = Daemon.java(arguments, Map.of("KEPLER_URL", node.url()), log);
+        try {
+            assertThat(command.waitFor())
+                    .as(words + "\n" + Files.readString(log))
+                    .isZero();
+        } finally {
+            command.destroyForcibly();
         }
     }
 
