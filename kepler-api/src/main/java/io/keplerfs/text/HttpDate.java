@@ -27,29 +27,7 @@ public final class HttpDate {
     private HttpDate() {}
 
     public static String format(Instant instant) {
-        LocalDateTime at = LocalDateTime.ofEpochSecond(instant.getEpochSecond(), 0, ZoneOffset.UTC);
-        if (at.getYear() < 1000 || at.getYear() > 9999) {
-            return FIXED.format(at);
-        }
-        // Each download has a date, and the formatter is slow.
-        int day = 3 * at.getDayOfWeek().getValue();
-        int month = 3 * at.getMonthValue();
-        StringBuilder text = new StringBuilder(29)
-                .append("MonTueWedThuFriSatSun", day - 3, day)
-                .append(", ");
-        twoDigits(text, at.getDayOfMonth())
-                .append(' ')
-                .append("JanFebMarAprMayJunJulAugSepOctNovDec", month - 3, month)
-                .append(' ')
-                .append(at.getYear())
-                .append(' ');
-        twoDigits(text, at.getHour()).append(':');
-        twoDigits(text, at.getMinute()).append(':');
-        return twoDigits(text, at.getSecond()).append(" GMT").toString();
-    }
-
-    private static StringBuilder twoDigits(StringBuilder text, int number) {
-        return text.append((char) ('0' + number / 10)).append((char) ('0' + number % 10));
+        return FIXED.format(instant.atOffset(ZoneOffset.UTC));
     }
 
     /** Parses a date. Returns empty if it is malformed, and the header is then ignored (section 13.1.3). */

@@ -5,7 +5,10 @@ import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
 
-/** Formats and parses a time as ISO-8601 in UTC with three decimals. A formatter is too slow for listings. */
+/**
+ * Formats and parses a time as ISO-8601 in UTC with three decimals. With {@code DateTimeFormatter}, a remote listing of 3,000 files took
+ * about 30 % longer.
+ */
 public final class JsonTime {
     private static final String ZEROS = "0000-00-00T00:00:00.000Z";
 
