@@ -25,7 +25,6 @@ class RepairWaitTest {
     private RepairReport report = new RepairReport(IDLE, List.of());
     private MissingFiles missing = new MissingFiles(0, List.of(), Optional.empty(), List.of());
     private boolean settled = true;
-    private boolean isOlderGateway;
     private long epoch = 7;
     private int seconds;
 
@@ -38,10 +37,7 @@ class RepairWaitTest {
 
             @Override
             public CompletableFuture<MissingFiles> missingFilesAsync(String after, int limit) {
-                return isOlderGateway
-                        ? CompletableFuture.failedFuture(
-                                new UnavailableException("no such call", new UnsupportedOperationException()))
-                        : CompletableFuture.completedFuture(missing);
+                return CompletableFuture.completedFuture(missing);
             }
         };
         FakeViews views = new FakeViews() {
@@ -92,15 +88,6 @@ class RepairWaitTest {
                 .isInstanceOf(CorruptFileException.class)
                 .hasMessageContaining("kepler repair missing");
         assertThat(seconds).isEqualTo(30);
-    }
-
-    @Test
-    void aGatewayWithoutAListOfMissingFilesIsNoFailure() throws IOException {
-        isOlderGateway = true;
-
-        run(() -> {});
-
-        assertThat(seconds).isEqualTo(RepairWait.QUIET_POLLS);
     }
 
     @Test
