@@ -67,7 +67,6 @@ class NoWayAroundTest {
     private static KeplerNode node;
     private static KeplerCluster remote;
     private static Credentials writer;
-    private static S3AsyncClient s3;
 
     /** Writes the file {@code a}. */
     interface Write {
@@ -91,13 +90,10 @@ class NoWayAroundTest {
 
     @BeforeAll
     static void start() throws Exception {
-        Path keys = Files.write(home.resolve("keys"), List.of("payroll " + "B".repeat(42) + "E="));
+        Path keys = Files.write(
+                home.resolve("keys"), List.of("default " + "A".repeat(42) + "E=", "payroll " + "B".repeat(42) + "E="));
         nodes = LocalCluster.onDisk(home.resolve("data"));
-        nodes.start(
-                1,
-                options -> options.encryptionKeyFile(keys)
-                        .initialKey(WaysIn.KEY_ID, WaysIn.SECRET)
-                        .s3(endpoint -> endpoint.withPort(0)));
+        nodes.start(1, options -> options.encryptionKeyFile(keys));
         node = nodes.a();
         remote = KeplerCluster.connect(node.httpUri().orElseThrow().toString(), ROOT);
         writer = ClusterAdmin.of(remote)
@@ -105,18 +101,10 @@ class NoWayAroundTest {
                 .create(AccessKeyOptions.named("writer")
                         .withRights(Rights.NONE.with(Right.READ, "*").with(Right.WRITE, "*")))
                 .credentials();
-        s3 = S3AsyncClient.builder()
-                .endpointOverride(node.s3Uri().orElseThrow())
-                .forcePathStyle(true)
-                .region(Region.US_EAST_1)
-                .credentialsProvider(
-                        StaticCredentialsProvider.create(AwsBasicCredentials.create(WaysIn.KEY_ID, WaysIn.SECRET)))
-                .build();
     }
 
     @AfterAll
     static void stop() {
-        s3.close();
         remote.close();
         nodes.close();
     }
@@ -148,14 +136,6 @@ class NoWayAroundTest {
                         "content with the data key of another file",
                         (to, bytes) ->
                                 remote(to).put("a", bytes, PUT.withNotes(Notes.NONE.with("s3.encryption", KEY)))),
-                encrypted(
-                        "S3 asks for the default key, which the node lacks",
-                        (to, bytes) -> s3.putObject(
-                                        put -> put.bucket(to.name())
-                                                .key("a")
-                                                .serverSideEncryption(ServerSideEncryption.AES256),
-                                        AsyncRequestBody.fromBytes(bytes))
-                                .get()),
                 refused(
                         "a put with a data key and no header",
                         "Say with the header",
@@ -266,6 +246,35 @@ class NoWayAroundTest {
                 assertThat(filesWith(line)).isEmpty();
             }
         }
+    }
+
+    @Test
+    void aRequestForSseS3CannotReplaceTheKeyOfTheBucketWithAnUnprotectedOne() throws Exception {
+        try (LocalCluster keyless = LocalCluster.onDisk(home.resolve("keyless"))) {
+            keyless.start(
+                    1,
+                    options -> options.initialKey(WaysIn.KEY_ID, WaysIn.SECRET).s3(s3 -> s3.withPort(0)));
+            keyless.a().cluster().createBucket("payroll", BucketSettings.DEFAULTS.withEncryption("payroll"));
+            try (S3AsyncClient s3 = s3Of(keyless.a())) {
+                assertThatThrownBy(() -> s3.putObject(
+                                        put -> put.bucket("payroll")
+                                                .key("a")
+                                                .serverSideEncryption(ServerSideEncryption.AES256),
+                                        AsyncRequestBody.fromString("salaries"))
+                                .get())
+                        .hasMessageContaining("no key 'payroll'");
+            }
+        }
+    }
+
+    private static S3AsyncClient s3Of(KeplerNode keyless) {
+        return S3AsyncClient.builder()
+                .endpointOverride(keyless.s3Uri().orElseThrow())
+                .forcePathStyle(true)
+                .region(Region.US_EAST_1)
+                .credentialsProvider(
+                        StaticCredentialsProvider.create(AwsBasicCredentials.create(WaysIn.KEY_ID, WaysIn.SECRET)))
+                .build();
     }
 
     @Test

@@ -105,6 +105,22 @@ class EncryptedSalvageTest {
         }
     }
 
+    @Test
+    void aClusterWithOtherKeysGetsThePlainFilesAndThenTheEncryption() throws IOException {
+        try (KeplerNode lost = start("lost", false)) {
+            lost.cluster().createBucket("docs").put("a", random(9));
+            lost.cluster().changeBucket("docs", settings -> settings.withEncryption("payroll"));
+        }
+        try (Salvage salvage = Salvage.open(List.of(home.resolve("lost")));
+                KeplerNode fresh = start("fresh", true)) {
+            salvage.restoreInto(fresh.cluster(), result -> {});
+
+            assertThat(fresh.cluster().bucket("docs").get("a")).isEqualTo(random(9));
+            assertThat(fresh.cluster().bucketInfo("docs").settings().encryptionKey())
+                    .contains("payroll");
+        }
+    }
+
     @ParameterizedTest
     @CsvSource({"OFF, true", "ON, false"})
     void filesComeBackReadableAndPlainOnesAreEncryptedIfTheKeyIsThere(Versioning versioning, boolean hasKeyMeanwhile)

@@ -18,7 +18,7 @@ public record WrappingKey(Kind kind, String name, SecretKey secret) {
         CUSTOMER
     }
 
-    /** Whether everybody can unwrap what this key wraps. It stands in for the default key on a node that has none. */
+    /** Whether everybody can unwrap what this key wraps. It stands in for the default key on a node without a key file. */
     public boolean isUnprotected() {
         return kind == Kind.S3 && name.isEmpty();
     }

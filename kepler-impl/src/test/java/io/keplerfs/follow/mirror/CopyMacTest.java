@@ -38,6 +38,7 @@ import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.follow.s3.S3Site;
 import io.keplerfs.follow.targets.TargetLink;
 import io.keplerfs.nio.Intercepted;
+import io.keplerfs.restore.RestorePlan;
 import io.keplerfs.text.S3Notes;
 import io.keplerfs.values.Target;
 import io.keplerfs.values.VersionId;
@@ -320,9 +321,12 @@ class CopyMacTest {
     @Test
     void verifyFailsForAPlainCopyThatARestoreCouldNotEncrypt() throws IOException {
         BucketSettings lacksKey = BucketSettings.DEFAULTS.withEncryption("lost");
-        Bucket plain =
-                two.cluster.bucket(two.cluster.createBucket(newName(), lacksKey).name());
-        putBeforeEncryption(plain, "a", new byte[1]);
+        // Only a bucket that is being restored can get a key that no node has.
+        BucketSettings restoring = BucketSettings.DEFAULTS.withNote(RestorePlan.RESTORING, "");
+        Bucket plain = two.cluster.bucket(
+                two.cluster.createBucket(newName(), restoring).name());
+        plain.put("a", new byte[1]);
+        two.cluster.changeBucket(plain.name(), settings -> lacksKey);
         MirrorDelivery mirror = two.begin(plain, MirrorOptions.defaults(), two.site, 1);
         deliver(mirror, "a");
         mirror.afterChanges(true, false);

@@ -30,7 +30,7 @@ public final class EncryptionKeys {
                 && asked.filter(key -> key.kind() == WrappingKey.Kind.CUSTOMER).isPresent()) {
             throw S3Error.ACCESS_DENIED.because("the encryption setting of the bucket blocks keys of clients");
         }
-        // Without a default key, SSE-S3 leaves the data key unprotected. No header may put that in place of the
+        // Without a key file, SSE-S3 leaves the data key unprotected. No header may put that in place of the
         // bucket's key.
         return asked.filter(key -> !key.isUnprotected() || rules.encryption().isEmpty())
                 .or(() -> byDefault(rules))
