@@ -1,25 +1,16 @@
 package io.keplerfs.backend.disk;
 
-import io.keplerfs.backend.disk.directory.Directories;
 import io.keplerfs.backend.disk.directory.Disk;
-import io.keplerfs.backend.disk.directory.SystemFiles;
+import io.keplerfs.backend.disk.migration.NestedChunkFolders;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
-import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Keeps the 256 folders of {@code chunks/}, one for each first byte of a hash. Thread-safe. */
 final class ChunkFolders {
-    /** An empty directory. It says that no chunk is in a second level of folders, as earlier releases had. */
-    private static final String CONVERTED = "one-level";
-
-    private static final Logger log = LoggerFactory.getLogger(ChunkFolders.class);
-
     private final Path chunks;
     private final Disk disk;
 
@@ -40,7 +31,7 @@ final class ChunkFolders {
     /** The path of a chunk in a directory that may not be converted yet. */
     static Path find(Path chunks, ChunkId id) {
         Path file = fileOf(chunks, id);
-        return Files.exists(file) ? file : file.resolveSibling(id.toString().substring(2, 4) + "/" + id);
+        return Files.exists(file) ? file : NestedChunkFolders.fileOf(chunks, id);
     }
 
     Path folder(int firstByte) {
@@ -62,37 +53,16 @@ final class ChunkFolders {
         for (int slice = 0; slice < Store.SLICES; slice++) {
             disk.createDirectory(folder(slice));
         }
-        disk.createDirectory(chunks.resolve(CONVERTED));
+        disk.createDirectory(chunks.resolve(NestedChunkFolders.CONVERTED));
         disk.forceDirectory(chunks);
         durable = true;
     }
 
-    /** Moves all chunks out of the second level, before the store is used. After a crash, the next start moves the rest. */
+    /** Called before the store is used. */
     void convert() throws IOException {
-        if (!Files.exists(chunks.resolve(CONVERTED))) {
-            log.info("moving the files in {} to one level of folders. This happens once", chunks);
-            for (int slice = 0; slice < Store.SLICES; slice++) {
-                if (Files.isDirectory(folder(slice))) {
-                    flatten(folder(slice));
-                }
-            }
+        if (!Files.exists(chunks.resolve(NestedChunkFolders.CONVERTED))) {
+            NestedChunkFolders.flatten(chunks, disk);
             createAll();
-        }
-    }
-
-    private void flatten(Path folder) throws IOException {
-        List<Path> inner = Directories.list(folder).stream()
-                .filter(entry -> Files.isDirectory(entry) && !SystemFiles.includes(entry))
-                .toList();
-        for (Path former : inner) {
-            for (Path file : Directories.list(former)) {
-                disk.rename(file, folder.resolve(file.getFileName()));
-            }
-        }
-        disk.forceDirectory(folder);
-        for (Path former : inner) {
-            // A crash may leave both names of a file, and then a rename removes neither.
-            Directories.delete(former);
         }
     }
 }

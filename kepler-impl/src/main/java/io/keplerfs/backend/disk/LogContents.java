@@ -6,7 +6,7 @@ import io.keplerfs.backend.disk.log.CommitLog;
 import io.keplerfs.backend.disk.log.LogEntry;
 import io.keplerfs.backend.disk.log.LogFile;
 import io.keplerfs.backend.disk.log.LogSpan;
-import io.keplerfs.backend.disk.log.OldJournal;
+import io.keplerfs.backend.disk.migration.OldJournal;
 import io.keplerfs.base.wire.MalformedMessageException;
 import java.io.IOException;
 import java.nio.file.Files;

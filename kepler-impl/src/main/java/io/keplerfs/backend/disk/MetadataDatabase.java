@@ -10,8 +10,10 @@ import io.keplerfs.backend.disk.directory.SqlitePath;
 import io.keplerfs.backend.disk.directory.WatchedDisk;
 import io.keplerfs.backend.disk.log.CommitLog;
 import io.keplerfs.backend.disk.log.LogFile;
-import io.keplerfs.backend.disk.log.OldJournal;
 import io.keplerfs.backend.disk.log.OpenSegments;
+import io.keplerfs.backend.disk.migration.OldJournal;
+import io.keplerfs.backend.disk.migration.SchemaSteps;
+import io.keplerfs.backend.disk.migration.UnloggedValues;
 import io.keplerfs.backend.disk.tables.MetadataException;
 import io.keplerfs.backend.disk.tables.RegisterCache;
 import io.keplerfs.backend.disk.tables.Schema;
@@ -55,9 +57,6 @@ public final class MetadataDatabase {
     static final int READERS = 4;
 
     private static final Logger log = LoggerFactory.getLogger(MetadataDatabase.class);
-
-    /** Setting of the long 1: rows of an earlier release have values that the log lacks. */
-    static final String UNCONVERTED = "unconverted";
 
     /** Setting of any value in a file of the {@link BackupWriter}. No store opens it, because it lacks later promises. */
     static final String BACKUP = "backup";
@@ -182,7 +181,7 @@ public final class MetadataDatabase {
         opened.push(commitLog);
         // Also for the names of meta.db and its log. SQLite keeps both until the last connection closes.
         disk.forceDirectory(root);
-        if (position == 0 || !Schema.isComplete(tables.sql())) {
+        if (position == 0 || !SchemaSteps.isComplete(tables.sql())) {
             if (position > 0) {
                 tables.commitAt(end, disk);
             }
@@ -199,7 +198,7 @@ public final class MetadataDatabase {
         long usual = sql.number("PRAGMA synchronous");
         sql.pragma("cache_spill = ON");
         sql.pragma("synchronous = " + (usual == 0 ? "OFF" : "FULL"));
-        Schema.bringUpTo(Schema.version(), sql);
+        SchemaSteps.bringUpTo(Schema.version(), sql);
         sql.run("BEGIN IMMEDIATE");
         tables.commitAt(position, disk);
         sql.pragma("synchronous = " + usual);
@@ -209,7 +208,7 @@ public final class MetadataDatabase {
         writer.start();
         opened.push(writing::tryCommit);
         opened.push(writer::drainAndStop);
-        if (read(snapshot -> snapshot.setting(UNCONVERTED)).isPresent()) {
+        if (read(UnloggedValues::remain)) {
             convert();
         } else {
             repair().restoreFastWrites();
@@ -237,19 +236,17 @@ public final class MetadataDatabase {
         });
     }
 
-    /** Moves the values of an earlier release into the log, in ordinary transactions. After a crash it does the rest. */
+    /** Moves the {@link UnloggedValues} into the log. */
     private void convert() throws IOException {
         log.info("converting {}: the values of its registers move into the commit log", root);
         damagedRows.add(repair().restoreAll().size());
         checkpoint();
         try (SqlConnection sql = connectToChange(file)) {
-            sql.run("VACUUM");
-            sql.pragma("wal_checkpoint(TRUNCATE)");
+            UnloggedValues.returnTheirSpace(sql);
         } catch (SQLException failed) {
             log.warn("meta.db in {} keeps its size, and will reuse the space: {}", root, failed.getMessage());
         }
-        String delete = "DELETE FROM settings WHERE name IN (?, ?)";
-        change(transaction -> transaction.sql().update(delete, UNCONVERTED, OldJournal.SEQUENCE));
+        change(UnloggedValues::markMoved);
     }
 
     private Tables connect(int cacheKib) throws IOException, SQLException {

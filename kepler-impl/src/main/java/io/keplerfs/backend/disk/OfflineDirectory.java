@@ -6,7 +6,8 @@ import io.keplerfs.backend.disk.directory.DirectoryLock;
 import io.keplerfs.backend.disk.directory.NodeFile;
 import io.keplerfs.backend.disk.log.CommitLog;
 import io.keplerfs.backend.disk.log.LogFile;
-import io.keplerfs.backend.disk.log.OldJournal;
+import io.keplerfs.backend.disk.migration.OldJournal;
+import io.keplerfs.backend.disk.migration.UnloggedValues;
 import io.keplerfs.backend.disk.tables.MetadataException;
 import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.spi.Ballot;
@@ -210,7 +211,7 @@ public final class OfflineDirectory implements Closeable {
                 logged.retainAll(rows);
                 return true;
             }
-            if (behind && log.isComplete() && readable.number(MetadataDatabase.UNCONVERTED) == 0) {
+            if (behind && log.isComplete() && readable.number(UnloggedValues.SETTING) == 0) {
                 notes.add("meta.db is behind the commit log");
                 rows.retainAll(logged);
                 return true;

@@ -3,7 +3,7 @@ package io.keplerfs.backend.disk;
 import io.keplerfs.backend.disk.log.CommitLog;
 import io.keplerfs.backend.disk.log.LogEntry;
 import io.keplerfs.backend.disk.log.LogFile;
-import io.keplerfs.backend.disk.log.OldJournal;
+import io.keplerfs.backend.disk.migration.OldJournal;
 import io.keplerfs.backend.disk.tables.PendingWriteTable;
 import io.keplerfs.backend.disk.tables.RegisterTable;
 import io.keplerfs.spi.PendingWriteRow;

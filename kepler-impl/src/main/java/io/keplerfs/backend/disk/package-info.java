@@ -19,6 +19,7 @@
  *                              → ValueRepair (restores damaged rows, converts old ones) → LogFile, OldJournal
  *           → BackupWriter (copies of meta.db)
  * tables:     SqlTransaction is ChunkTable, ReferenceTable, QueueTable and PeerTable. Tables has those with a state
+ * migration:  what a start converts in the directory of an earlier release
  * all:        DataDirectory (paths, lock), FailureLatch (ends the store after an I/O error),
  *             WatchedDisk (tells every lack of room in one way), StartReserve (room for a start on a full disk)
  * node stopped:  OfflineDirectory (reads what is left), DirectoryReset (makes a new member that keeps its chunks)

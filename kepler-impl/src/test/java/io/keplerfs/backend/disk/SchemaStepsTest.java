@@ -3,6 +3,7 @@ package io.keplerfs.backend.disk;
 import static io.keplerfs.backend.disk.DiskFixture.done;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.backend.disk.migration.SchemaSteps;
 import io.keplerfs.backend.disk.tables.Schema;
 import io.keplerfs.backend.disk.tables.SqlConnection;
 import io.keplerfs.cluster.register.value.RegisterValue;
@@ -70,7 +71,7 @@ class SchemaStepsTest {
                 root);
         try (SqlConnection sql =
                 new SqlConnection(DriverManager.getConnection("jdbc:sqlite:" + root.resolve("meta.db")))) {
-            Schema.bringUpTo(schema, sql);
+            SchemaSteps.bringUpTo(schema, sql);
             assertThat(sql.number("PRAGMA user_version")).isEqualTo(schema);
             insert(sql, schema, 1, "a/1", value(true, 0));
             insert(sql, schema, 0, "a/2", value(false, 0));
@@ -173,7 +174,7 @@ class SchemaStepsTest {
     void theTotalsOfChunksBeginWithThoseOfAnEarlierReleaseAndFollowEveryChange() throws Exception {
         try (SqlConnection sql = new SqlConnection(
                 DriverManager.getConnection("jdbc:sqlite:" + directoryOf(5).resolve("meta.db")))) {
-            Schema.bringUpTo(Schema.version(), sql);
+            SchemaSteps.bringUpTo(Schema.version(), sql);
             String put =
                     "INSERT OR REPLACE INTO chunks(id, size, state, created_at, verified_at, crc) VALUES (x'01', 7, 'LIVE', 1, 1, x'')";
             String trash = "UPDATE chunks SET state = 'TRASH' WHERE id = x'01'";

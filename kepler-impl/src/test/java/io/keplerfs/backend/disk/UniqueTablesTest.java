@@ -2,6 +2,7 @@ package io.keplerfs.backend.disk;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.keplerfs.backend.disk.migration.SchemaSteps;
 import io.keplerfs.backend.disk.tables.Schema;
 import io.keplerfs.backend.disk.tables.SqlConnection;
 import io.keplerfs.cluster.repair.redundancy.UniqueData;
@@ -35,7 +36,7 @@ class UniqueTablesTest {
                 .toList();
         try (Connection connection = DriverManager.getConnection("jdbc:sqlite::memory:");
                 SqlConnection sql = new SqlConnection(connection)) {
-            Schema.bringUpTo(Schema.version(), sql);
+            SchemaSteps.bringUpTo(Schema.version(), sql);
             assertThat(tables(connection))
                     .as("give a new table a UniqueData.Kind and register it, or say here why it is disposable")
                     .containsExactlyInAnyOrderElementsOf(decided);

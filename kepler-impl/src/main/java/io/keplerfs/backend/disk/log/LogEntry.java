@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *          8 digest flush
  *          9 commit         long previous end, uint schema, uint segments
  *
- * only in the {@link OldJournal}:
+ * only in the {@code OldJournal}:
  *          0 group          long sequence
  *          2 removed        register
  *          4 delivered      register, uuid id

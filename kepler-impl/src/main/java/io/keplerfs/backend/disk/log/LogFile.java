@@ -17,8 +17,11 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
-/** Reads a segment of the {@link CommitLog}, or a file of the {@link OldJournal}, also behind damage. Not thread-safe. */
+/** Reads a segment of the {@link CommitLog}, or a file of the {@code OldJournal}, also behind damage. Not thread-safe. */
 public final class LogFile implements Closeable {
+    /** Precede the entries in a file of the old journal. */
+    static final int JOURNAL_HEADER_BYTES = 41;
+
     private static final String SUFFIX = ".seg";
     private static final int DIGITS = 16;
     private static final int WINDOW_BYTES = 256 * 1024;
@@ -70,7 +73,8 @@ public final class LogFile implements Closeable {
         return list(directory, Pattern.quote(SUFFIX));
     }
 
-    static List<Path> list(Path directory, String suffixPattern) throws IOException {
+    /** The files that have a number and this suffix as their name, oldest first. */
+    public static List<Path> list(Path directory, String suffixPattern) throws IOException {
         if (!Files.isDirectory(directory)) {
             return List.of();
         }
@@ -89,7 +93,7 @@ public final class LogFile implements Closeable {
      */
     public static int read(Path path, long offset, Visitor visitor) throws IOException {
         try (LogFile file = new LogFile(path)) {
-            return file.readFrom(file.start == 0 ? Math.max(offset, OldJournal.HEADER_BYTES) : offset, visitor);
+            return file.readFrom(file.start == 0 ? Math.max(offset, JOURNAL_HEADER_BYTES) : offset, visitor);
         } catch (MalformedMessageException unknown) {
             throw ofNewerRelease(path, unknown);
         }

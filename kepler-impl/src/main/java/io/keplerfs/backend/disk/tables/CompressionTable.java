@@ -51,11 +51,11 @@ public record CompressionTable(SqlConnection sql) {
                 .replace("SIGN", sign);
     }
 
-    boolean exists() {
+    public boolean exists() {
         return sql.number("SELECT count(*) FROM sqlite_master WHERE name = 'compression_totals'") == 1;
     }
 
-    void createIfMissing() throws SQLException {
+    public void createIfMissing() throws SQLException {
         if (!exists()) {
             for (String statement : CREATE) {
                 sql.run(statement);

@@ -49,7 +49,7 @@ public final class DigestTable {
     /** Changes that the table lacks, by {@link #position}. */
     private final NavigableMap<Integer, Digest> pending = new TreeMap<>();
 
-    DigestTable(SqlConnection sql) {
+    public DigestTable(SqlConnection sql) {
         this.sql = sql;
     }
 
@@ -128,7 +128,7 @@ public final class DigestTable {
     }
 
     /** Writes the collected changes. */
-    void flush() {
+    public void flush() {
         pending.keySet().stream()
                 .map(position -> position / DigestCell.PER_PARTITION)
                 .distinct()
@@ -244,7 +244,7 @@ public final class DigestTable {
     }
 
     /** Counts all registers for the first time, in the transaction of a schema step. */
-    void countRegisters() {
+    public void countRegisters() {
         // A scan may meet an updated row again, so it takes only those without a cell.
         sql.forEach(ACCEPTED + "WHERE cell < 0 ORDER BY bucket, shard, key", row -> {
             RegisterKey key = row.register(1);
@@ -257,7 +257,7 @@ public final class DigestTable {
     }
 
     /** Replaces the sums of all references. The log gets one entry for each cell, because a group must fit into the heap. */
-    void recountAllReferences() {
+    public void recountAllReferences() {
         log(new LogEntry.DigestFlush());
         sql.update("DELETE FROM digests WHERE id >= ?", row(DigestKind.CHUNKS, 0));
         sql.forEach(

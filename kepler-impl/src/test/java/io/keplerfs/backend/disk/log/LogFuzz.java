@@ -36,7 +36,7 @@ public final class LogFuzz {
 
     public static void check(byte[] input) {
         try {
-            read(JOURNAL, Bytes.concat(new byte[OldJournal.HEADER_BYTES], withSoundChecksums(input, 0)));
+            read(JOURNAL, Bytes.concat(new byte[LogFile.JOURNAL_HEADER_BYTES], withSoundChecksums(input, 0)));
             readSegment(input);
             List<LogEntry> entries = readSegment(withSoundChecksums(input, LogSpan.startOf(SEGMENT)));
             checkDamage(entries.stream().filter(LogFuzz::isWritten).toList(), Arrays.hashCode(input) >>> 2);
@@ -83,7 +83,7 @@ public final class LogFuzz {
     private static Map<LogSpan, LogEntry> read(Path file, byte[] bytes) throws IOException {
         Files.write(file, bytes);
         Map<LogSpan, LogEntry> entries = new LinkedHashMap<>();
-        long[] end = {file.equals(JOURNAL) ? OldJournal.HEADER_BYTES : 0};
+        long[] end = {file.equals(JOURNAL) ? LogFile.JOURNAL_HEADER_BYTES : 0};
         int[] gaps = {0};
         try {
             int damaged = LogFile.read(file, 0, (entry, span) -> {

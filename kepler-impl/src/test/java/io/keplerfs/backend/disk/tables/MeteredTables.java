@@ -1,6 +1,7 @@
 package io.keplerfs.backend.disk.tables;
 
 import io.keplerfs.backend.disk.log.OpenSegments;
+import io.keplerfs.backend.disk.migration.SchemaSteps;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -39,7 +40,7 @@ final class MeteredTables implements AutoCloseable {
         connection.getConnectionConfig().setGetGeneratedKeys(false);
         sql = new SqlConnection(connection);
         segments = new OpenSegments(emptyDirectory);
-        Schema.bringUpTo(Schema.version(), sql);
+        SchemaSteps.bringUpTo(Schema.version(), sql);
     }
 
     private PreparedStatement noting(String text, PreparedStatement statement) {

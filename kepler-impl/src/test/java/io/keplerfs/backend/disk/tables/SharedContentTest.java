@@ -6,6 +6,7 @@ import static io.keplerfs.backend.disk.DiskFixture.randomBytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.backend.disk.log.OpenSegments;
+import io.keplerfs.backend.disk.migration.SchemaSteps;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.Digest;
 import io.keplerfs.spi.DigestCell;
@@ -54,7 +55,7 @@ class SharedContentTest {
     void shareOneChunkAmongManyUploads() throws Exception {
         connection = JDBC.createConnection("jdbc:sqlite:" + root.resolve("meta.db"), new Properties());
         sql = new SqlConnection(connection);
-        Schema.bringUpTo(Schema.version(), sql);
+        SchemaSteps.bringUpTo(Schema.version(), sql);
         tables = new SqlTransaction(Tables.over(sql, new OpenSegments(root)), OptionalLong.of(NOON), Set.of());
         sql.run("BEGIN");
         tables.putLive(SHARED, BYTES.length, PieceChecksums.of(ByteBuffer.wrap(BYTES)), NOON);

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
 import io.keplerfs.backend.disk.directory.Disk;
 import io.keplerfs.backend.disk.log.LogEntry;
 import io.keplerfs.backend.disk.log.LogSpan;
+import io.keplerfs.backend.disk.migration.SchemaSteps;
 import io.keplerfs.spi.Ballot;
 import io.keplerfs.spi.DigestCell;
 import io.keplerfs.spi.DigestKind;
@@ -357,7 +358,7 @@ class StatementStepsTest {
                 flat("note the position of a commit", StatementStepsTest::prepareCommit),
                 flat(
                         "is the schema complete",
-                        t -> assertThatNoException().isThrownBy(() -> Schema.isComplete(t.sql()))),
+                        t -> assertThatNoException().isThrownBy(() -> SchemaSteps.isComplete(t.sql()))),
                 grows(
                         "is a segment needed",
                         "no index has the positions, and it runs once for each cleaned segment",

@@ -1,6 +1,9 @@
-package io.keplerfs.backend.disk.log;
+package io.keplerfs.backend.disk.migration;
 
 import io.keplerfs.backend.disk.directory.DataDirectory;
+import io.keplerfs.backend.disk.log.CommitLog;
+import io.keplerfs.backend.disk.log.LogEntry;
+import io.keplerfs.backend.disk.log.LogFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,12 +17,11 @@ import java.util.List;
  */
 public record OldJournal(Path root) {
     public static final String DIRECTORY = "manifests";
-    static final int HEADER_BYTES = 41;
 
     /** Setting of a long: number of the last group of transactions in {@code meta.db}. */
     public static final String SEQUENCE = "journal";
 
-    Path directory() {
+    private Path directory() {
         return root.resolve(DIRECTORY);
     }
 
@@ -36,7 +38,7 @@ public record OldJournal(Path root) {
     }
 
     /** The number of the last group, 0 for none. */
-    long sequence() throws IOException {
+    private long sequence() throws IOException {
         List<Path> files = files();
         long[] last = {0};
         for (int i = files.size() - 1; i >= 0 && last[0] == 0; i--) {
