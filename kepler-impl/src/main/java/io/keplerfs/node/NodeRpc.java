@@ -170,7 +170,7 @@ final class NodeRpc implements Rpc, Transport.Handler {
     }
 
     private String unfit(NodeId peer) {
-        return "the release of node " + nameOf(peer) + " does not know the format level of the cluster. Update it";
+        return "the release of node " + nameOf(peer) + " does not work at the format level of the cluster. Update it";
     }
 
     @Override

@@ -234,15 +234,4 @@ class BulkCatchUpTest {
 
         assertThat(row(3, keys.get(0)).accepted().isZero()).isTrue();
     }
-
-    @Test
-    void belowLevelFiveEachFileHasItsOwnMessages() {
-        cluster = new VirtualCluster(3, FormatLevel.FOUR);
-        miss(100, 5);
-        comeBack((from, to, kind) -> 0);
-
-        assertCaughtUp();
-        assertThat(requests).doesNotContain(MessageKind.BULK_QUERY, MessageKind.BULK_ACCEPT);
-        assertThat(requests.count(MessageKind.ACCEPT)).isEqualTo(100);
-    }
 }

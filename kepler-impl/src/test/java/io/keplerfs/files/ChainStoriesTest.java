@@ -144,16 +144,6 @@ class ChainStoriesTest {
     }
 
     @Test
-    void aClusterOfLevelThreeUsesNoChain() {
-        Story story = new Story(new VirtualCluster(3, FormatLevel.THREE));
-
-        story.put(story.fresh(), ALL);
-
-        assertThat(story.sent).doesNotContain(CHUNK_CHAIN, CHUNK_RECEIPT);
-        assertThat(story.chunksFromCoordinator).isEqualTo(2 * CHUNKS);
-    }
-
-    @Test
     void ownersThatHaveAChunkAreLeftOut() {
         Story story = new Story(6);
         byte[] content = story.fresh();

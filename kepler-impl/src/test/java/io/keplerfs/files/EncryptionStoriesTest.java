@@ -17,7 +17,7 @@ import io.keplerfs.values.NodeId;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Encrypted buckets during an upgrade and a partition. The nodes have no keys, so the bucket asks for SSE-S3. */
@@ -34,19 +34,19 @@ class EncryptionStoriesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"TWO, false", "THREE, true"})
-    void nativeWritesAreEncryptedOnceEveryNodeCanReadThem(FormatLevel level, boolean isEncrypted) {
+    @EnumSource(FormatLevel.class)
+    void nativeWritesAreEncryptedAtEachLevel(FormatLevel level) {
         VirtualCluster cluster = encrypting(1, level);
 
         assertThat(cluster.await(cluster.putLater(1, "a", new byte[5], PutOptions.defaults()))
                         .isEncrypted())
-                .isEqualTo(isEncrypted);
+                .isTrue();
         assertThat(cluster.get(1, "a")).isEqualTo(new byte[5]);
     }
 
     @Test
     void theEndOfEncryptionCountsAtOnceAndAfterTenSecondsAlsoOnANodeThatWasCutOff() {
-        VirtualCluster cluster = encrypting(3, FormatLevel.THREE);
+        VirtualCluster cluster = encrypting(3, FormatLevel.NEWEST);
         assertThat(encrypts(cluster, 2)).isTrue();
         assertThat(encrypts(cluster, 3)).isTrue();
         cluster.isolate(3);
@@ -66,7 +66,7 @@ class EncryptionStoriesTest {
     @ParameterizedTest
     @ValueSource(ints = {5, 3 * VirtualCluster.CHUNK + 1})
     void aNodeThatIsCutOffEncryptsAndItsConflictStaysReadable(int size) {
-        VirtualCluster cluster = encrypting(3, FormatLevel.THREE);
+        VirtualCluster cluster = encrypting(3, FormatLevel.NEWEST);
         NodeId alone = cluster.node(1).id();
         cluster.network.courier(
                 (from, to, kind) -> !from.equals(to) && (from.equals(alone) || to.equals(alone)) ? Courier.LOST : 0);

@@ -155,9 +155,9 @@ class FastWritesAndChangesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"THREE, 1", "FOUR, 100", "FIVE, 100"})
-    void anAppendExtendsAFastPutOfAnySizeAtEachLevel(FormatLevel level, int words) {
-        cluster = new VirtualCluster(3, level);
+    @CsvSource({"1", "100"})
+    void anAppendExtendsAFastPutOfAnySize(int words) {
+        cluster = new VirtualCluster(3);
         putOld();
         holdUpQueue();
         cluster.await(cluster.putLater(1, KEY, bytes("fast ".repeat(words)), FAST));
@@ -295,13 +295,13 @@ class FastWritesAndChangesTest {
 
     @ParameterizedTest
     @CsvSource({
-        "THREE, COPY_ONTO_ITSELF, 1, 1",
-        "FOUR, JOIN_WITH_ITSELF, 1, 2",
-        "FIVE, COPY_ONTO_ITSELF, 100, 100",
-        "FIVE, JOIN_WITH_ITSELF, 100, 200"
+        "COPY_ONTO_ITSELF, 1, 1",
+        "JOIN_WITH_ITSELF, 1, 2",
+        "COPY_ONTO_ITSELF, 100, 100",
+        "JOIN_WITH_ITSELF, 100, 200"
     })
-    void aFastDeleteIsAConflictIfTheFileWasMadeOfItself(FormatLevel level, Change change, int before, int after) {
-        cluster = new VirtualCluster(3, level);
+    void aFastDeleteIsAConflictIfTheFileWasMadeOfItself(Change change, int before, int after) {
+        cluster = new VirtualCluster(3);
         FileInfo old = cluster.put(1, KEY, bytes("old ".repeat(before)));
         cluster.pass(Duration.ofSeconds(1));
         whileCutOff(() -> through(1).deleteAsync(KEY, FAST_DELETE));

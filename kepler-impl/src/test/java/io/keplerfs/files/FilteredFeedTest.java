@@ -345,16 +345,4 @@ class FilteredFeedTest {
         cursor = old;
         assertThat(cluster.failureOf(ask(2, true))).isInstanceOf(PreconditionFailedException.class);
     }
-
-    @Test
-    void belowLevelFiveAPageHasAllKeysAndComesAtOnce() {
-        cluster = new VirtualCluster(3, FormatLevel.FOUR);
-        put("other/a");
-        cluster.pass(SOON);
-        assertThat(read()).containsExactly("other/a");
-
-        assertThat(soon(ask(2, true)).changes()).isEmpty();
-        put("inbox/a");
-        assertThat(cluster.network.bytes(MessageKind.FEED_WAKEUP)).isZero();
-    }
 }

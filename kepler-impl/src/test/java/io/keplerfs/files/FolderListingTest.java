@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.keplerfs.BucketSettings.Versioning;
 import io.keplerfs.Consistency;
 import io.keplerfs.ListOptions;
-import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.rpc.MessageKind;
+import io.keplerfs.sim.whole.OldFormats;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.spi.Store;
 import java.time.Duration;
@@ -59,7 +59,13 @@ class FolderListingTest {
 
     @Test
     void aFolderThatWasDeletedAtLevelOneStaysHiddenAfterTheUpgrade() {
-        VirtualCluster cluster = new VirtualCluster(3, FormatLevel.TWO);
+        VirtualCluster cluster = new VirtualCluster(3);
+        cluster.pass(Duration.ofSeconds(1));
+        for (VirtualCluster.Node node : cluster.nodes) {
+            cluster.await(node.store().write(tables -> OldFormats.withFewShards(tables, VirtualCluster.BUCKET)));
+        }
+        cluster.nodes.forEach(VirtualCluster.Node::restart);
+        cluster.pass(Duration.ofSeconds(5));
         new VersionedBucket(cluster).set(Versioning.ON);
         List.of("gone/1", "half/1", "half/2").forEach(key -> cluster.put(1, key, SMALL));
         List.of("gone/1", "half/1").forEach(key -> cluster.delete(1, key));

@@ -7,26 +7,24 @@ import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
 import io.keplerfs.PutOptions;
-import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.HeldContent;
+import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.files.format.Manifest;
+import io.keplerfs.sim.whole.OldFormats;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.spi.RegisterRow;
 import io.keplerfs.values.ChunkId;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks who looks at the CRC of a small file, and who at its hash. */
 class InlineCrcTest {
     private static final byte[] CONTENT = {1, 2, 3, 4, 5};
 
-    @ParameterizedTest
-    @CsvSource({"TWO, false", "THREE, true"})
-    void theCrcWaitsForLevelThree(FormatLevel level, boolean hasCrc) {
-        VirtualCluster cluster = new VirtualCluster(1, level);
+    @Test
+    void aSmallFileHasACrcAndAHash() {
+        VirtualCluster cluster = new VirtualCluster(1);
         cluster.put(1, "a", CONTENT);
 
         Manifest.Inline stored = (Manifest.Inline) new VersionedBucket(cluster)
@@ -36,13 +34,13 @@ class InlineCrcTest {
                 .manifest()
                 .content();
 
-        assertThat(stored.crc().isPresent()).isEqualTo(hasCrc);
+        assertThat(stored.crc()).isPresent();
         assertThat(stored.hash()).isPresent();
     }
 
     @Test
     void aGetDoesNotHashUnlessItIsAskedToButACopyAndTheAuditDo() {
-        VirtualCluster cluster = withWrongHash(FormatLevel.THREE);
+        VirtualCluster cluster = withWrongHash();
         VirtualCluster.Node node = cluster.node(1);
 
         assertThat(cluster.get(1, "a")).isEqualTo(CONTENT);
@@ -63,13 +61,21 @@ class InlineCrcTest {
 
     @Test
     void aFileWithoutACrcIsHashedByEachGet() {
-        assertThat(failureOfGet(withWrongHash(FormatLevel.TWO), GetOptions.defaults()))
-                .isInstanceOf(CorruptFileException.class);
+        VirtualCluster cluster = withWrongHash();
+        RegisterKey key = cluster.await(cluster.node(1).cluster.registerOf(VirtualCluster.BUCKET, "a"));
+        cluster.await(cluster.node(1).store().write(tables -> {
+            Manifest stored =
+                    Manifest.of(RegisterValue.decode(tables.register(key).value()));
+            Manifest belowLevelThree = stored.withContent(((Manifest.Inline) stored.content()).withoutCrc());
+            return OldFormats.rewrite(tables, key, payload -> belowLevelThree.toBytes());
+        }));
+
+        assertThat(failureOfGet(cluster, GetOptions.defaults())).isInstanceOf(CorruptFileException.class);
     }
 
     @Test
     void theGatewayGetsACheckedViewOfTheContentAndNoCopy() {
-        VirtualCluster cluster = withWrongHash(FormatLevel.THREE);
+        VirtualCluster cluster = withWrongHash();
         FileSnapshot file = cluster.await(cluster.node(1).bucket().snapshotAsync("a", GetOptions.defaults()));
         ByteBuffer whole = cluster.await(HeldContent.view(file, 0, CONTENT.length));
         ByteBuffer range = cluster.await(HeldContent.view(file, 1, 2));
@@ -88,8 +94,8 @@ class InlineCrcTest {
         return cluster.failureOf(file.readAsync(0, 1));
     }
 
-    private static VirtualCluster withWrongHash(FormatLevel level) {
-        VirtualCluster cluster = new VirtualCluster(1, level);
+    private static VirtualCluster withWrongHash() {
+        VirtualCluster cluster = new VirtualCluster(1);
         cluster.put(1, "a", CONTENT);
         RegisterKey key = cluster.await(cluster.node(1).cluster.registerOf(VirtualCluster.BUCKET, "a"));
         cluster.await(cluster.node(1).store().write(tables -> {

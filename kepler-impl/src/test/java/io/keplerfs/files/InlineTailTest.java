@@ -12,7 +12,6 @@ import io.keplerfs.InvalidRequestException;
 import io.keplerfs.Notes;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
-import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.files.content.FileRangeReader;
 import io.keplerfs.files.format.ChunkPage;
 import io.keplerfs.files.format.InlineTail;
@@ -33,24 +32,16 @@ class InlineTailTest {
 
     private static final int IN_CHUNKS = 70_000;
 
-    private static VirtualLog logWithTail(FormatLevel level, boolean versioned, boolean encrypted) {
-        VirtualLog log = new VirtualLog(3, level, versioned, encrypted);
+    private static VirtualLog logWithTail(boolean versioned, boolean encrypted) {
+        VirtualLog log = new VirtualLog(3, versioned, encrypted);
         List.of(IN_CHUNKS, 100, 0, 100).forEach(log::append);
         return log;
-    }
-
-    @Test
-    void onlyLevelSixHasTails() {
-        assertThat(logWithTail(FormatLevel.FIVE, false, false).manifest().tail().sizeBytes())
-                .isZero();
-        assertThat(logWithTail(FormatLevel.SIX, false, false).manifest().tail().sizeBytes())
-                .isEqualTo(200);
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void everyRangeIsJoinedAndIsReadEvenAfterItsTailHasBecomeAChunk(boolean encrypted) {
-        VirtualLog log = logWithTail(FormatLevel.SIX, false, encrypted);
+        VirtualLog log = logWithTail(false, encrypted);
         FileSnapshot open = log.cluster.await(log.bucket.at(2).snapshotAsync(KEY, GetOptions.defaults()));
         FileInfo copy = log.cluster.await(log.bucket.at(3).copyAsync(KEY, "copy", PutOptions.defaults()));
         long size = log.append(IN_CHUNKS).sizeBytes();
@@ -72,7 +63,7 @@ class InlineTailTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aVersionOutlivesTheNewerOneWithWhichItSharesItsTail(boolean encrypted) {
-        VirtualLog log = logWithTail(FormatLevel.SIX, true, encrypted);
+        VirtualLog log = logWithTail(true, encrypted);
         List<FileInfo> kept = new ArrayList<>();
         List<FileInfo> removed = new ArrayList<>();
         for (int line = 0; line < 60; line++) {
@@ -92,7 +83,7 @@ class InlineTailTest {
 
     @Test
     void aRestoreToAnEarlierVersionStoresNoChunkAndTheLogGoesOn() {
-        VirtualLog log = logWithTail(FormatLevel.SIX, true, true);
+        VirtualLog log = logWithTail(true, true);
         FileInfo earlier = log.append(100);
         log.cluster.await(log.send(new byte[5], PutOptions.defaults()));
         long before = log.cluster.liveBytes();
@@ -107,7 +98,7 @@ class InlineTailTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void theChunksOfFullTailsAreMerged(boolean encrypted) {
-        VirtualLog log = new VirtualLog(1, FormatLevel.SIX, false, encrypted);
+        VirtualLog log = new VirtualLog(1, false, encrypted);
         for (int line = 0; line < 430; line++) {
             log.append(8000);
         }
@@ -118,7 +109,7 @@ class InlineTailTest {
 
     @Test
     void aDamagedTailIsNotServed() {
-        VirtualLog log = logWithTail(FormatLevel.SIX, false, false);
+        VirtualLog log = logWithTail(false, false);
         Manifest sound = log.manifest();
         Manifest damaged = sound.withTail(new InlineTail(sound.tail().hash(), ByteBuffer.allocate(200), List.of()));
         FileRangeReader reader = new FileRangeReader(
@@ -135,7 +126,7 @@ class InlineTailTest {
 
     @Test
     void storedBytesWithoutAVersionAKeyOrASaltDoNotFollowAnEncryptedFile() {
-        VirtualLog log = logWithTail(FormatLevel.SIX, false, true);
+        VirtualLog log = logWithTail(false, true);
         FileInfo file = log.append(1);
         PutOptions after = PutOptions.ifMatch(file.etag());
 

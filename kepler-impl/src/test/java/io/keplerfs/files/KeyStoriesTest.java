@@ -19,7 +19,6 @@ import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.DataKeys;
-import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.sim.SimNetwork.Courier;
@@ -59,7 +58,7 @@ class KeyStoriesTest {
     private static final String SSE_S3 = "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault>"
             + "<SSEAlgorithm>AES256</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>";
 
-    private final VirtualCluster cluster = new VirtualCluster(3, FormatLevel.THREE);
+    private final VirtualCluster cluster = new VirtualCluster(3);
     private final Map<Integer, Map<String, List<SecretKey>>> keyFiles = new HashMap<>();
     private final Logger logger = (Logger) LoggerFactory.getLogger("io.keplerfs");
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();

@@ -2,7 +2,6 @@ package io.keplerfs.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.keplerfs.base.wire.FormatLevel;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,7 +22,7 @@ class LogSpaceTest {
     @ParameterizedTest
     @CsvSource({"false, false", "false, true", "true, false", "true, true"})
     void aLogTakesAtMostFiveTimesItsSizeAlthoughNothingIsCollected(boolean versioned, boolean encrypted) {
-        VirtualLog log = new VirtualLog(1, FormatLevel.NEWEST, versioned, encrypted);
+        VirtualLog log = new VirtualLog(1, versioned, encrypted);
         long size = 0;
         for (int line = 1; line <= Integer.getInteger("log.minutes", 4) * 600; line++) {
             size = log.append(100).sizeBytes();

@@ -215,19 +215,6 @@ class OwnKeysTest {
     }
 
     @Test
-    void atLevelOneTheNextBucketOfTheNameInheritsNoKey() {
-        VirtualCluster old = new VirtualCluster(3, FormatLevel.ONE);
-        old.await(old.putLater(1, RESERVATION, EMPTY, LEASE));
-        old.await(old.putLater(1, "d/", EMPTY, MARKER));
-
-        old.await(old.node(1).cluster.deleteBucketAsync(BUCKET));
-        old.await(old.node(1).cluster.createBucketAsync(BUCKET));
-
-        assertThat(old.await(old.node(1).bucket().findAsync(RESERVATION))).isEmpty();
-        assertThat(old.await(old.node(1).bucket().findAsync("d/"))).isEmpty();
-    }
-
-    @Test
     void aFileThatOnlyResemblesAKeyOfAFileSystemIsAFile() {
         List<Script> writes = List.of(
                 () -> bucket.put(RESERVATION, EMPTY),

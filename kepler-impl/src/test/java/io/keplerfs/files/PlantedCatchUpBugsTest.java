@@ -17,7 +17,6 @@ class PlantedCatchUpBugsTest {
             BulkOffer; == OfferResult.TAKEN; != OfferResult.TURNED_AWAY; BulkCatchUpTest#aRegisterWithAHigherPromiseGetsARoundOfItsOwnAndHoldsUpNoOther
             AcceptorServer; denied(transaction, bulk, bucket); null; BulkCatchUpTest#anOwnerRefusesAcceptsOfAnotherStage
             ManifestCatchUp; attempt < BULK_ATTEMPTS; false; BulkCatchUpTest#aBulkMessageThatFailsOnceIsSentAgain
-            ManifestCatchUp; views.level().has(FormatLevel.FIVE); true; BulkCatchUpTest#belowLevelFiveEachFileHasItsOwnMessages
             """)
     void aPlantedBugIsFound(String file, String right, String wrong, String test) {
         PlantedSource.assertFound(file, right, wrong, test);

@@ -23,7 +23,6 @@ class PlantedFeedBugsTest {
             RegisterAnswer; scanned.get().more() ?; false ?; FilteredFeedTest#aChangeBehindMoreOtherKeysThanOneScanReadsIsFound
             RegisterAnswer; || scannedUpTo() > 0; || false; FilteredFeedTest#aCursorThatPassesOnlyOtherKeysAdvancesAndGetsNewMarks
             AcceptorServer; durable instanceof Accepted; false; FilteredFeedTest#aWakeupThatComesBeforeTheScanHasEndedCounts
-            ChangeFeed; views.level().has(FormatLevel.FIVE); true; FilteredFeedTest#belowLevelFiveAPageHasAllKeysAndComesAtOnce
             """)
     void aPlantedBugIsFound(String file, String right, String wrong, String test) {
         PlantedSource.assertFound(file, right, wrong, test);

@@ -101,18 +101,18 @@ class RepeatedFastWritesTest {
 
     @ParameterizedTest
     @CsvSource({
-        "THREE, false, 0, ON_TIME, 10",
-        "FOUR, false, 20, ON_TIME, 5000",
-        "FIVE, false, 0, ON_TIME, 5000",
-        "FIVE, false, 70, ON_TIME, 10",
-        "FIVE, false, 0, AHEAD, 5000",
-        "FIVE, false, 20, TIMELESS, 5000",
-        "THREE, true, 20, ON_TIME, 5000",
-        "FOUR, true, 0, TIMELESS, 10",
-        "FIVE, true, 0, ON_TIME, 5000"
+        "false, 0, ON_TIME, 10",
+        "false, 20, ON_TIME, 5000",
+        "false, 0, ON_TIME, 5000",
+        "false, 70, ON_TIME, 10",
+        "false, 0, AHEAD, 5000",
+        "false, 20, TIMELESS, 5000",
+        "true, 20, ON_TIME, 5000",
+        "true, 0, TIMELESS, 10",
+        "true, 0, ON_TIME, 5000"
     })
-    void aRepetitionLeavesWhatWasWrittenSince(FormatLevel level, boolean deletes, int appends, Id kind, int millis) {
-        cluster = new VirtualCluster(NODES, level);
+    void aRepetitionLeavesWhatWasWrittenSince(boolean deletes, int appends, Id kind, int millis) {
+        cluster = new VirtualCluster(NODES);
         VersionId id = newId(kind);
         writeFast(1, id, deletes);
         pass(30);
@@ -130,15 +130,15 @@ class RepeatedFastWritesTest {
 
     @ParameterizedTest
     @CsvSource({
-        "THREE, false, true, ON_TIME",
-        "FOUR, false, false, ON_TIME",
-        "FIVE, false, true, ON_TIME",
-        "FIVE, false, true, TIMELESS",
-        "THREE, true, false, TIMELESS",
-        "FIVE, true, true, ON_TIME"
+        "false, true, ON_TIME",
+        "false, false, ON_TIME",
+        "false, true, ON_TIME",
+        "false, true, TIMELESS",
+        "true, false, TIMELESS",
+        "true, true, ON_TIME"
     })
-    void aRepetitionLeavesAPendingFastPut(FormatLevel level, boolean deletes, boolean secondIsFast, Id kind) {
-        cluster = new VirtualCluster(NODES, level);
+    void aRepetitionLeavesAPendingFastPut(boolean deletes, boolean secondIsFast, Id kind) {
+        cluster = new VirtualCluster(NODES);
         for (int node = 1; node <= NODES; node++) {
             key = "log" + node;
             VersionId id = newId(kind);
@@ -194,10 +194,9 @@ class RepeatedFastWritesTest {
     }
 
     /** The ids are older than the pending writes before them, as those of a remote client can be. */
-    @ParameterizedTest
-    @EnumSource(names = {"THREE", "FIVE"})
-    void newWritesWithOldIdsReplacePendingOnesWithoutAMajority(FormatLevel level) {
-        cluster = new VirtualCluster(NODES, level);
+    @Test
+    void newWritesWithOldIdsReplacePendingOnesWithoutAMajority() {
+        cluster = new VirtualCluster(NODES);
         put(1, "old", PutOptions.defaults());
         cluster.isolate(1);
         for (int write = 1; write <= 40; write++) {

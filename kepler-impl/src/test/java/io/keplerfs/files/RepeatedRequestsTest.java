@@ -133,9 +133,9 @@ class RepeatedRequestsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"THREE, 1, 0, 1", "FOUR, 1, 1, 100", "FIVE, 1, 0, 1", "FIVE, 1, 10, 100", "FIVE, 2, 1, 1"})
-    void theRepetitionOfAnAppendReportsTheFirstAttempt(FormatLevel level, int node, int between, int words) {
-        cluster = new VirtualCluster(3, level);
+    @CsvSource({"1, 0, 1", "1, 1, 100", "1, 10, 100", "2, 1, 1"})
+    void theRepetitionOfAnAppendReportsTheFirstAttempt(int node, int between, int words) {
+        cluster = new VirtualCluster(3);
         put("start;");
         PutOptions options = firstAttempt();
         String line = "paid;".repeat(words);
@@ -173,12 +173,8 @@ class RepeatedRequestsTest {
         assertThat(content()).isEqualTo("paid;" + ".".repeat(MANY + 1));
     }
 
-    /** @param ownersAnswer false for owners of a release that does not know the question */
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void aFirstAttemptThatIsOnlyLateIsAppended(boolean ownersAnswer) {
-        cluster = new VirtualCluster(3, ownersAnswer ? FormatLevel.NEWEST : FormatLevel.FIVE);
-        cluster.network.courier((from, to, kind) -> !ownersAnswer && kind == MessageKind.RECALL ? Courier.LOST : 0);
+    @Test
+    void aFirstAttemptThatIsOnlyLateIsAppended() {
         put("start;");
         PutOptions options = firstAttempt();
         appendOthers(MANY);
@@ -249,23 +245,6 @@ class RepeatedRequestsTest {
         end.complete(true);
 
         assertThat(cluster.await(slow).sizeBytes()).isEqualTo(6 + MANY + 500);
-    }
-
-    /** @param silent the node whose release does not know the question */
-    @ParameterizedTest
-    @CsvSource({"2, 3", "3, 2"})
-    void aLateFirstAttemptIsAppendedDuringARollingUpdate(int restarted, int silent) {
-        cluster = new VirtualCluster(3, FormatLevel.FIVE);
-        cluster.network.courier((from, to, kind) ->
-                kind == MessageKind.RECALL && to.equals(cluster.node(silent).id()) ? Courier.LOST : 0);
-        put("start;");
-        PutOptions options = firstAttempt();
-        appendOthers(MANY);
-        restart(restarted);
-
-        cluster.await(append(1, "paid;", options));
-
-        assertThat(content()).isEqualTo("start;" + ".".repeat(MANY) + "paid;");
     }
 
     /** The third owner has missed all writes, so it is sure that it has never accepted the append. */
@@ -405,9 +384,9 @@ class RepeatedRequestsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"ONE, 1", "FIVE, 1", "FIVE, 3"})
-    void aRepeatedPutLeavesALaterOneAlthoughAnOwnerHasMissedBoth(FormatLevel level, int node) {
-        cluster = new VirtualCluster(3, level);
+    @CsvSource({"1", "3"})
+    void aRepeatedPutLeavesALaterOneAlthoughAnOwnerHasMissedBoth(int node) {
+        cluster = new VirtualCluster(3);
         NodeId third = cluster.node(3).id();
         put("start;");
         content();
@@ -440,8 +419,8 @@ class RepeatedRequestsTest {
 
     /** The first attempt stands for a delivery that has reached one owner, and that nobody continues. */
     @Test
-    void aPutThatIsRepeatedAtOnceLeavesALaterOneAtLevelOne() {
-        VirtualCluster two = new VirtualCluster(2, FormatLevel.ONE);
+    void aPutThatIsRepeatedAtOnceLeavesALaterOneOfTwoOwners() {
+        VirtualCluster two = new VirtualCluster(2);
         PutOptions first = PutOptions.defaults().withVersion(VersionId.notBefore(two.millis(), 7));
         two.await(two.putLater(1, "file", new byte[] {1}, first));
         two.put(1, "file", new byte[] {2});
@@ -571,14 +550,6 @@ class RepeatedRequestsTest {
         cluster.pass(Duration.ofSeconds(1));
         assertDoneOrInDoubt(write.get());
         assertThat(content()).isEqualTo(before);
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void suchAWriteAlsoHappensOnceAtALevelThatMarksNoUnconditionalPut(boolean appends) {
-        cluster = new VirtualCluster(3, FormatLevel.ONE);
-
-        aWriteWithAnIdFromAClockThatIsAheadHappensOnce(appends, true, 500);
     }
 
     @Test

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.reflect.Reflection;
 import io.keplerfs.Durability;
-import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.replication.Bandwidth;
 import io.keplerfs.cluster.replication.ChunkWriter;
 import io.keplerfs.cluster.replication.HashedChunk;
@@ -94,10 +93,10 @@ class SmallChunkTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"ONE,QUORUM,PIN", "TWO,FAST,PIN", "TWO,QUORUM,CHUNK_PUT"})
-    void theOwnersAreAskedFirstAtLevelOneAndForAnOnlyCopy(FormatLevel level, Durability durability, MessageKind first) {
+    @CsvSource({"FAST,PIN", "QUORUM,CHUNK_PUT"})
+    void theOwnersAreAskedFirstForAnOnlyCopy(Durability durability, MessageKind first) {
         VirtualCluster cluster = cluster(UnaryOperator.identity());
-        View view = cluster.node(1).views.ownership().orElseThrow().current().at(level);
+        View view = cluster.node(1).views.ownership().orElseThrow().current();
         SimProcess process = new SimProcess(cluster.loop, 0);
         Rpc rpc = new SimNetwork(cluster.loop, SimNetwork.Weather.FINE).attach(new NodeId(new UUID(0, 9)), process);
         List<MessageKind> sent = new ArrayList<>();

@@ -9,7 +9,6 @@ import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.Futures;
-import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.sim.Patch;
@@ -41,13 +40,13 @@ class VersionThroughNonOwnerTest {
         final List<MessageKind> requests = new ArrayList<>();
         private final Random random = new Random(1);
 
-        Scene(FormatLevel level) {
-            cluster = new VirtualCluster(6, level);
+        Scene() {
+            cluster = new VirtualCluster(6);
             bucket = new VersionedBucket(cluster);
             bucket.set(Versioning.ON);
             cluster.pass(Duration.ofSeconds(1));
             RegisterKey key = BucketRecord.UNRECORDED
-                    .withShards(BucketRecord.shardsAt(level))
+                    .withShards(BucketRecord.SPREAD_SHARDS)
                     .registerOf(BUCKET, KEY);
             List<NodeId> ids =
                     cluster.nodes.stream().map(VirtualCluster.Node::id).toList();
@@ -64,10 +63,6 @@ class VersionThroughNonOwnerTest {
                 }
                 return 0;
             });
-        }
-
-        Scene() {
-            this(FormatLevel.NEWEST);
         }
 
         /** Its 4 KiB are notes, because these nodes keep only tiny files in their manifests. */
@@ -124,15 +119,6 @@ class VersionThroughNonOwnerTest {
         scene.cluster.pass(Duration.ofMillis(100));
         assertThat(scene.requests).contains(MessageKind.CONFIRM);
         assertThat(scene.bucket.get(KEY, file.version())).isEqualTo(VirtualCluster.content(1));
-    }
-
-    @Test
-    void nothingIsForwardedAtLevelTwo() {
-        Scene scene = new Scene(FormatLevel.TWO);
-
-        scene.bytesOfEach(3, scene.others.subList(0, 1), TINY);
-
-        assertThat(scene.requests).contains(MessageKind.ACCEPT).doesNotContain(MessageKind.FORWARD);
     }
 
     @Test

@@ -14,7 +14,6 @@ import io.keplerfs.ListOptions;
 import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.VersionPage;
-import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.files.format.History;
 import io.keplerfs.spi.RegisterKey;
 import io.keplerfs.values.VersionId;
@@ -98,8 +97,7 @@ record VersionedBucket(VirtualCluster cluster) {
     }
 
     History history(String key) {
-        int shards = BucketRecord.shardsAt(cluster.node(1).views.level());
-        RegisterKey register = BucketRecord.UNRECORDED.withShards(shards).registerOf(BUCKET, key);
+        RegisterKey register = cluster.await(cluster.node(1).cluster.registerOf(BUCKET, key));
         return History.of(cluster.await(cluster.node(1).parts.registerReader().read(register))
                 .value());
     }

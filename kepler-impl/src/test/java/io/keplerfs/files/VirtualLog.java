@@ -4,7 +4,6 @@ import io.keplerfs.BucketSettings;
 import io.keplerfs.FileInfo;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.AsyncAppends;
-import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.files.format.Manifest;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -27,8 +26,8 @@ final class VirtualLog {
     private final Random random = new Random(1);
     private final ByteArrayOutputStream content = new ByteArrayOutputStream();
 
-    VirtualLog(int nodes, FormatLevel level, boolean versioned, boolean encrypted) {
-        cluster = new VirtualCluster(nodes, level);
+    VirtualLog(int nodes, boolean versioned, boolean encrypted) {
+        cluster = new VirtualCluster(nodes);
         bucket = new VersionedBucket(cluster);
         for (VirtualCluster.Node node : cluster.nodes) {
             node.smallBytes = 16 << 10;

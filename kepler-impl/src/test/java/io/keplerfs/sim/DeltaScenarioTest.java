@@ -7,7 +7,6 @@ import static io.keplerfs.sim.SimCluster.version;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.primitives.Bytes;
-import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
 import io.keplerfs.cluster.register.value.RegisterValue;
@@ -85,15 +84,12 @@ class DeltaScenarioTest {
     }
 
     @Test
-    void noDeltaIsSentBelowLevelThree() {
-        assertThat(bytesOfAPrepend(FormatLevel.THREE)).isBetween(2L * PART_BYTES, 3L * PART_BYTES);
-        assertThat(bytesOfAPrepend(FormatLevel.TWO)).isGreaterThan(4L * PART_BYTES);
-        assertThat(Patch.named("DELTA_AT_LEVEL_TWO").plant().call(() -> bytesOfAPrepend(FormatLevel.TWO)))
-                .isLessThan(3L * PART_BYTES);
+    void aPrependSendsOnlyItsNewBytes() {
+        assertThat(bytesOfAPrepend()).isBetween(2L * PART_BYTES, 3L * PART_BYTES);
     }
 
-    private static long bytesOfAPrepend(FormatLevel level) {
-        SimCluster cluster = new SimCluster(level);
+    private static long bytesOfAPrepend() {
+        SimCluster cluster = new SimCluster();
         replace(cluster, 1);
         long before = cluster.network.bytesBetweenNodes();
         cluster.await(prepend(cluster, 1, 2, true));

@@ -10,6 +10,7 @@ import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.cluster.view.Views;
 import io.keplerfs.sim.SimNetwork.Weather;
 import io.keplerfs.sim.recorded.RecordedSeeds;
+import io.keplerfs.sim.whole.OldFormats;
 import io.keplerfs.spi.ClusterCard;
 import io.keplerfs.spi.MemberInfo;
 import io.keplerfs.spi.Membership;
@@ -262,13 +263,13 @@ class FoundingTest {
 
     /** The greetings of the old node arrive, but for some seconds no call reaches it. */
     @ParameterizedTest
-    @CsvSource({"10, TWO", "60, ONE"})
-    void aFounderAssumesNoReleaseThatItHasNotHeard(int cutSeconds, FormatLevel expected) {
+    @CsvSource({"10, SIX", "60, SEVEN"})
+    void aFounderWaitsForTheReleasesAndNeverFallsBackForLackOfAnswers(int cutSeconds, FormatLevel expected) {
         SimLoop loop = new SimLoop(1);
         SimNetwork network = new SimNetwork(loop, Weather.FINE);
         ClusterFounding.Rules rules = rules("all:1", 0, seed(1), seed(2));
         Founder one = new Founder(loop, network, 1, rules);
-        Founder old = new Founder(loop, network, 2, rules, new Release("old", 1, 2));
+        Founder old = new Founder(loop, network, 2, rules, OldFormats.LAST_RELEASE);
         network.cut(one.info.id(), old.info.id());
         network.cut(old.info.id(), one.info.id());
         one.tell(old);
@@ -298,7 +299,7 @@ class FoundingTest {
     void aNodeWithoutSeedsTakesTheLevelOfAnOldNodeThatHasGreetedItOrIsExpected(int expectedNodes, int lateSeconds) {
         SimLoop loop = new SimLoop(1);
         SimNetwork network = new SimNetwork(loop, Weather.FINE);
-        Founder old = new Founder(loop, network, 2, rules("one:1", 0, seed(1)), new Release("old", 1, 2));
+        Founder old = new Founder(loop, network, 2, rules("one:1", 0, seed(1)), OldFormats.LAST_RELEASE);
         Founder one = new Founder(
                 loop,
                 network,
@@ -313,7 +314,7 @@ class FoundingTest {
 
         loop.runUntil(() -> false, Duration.ofSeconds(5));
 
-        assertThat(one.views.ownership().orElseThrow().newest().level()).isEqualTo(FormatLevel.TWO);
+        assertThat(one.views.ownership().orElseThrow().newest().level()).isEqualTo(FormatLevel.SIX);
     }
 
     @Test

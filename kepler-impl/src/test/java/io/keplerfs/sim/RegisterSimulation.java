@@ -1,6 +1,5 @@
 package io.keplerfs.sim;
 
-import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.sim.History.Call;
 import io.keplerfs.sim.History.Kind;
@@ -116,9 +115,7 @@ final class RegisterSimulation {
         List<NodeId> ids = IntStream.rangeClosed(1, NODES)
                 .mapToObj(i -> new NodeId(new UUID(0, i)))
                 .toList();
-        FormatLevel level = crowded || (removesTombstones && seed % 2 == 1) ? FormatLevel.NEWEST : FormatLevel.OLDEST;
-        this.script =
-                new SimOwnership.Script(key, ids.subList(0, 3), ids.subList(moves ? 1 : 0, moves ? 4 : 3), bugs, level);
+        this.script = new SimOwnership.Script(key, ids.subList(0, 3), ids.subList(moves ? 1 : 0, moves ? 4 : 3), bugs);
         this.paceMillis = pick(3, 10, 40);
         this.swarm = Trouble.draw(random);
         this.removesTombstones = removesTombstones;

@@ -2,7 +2,6 @@ package io.keplerfs.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.Registers;
 import io.keplerfs.cluster.register.value.ChangeFunction;
 import io.keplerfs.cluster.register.value.ChangeResult;
@@ -39,11 +38,6 @@ final class SimCluster {
     /** @param skewsMillis how far the wall clocks of the first nodes are ahead */
     SimCluster(PlantedBugs bugs, long... skewsMillis) {
         this(List.of(id(1), id(2), id(3)), List.of(id(2), id(3), id(4)), bugs, skewsMillis);
-    }
-
-    SimCluster(FormatLevel level) {
-        this(new SimOwnership.Script(
-                KEY, List.of(id(1), id(2), id(3)), List.of(id(2), id(3), id(4)), PlantedBugs.NONE, level));
     }
 
     /** With other owners before and after the move. */

@@ -1,7 +1,6 @@
 package io.keplerfs.sim;
 
 import io.keplerfs.base.async.Loop;
-import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.Acceptor;
@@ -38,11 +37,7 @@ final class SimOwnership implements OwnerLookup, OwnershipStageGate {
     private static final Duration PULL_TIMEOUT = Duration.ofMillis(200);
 
     /** The owners of the register before and after the move, and the planted bugs. */
-    record Script(RegisterKey key, List<NodeId> before, List<NodeId> after, PlantedBugs bugs, FormatLevel level) {
-        Script(RegisterKey key, List<NodeId> before, List<NodeId> after, PlantedBugs bugs) {
-            this(key, before, after, bugs, FormatLevel.NEWEST);
-        }
-
+    record Script(RegisterKey key, List<NodeId> before, List<NodeId> after, PlantedBugs bugs) {
         OwnerSets at(long stage) {
             if (stage == BOTH && !bugs.has(TransferBug.OLD_MAJORITY_ONLY)) {
                 return new OwnerSets(new UUID(0, 0), stage, List.of(before, after));
@@ -73,11 +68,6 @@ final class SimOwnership implements OwnerLookup, OwnershipStageGate {
         loop.when(
                 store.read(snapshot -> snapshot.setting("synced").isPresent()),
                 (before, failure) -> synced |= Boolean.TRUE.equals(before));
-    }
-
-    @Override
-    public FormatLevel level() {
-        return script.level();
     }
 
     boolean isSynced() {

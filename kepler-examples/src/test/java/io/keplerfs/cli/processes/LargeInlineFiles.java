@@ -22,7 +22,6 @@ import java.util.TreeMap;
 
 /** Puts files of the largest inline size through one node, changes them through another, and checks the results. */
 final class LargeInlineFiles {
-    private static final int LEVEL_OF_ENCRYPTION = 3;
     private static final PutOptions ALL = PutOptions.defaults().withDurability(Durability.ALL);
 
     private final byte[] content = new byte[256 << 10];
@@ -55,7 +54,7 @@ final class LargeInlineFiles {
         return files;
     }
 
-    void changeThrough(Daemon node, int formatLevel) throws IOException {
+    void changeThrough(Daemon node) throws IOException {
         try (KeplerCluster cluster = node.connect()) {
             Bucket plain = cluster.bucket("plain");
             Piece kept = Piece.of("plain", "kept");
@@ -74,11 +73,9 @@ final class LargeInlineFiles {
             }
             expected.put("later/file", content);
 
-            if (formatLevel >= LEVEL_OF_ENCRYPTION) {
-                cluster.createBucket("secret", BucketSettings.DEFAULTS.withEncryption());
-                cluster.bucket("secret").join("copy", List.of(kept), ALL);
-                expected.put("secret/copy", content);
-            }
+            cluster.createBucket("secret", BucketSettings.DEFAULTS.withEncryption());
+            cluster.bucket("secret").join("copy", List.of(kept), ALL);
+            expected.put("secret/copy", content);
         }
         verifyThrough(node);
     }

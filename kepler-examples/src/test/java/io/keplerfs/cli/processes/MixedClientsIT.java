@@ -36,7 +36,7 @@ class MixedClientsIT {
     @ValueSource(strings = {"old nodes", "new nodes"})
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void eachRaceHasOneWinnerAndNoLineIsLostOrDoubled(String release) throws Exception {
-        ReleasedJar last = ReleasedJar.of(ReleasedJar.names().get(0));
+        ReleasedJar last = ReleasedJar.last();
         try (Daemons nodes = Daemons.prepare(home, 3, Map.of())) {
             if (release.equals("old nodes")) {
                 nodes.all().forEach(last::install);
@@ -56,7 +56,7 @@ class MixedClientsIT {
     @ValueSource(strings = {"old nodes", "new nodes"})
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void theCommandOfTheOtherReleaseWritesAndReadsAnEncryptedBucket(String release) throws Exception {
-        ReleasedJar last = ReleasedJar.of(ReleasedJar.names().get(0));
+        ReleasedJar last = ReleasedJar.last();
         Path keys = Files.writeString(home.resolve("keys"), "default " + "A".repeat(42) + "E=");
         String small = Files.writeString(home.resolve("small"), "small").toString();
         Path large = Files.writeString(home.resolve("large"), "large".repeat(2_000_000));

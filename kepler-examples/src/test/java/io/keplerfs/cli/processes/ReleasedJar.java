@@ -7,7 +7,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.List;
 
 /**
  * The jar of an earlier release. Its nodes start from an archive of its classes, which lies beside the jar. If there is none yet, one node
@@ -28,12 +27,8 @@ final class ReleasedJar {
         this.draft = Path.of(archive + "." + ProcessHandle.current().pid());
     }
 
-    /** The names of all releases, newest first. */
-    static List<String> names() throws IOException {
-        return Files.readAllLines(Path.of("../.ci/releases")).stream()
-                .filter(line -> !line.isBlank() && !line.startsWith("#"))
-                .map(line -> line.substring(0, line.indexOf(' ')))
-                .toList();
+    static ReleasedJar last() throws IOException, InterruptedException {
+        return of("last");
     }
 
     static ReleasedJar of(String name) throws IOException, InterruptedException {

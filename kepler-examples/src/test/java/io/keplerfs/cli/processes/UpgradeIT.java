@@ -19,35 +19,43 @@ import io.keplerfs.admin.UpgradeStatus;
 import io.keplerfs.admin.ViewStatus;
 import io.keplerfs.values.RepairJob;
 import java.io.IOException;
-import java.net.URLConnection;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Takes three processes of each release through an update, back, and through the update again, while {@link MixedWrites} runs.
- * It follows docs/operating/upgrading.md. All nodes have COMPRESS, which must wait for format level 3.
+ * Updates three processes as docs/operating/upgrading.md says. Those of the last release go through a rolling update, back, and through
+ * the update again, while {@link MixedWrites} runs. Those of older releases are stopped together.
  */
 @Tag("long")
 class UpgradeIT {
     private static final Map<String, String> SECRET =
             Map.of("CLUSTER_SECRET", "the secret of the cluster that is updated");
 
-    private static final int LEVEL_OF_COMPRESSION = 3;
+    private static final Map<String, String> OLD_CLUSTER = Map.of("NETWORK", "local", "EXPECTED_NODES", "3");
+    private static final String BUCKET = "files";
+
+    /** Empty, inline, one chunk, and several chunks. */
+    private static final List<Integer> SIZES = List.of(0, 2_000, 200_000, 9_000_000);
+
+    private final Http http = new Http();
+
+    /** The sizes of the files that {@link #writeThrough} has stored. The index is the key and the seed. */
+    private final List<Integer> written = new ArrayList<>();
 
     @TempDir
     Path home;
@@ -56,15 +64,10 @@ class UpgradeIT {
     private Daemons nodes;
     private MixedWrites writes;
 
-    static Stream<String> releases() throws IOException {
-        return ReleasedJar.names().stream();
-    }
-
-    @ParameterizedTest
-    @MethodSource("releases")
+    @Test
     @Timeout(value = 30, unit = TimeUnit.MINUTES)
-    void nodesAreUpdatedGoBackAndAreUpdatedAgainUnderWritesOfEveryKind(String name) throws Exception {
-        lastRelease = ReleasedJar.of(name);
+    void nodesAreUpdatedGoBackAndAreUpdatedAgainUnderWritesOfEveryKind() throws Exception {
+        lastRelease = ReleasedJar.last();
         nodes = Daemons.prepare(home, 3, SECRET);
         nodes.all()
                 .forEach(node ->
@@ -76,13 +79,11 @@ class UpgradeIT {
             nodes.awaitRedundant();
             writes.roundThrough(nodes.a());
 
-            UpgradeStatus updated = update();
+            update();
             goBack();
             updateAgain();
-            if (updated.level() < updated.targetLevel()) {
-                finish();
-                theLastReleaseIsRefused();
-            }
+            finish();
+            theLastReleaseIsRefused();
 
             for (Daemon node : nodes.all()) {
                 writes.verifyThrough(node);
@@ -94,12 +95,11 @@ class UpgradeIT {
         }
     }
 
-    /** No format level guards inline files above 64 KiB. So each release must work with those of a new node, also after the way back. */
-    @ParameterizedTest
-    @MethodSource("releases")
+    /** No format level guards the size of inline files. So the last release must work with those of a new node, also after the way back. */
+    @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
-    void anOlderNodeServesAndChangesLargeInlineFiles(String name) throws Exception {
-        ReleasedJar old = ReleasedJar.of(name);
+    void anOlderNodeServesAndChangesLargeInlineFiles() throws Exception {
+        ReleasedJar old = ReleasedJar.last();
         Path keys = Files.writeString(
                 home.resolve("s3.keys"), "default " + Base64.getEncoder().encodeToString(new byte[32]) + "\n");
         try (Daemons mixed = Daemons.prepare(home, 3, Map.of("NETWORK", "local", "S3_KEY_FILE", keys.toString()))) {
@@ -115,8 +115,7 @@ class UpgradeIT {
             LargeInlineFiles files = LargeInlineFiles.putThrough(mixed.c());
             assertThat(ChunkFiles.of(mixed.all()).files()).isZero();
 
-            files.changeThrough(
-                    mixed.a(), call(mixed.c(), ClusterUpgrade::status).level());
+            files.changeThrough(mixed.a());
             files.verifyThrough(mixed.c());
             mixed.c().terminate();
             old.install(mixed.c()).start();
@@ -127,43 +126,104 @@ class UpgradeIT {
         }
     }
 
-    /** A client could not repeat such a call at an old node after a lost answer. */
-    @Test
-    void theRoutesOfFileSystemsAreOfferedOnceAllNodesHaveThem() throws Exception {
-        try (Daemons mixed = Daemons.prepare(home, 3, Map.of("EXPECTED_NODES", "3"))) {
-            ReleasedJar old = ReleasedJar.of("161394af");
-            old.install(mixed.a()).start();
-            mixed.b().start();
-            mixed.c().start();
-            mixed.awaitRedundant();
-            assertThat(featuresOf(mixed.b())).isEqualTo("appends");
+    @ParameterizedTest
+    @ValueSource(strings = {"0.1.0-M1", "0.1.0-M5"})
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    void allNodesOfAnOlderReleaseAreStoppedAndStartWithThisOne(String name) throws Exception {
+        try (Daemons cluster = Daemons.prepare(home, 3, OLD_CLUSTER)) {
+            startAndFill(cluster, ReleasedJar.of(name));
 
-            mixed.a().terminate();
-            ReleasedJar.uninstall(mixed.a());
-            mixed.a().start();
+            stopAllAndUpdate(cluster);
 
-            await().atMost(Daemons.PATIENCE).until(() -> featuresOf(mixed.b()).equals("appends paths"));
+            int target = call(cluster.a(), ClusterUpgrade::status).targetLevel();
+            call(cluster.a(), ClusterUpgrade::finish);
+            await().atMost(Daemons.PATIENCE)
+                    .until(() -> call(cluster.c(), ClusterUpgrade::status).level() == target);
+            writeThrough(cluster.c());
+            assertWhole(cluster);
+            assertThat(cluster.logs()).doesNotContain(" ERROR ");
         }
     }
 
-    private static String featuresOf(Daemon node) throws IOException {
-        URLConnection request = node.uri("/v1/buckets").toURL().openConnection();
-        request.getInputStream().close();
-        return request.getHeaderField("X-Kepler-Features");
+    @ParameterizedTest
+    @ValueSource(strings = {"0.1.0-M1", "0.1.0-M5"})
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    void aRollingUpdateFromAnOlderReleaseIsRefusedAndThatReleaseGoesOn(String name) throws Exception {
+        ReleasedJar old = ReleasedJar.of(name);
+        try (Daemons cluster = Daemons.prepare(home, 3, OLD_CLUSTER)) {
+            startAndFill(cluster, old);
+            Daemon updated = cluster.c();
+            updated.terminate();
+            String nodeFile = Files.readString(updated.dataDirectory().resolve("node.json"));
+            int loggedBefore = updated.log().length();
+
+            ReleasedJar.uninstall(updated).start();
+            writeThrough(cluster.a());
+
+            assertThat(updated.awaitExit()).as(updated.log()).isNotZero();
+            assertThat(updated.log().substring(loggedBefore))
+                    .containsIgnoringCase("stop all")
+                    .contains("0.1.0-M8")
+                    .doesNotContain("force-view");
+            assertThat(updated.dataDirectory().resolve("node.json")).hasContent(nodeFile);
+
+            old.install(updated).start();
+            cluster.awaitRedundant();
+            writeThrough(updated);
+            assertWhole(cluster);
+
+            stopAllAndUpdate(cluster);
+        }
     }
 
-    private UpgradeStatus update() throws Exception {
+    private void startAndFill(Daemons cluster, ReleasedJar release) throws Exception {
+        for (Daemon node : cluster.all()) {
+            release.install(node).start();
+        }
+        cluster.awaitRedundant();
+        http.createBucket(cluster.a(), BUCKET);
+        for (Daemon node : cluster.all()) {
+            writeThrough(node);
+        }
+    }
+
+    private void stopAllAndUpdate(Daemons cluster) throws Exception {
+        for (Daemon node : cluster.all()) {
+            node.terminate();
+        }
+        cluster.all().forEach(ReleasedJar::uninstall);
+        cluster.startAll();
+        cluster.awaitRedundant();
+        assertWhole(cluster);
+    }
+
+    /** Uses plain HTTP, because this release's client need not work with older gateways. */
+    private void writeThrough(Daemon node) throws Exception {
+        for (int size : SIZES) {
+            http.putSeeded(node, BUCKET, "" + written.size(), written.size(), size);
+            written.add(size);
+        }
+    }
+
+    private void assertWhole(Daemons cluster) throws Exception {
+        for (Daemon node : cluster.all()) {
+            for (int index = 0; index < written.size(); index++) {
+                http.assertSeeded(node, BUCKET, "" + index, index, written.get(index));
+            }
+        }
+    }
+
+    private void update() throws Exception {
         replace(nodes.a(), ReleasedJar::uninstall);
         lastRelease.keepRecordedClasses();
         UpgradeStatus mixed = call(nodes.a(), ClusterUpgrade::hold);
         assertThat(mixed.members())
                 .extracting(UpgradeStatus.Member::newestLevel)
                 .containsExactly(mixed.targetLevel(), mixed.level(), mixed.level());
-        if (mixed.level() < mixed.targetLevel()) {
-            assertThatThrownBy(() -> call(nodes.a(), ClusterUpgrade::finish))
-                    .isInstanceOf(PreconditionFailedException.class)
-                    .hasMessageContainingAll("node-b", "node-c");
-        }
+        assertThat(mixed.level()).isLessThan(mixed.targetLevel());
+        assertThatThrownBy(() -> call(nodes.a(), ClusterUpgrade::finish))
+                .isInstanceOf(PreconditionFailedException.class)
+                .hasMessageContainingAll("node-b", "node-c");
         assertThat(kepler(nodes.b(), "status", "--await-redundant", "3"))
                 .contains("any one of these nodes may be stopped");
 
@@ -173,24 +233,8 @@ class UpgradeIT {
         assertThat(updated.level()).isEqualTo(mixed.level());
         assertThat(updated.held()).isTrue();
         assertThat(updated.risesIn()).isEmpty();
-        if (updated.level() < LEVEL_OF_COMPRESSION) {
-            compressionWaitsForItsLevel();
-        } else {
-            assertThat(compressesASmallFile(nodes.c())).isTrue();
-            writes.verifyThrough(nodes.c());
-        }
-        return updated;
-    }
-
-    private void compressionWaitsForItsLevel() throws Exception {
-        assertThat(compressesASmallFile(nodes.c())).isFalse();
-        assertThat(nodes.c().log()).contains("COMPRESS waits for format level 3");
-        assertThat(startCompression())
-                .hasSize(3)
-                .allSatisfy(node -> assertThat(node.obstacle()).contains("format level 3"));
+        assertThat(compressesASmallFile(nodes.c())).isTrue();
         writes.verifyThrough(nodes.c());
-        assertThat(startCompression())
-                .allSatisfy(node -> assertThat(node.compressedChunks()).isZero());
     }
 
     /** Puts a new text, and looks for it in the commit log. */
@@ -244,7 +288,7 @@ class UpgradeIT {
                 .as("the hold has outlasted the way back")
                 .isTrue();
         UpgradeStatus resumed = call(nodes.b(), ClusterUpgrade::resume);
-        assertThat(resumed.risesIn().isPresent()).isEqualTo(resumed.level() < resumed.targetLevel());
+        assertThat(resumed.risesIn()).isPresent();
     }
 
     private void finish() throws Exception {

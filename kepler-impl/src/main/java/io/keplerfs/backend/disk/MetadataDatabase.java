@@ -345,8 +345,10 @@ public final class MetadataDatabase {
     }
 
     /** See {@link CommitLog#allowPadding}. It gains nothing without syncs. */
-    void allowPadding(boolean allowed) throws IOException {
-        writing.allowPadding(allowed && options.fsync());
+    void allowPadding() {
+        if (options.fsync()) {
+            writing.allowPadding();
+        }
     }
 
     LogCleaner cleaner() {

@@ -364,10 +364,10 @@ final class WriteConnection {
     }
 
     /** See {@link CommitLog#allowPadding}. */
-    void allowPadding(boolean allowed) throws IOException {
+    void allowPadding() {
         turn.lock();
         try {
-            commitLog.allowPadding(allowed);
+            commitLog.allowPadding();
         } finally {
             turn.unlock();
         }

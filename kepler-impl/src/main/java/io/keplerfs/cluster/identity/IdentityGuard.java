@@ -5,6 +5,7 @@ import io.keplerfs.cluster.register.value.HybridClock;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.cluster.run.Run;
+import io.keplerfs.cluster.view.Releases;
 import io.keplerfs.cluster.view.ViewAdmin;
 import io.keplerfs.cluster.view.ViewMember;
 import io.keplerfs.cluster.view.Views;
@@ -37,6 +38,8 @@ import org.slf4j.LoggerFactory;
  * has forgotten          only those that let it heal   refused   it is a new member, or a view is forced
  * else                   wait for a first comparison   served
  * </pre>
+ *
+ * <p>A member that may run an older release must first tell which one, see {@link Releases#mustAsk}.
  */
 public final class IdentityGuard {
     private static final CompletableFuture<Void> PASS = CompletableFuture.completedFuture(null);
@@ -150,6 +153,13 @@ public final class IdentityGuard {
             return checked.thenCompose(done -> admit(peer, kind));
         } else if (isHeld && !peer.equals(rpc.self())) {
             return held.thenCompose(done -> admit(peer, kind));
+        } else if (views.releases().mustAsk(peer)) {
+            return views.releases()
+                    .awaitFit(peer)
+                    .thenCompose(fits -> fits
+                            ? admit(peer, kind)
+                            : refuse(
+                                    "node " + rpc.nameOf(peer) + " has not told a release that works beside this one"));
         } else if (hasForgotten(rpc.self()) || hasForgotten(peer)) {
             NodeId node = hasForgotten(peer) ? peer : rpc.self();
             return HEALING.contains(kind)

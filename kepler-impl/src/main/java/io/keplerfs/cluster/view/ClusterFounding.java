@@ -121,6 +121,11 @@ public final class ClusterFounding implements ClusterEntry {
     /** Nodes without data that have greeted this one while it had no cluster. They have no vote, also as seeds. */
     private final Set<NodeId> nonOwnersMet = new HashSet<>();
 
+    /** Members of clusters that this node would join, and that it asks for their release first. */
+    private final Set<NodeId> askedToJoin = new HashSet<>();
+    /** Why this node has not joined the last cluster that it met, if that is too old. */
+    private Optional<String> olderCluster = Optional.empty();
+
     private volatile boolean hasData;
     private volatile String progress = "";
     /** The member at which this node has met its cluster. Null if it founded the cluster, or has restarted since. */
@@ -175,8 +180,12 @@ public final class ClusterFounding implements ClusterEntry {
             return;
         }
         Optional<UUID> joining = views.clusterId();
-        if (joining.isEmpty()) {
-            elect();
+        if (joining.isEmpty() && olderCluster.isPresent()) {
+            abstain(olderCluster.get());
+        } else if (joining.isEmpty()) {
+            if (askedToJoin.isEmpty()) {
+                elect();
+            }
         } else if (hasWaited(VIEW_WITHIN)) {
             waitingSinceNanos = loop.nanoTime();
             loop.when(viewToJoin(ANSWER_WITHIN), (view, failure) -> {
@@ -392,22 +401,24 @@ public final class ClusterFounding implements ClusterEntry {
         cardChanged.run();
     }
 
-    /** A new cluster has the highest level that all nodes know that wait for it. A level can rise later, but never fall. */
+    /**
+     * A new cluster has the highest level that all nodes know that wait for it and have told their releases. A silent node does not
+     * lower it, because the cluster would then lack formats for a day although all its nodes have them.
+     */
     private FormatLevel firstLevel() {
         Release own = views.releases().own();
-        if (!ofUnknownRelease().isEmpty()) {
-            log.warn(
-                    "the nodes {} have not told their releases, so the cluster begins at format level {}. "
-                            + "Run 'kepler upgrade finish' when they have joined" + Views.FINISH_WITHOUT_GATEWAY,
-                    ofUnknownRelease(),
-                    own.oldestLevel());
-            return FormatLevel.of(own.oldestLevel());
-        }
         int common = releasesMet.keySet().stream()
                 .flatMap(node -> views.releases().of(node).stream())
+                .filter(release -> !release.isTooOldFor(own))
                 .mapToInt(Release::newestLevel)
                 .reduce(own.newestLevel(), Math::min);
-        return FormatLevel.of(Math.max(common, own.oldestLevel()));
+        if (!ofUnknownRelease().isEmpty()) {
+            log.warn(
+                    "the nodes {} have not told their releases. They can join only with one that knows format level {}",
+                    ofUnknownRelease(),
+                    common);
+        }
+        return FormatLevel.of(common);
     }
 
     /** Returns what this node tells other nodes about its cluster. Thread-safe. */
@@ -434,8 +445,31 @@ public final class ClusterFounding implements ClusterEntry {
             vote.hear(other.id(), theirs);
             askForRelease(other.id());
         }
-        if (theirId == null || theirId.equals(myId) || views.isChangingCluster()) {
-            return;
+        if (theirId != null && wouldJoin(theirId, other, theirs) && askedToJoin.add(other.id())) {
+            loop.when(views.releases().ask(other.id()), (release, failure) -> {
+                askedToJoin.remove(other.id());
+                Optional<String> older = views.releases().behind(other.id()).map(LevelLift::withWays);
+                if (older.isPresent()) {
+                    stayOut(older.get());
+                } else if (wouldJoin(theirId, other, theirs)) {
+                    join(theirId, other, theirs);
+                }
+            });
+        }
+    }
+
+    /** A cluster at level 1 would let this node in without asking for its release. To found a second one would hide the files. */
+    private void stayOut(String reason) {
+        if (olderCluster.isEmpty()) {
+            log.error("this node does not join the cluster that it has met, because {}", reason);
+        }
+        olderCluster = Optional.of(reason);
+    }
+
+    private boolean wouldJoin(UUID theirId, MemberInfo other, ClusterCard theirs) {
+        UUID myId = views.clusterId().orElse(null);
+        if (theirId.equals(myId) || views.isChangingCluster()) {
+            return false;
         }
         // A view that is not stored yet counts. Otherwise two new clusters could dissolve into each other.
         Set<NodeId> members = views.newest().map(Ownership::allMembers).orElse(Set.of());
@@ -446,12 +480,10 @@ public final class ClusterFounding implements ClusterEntry {
                 && members.isEmpty()
                 && myId != null
                 && !other.id().equals(metAt);
-        if (iAmEmpty
+        return iAmEmpty
                 && !isBound
                 && theirs.members() > 0
-                && (members.isEmpty() || !isEmpty(theirs) || isBelow(theirId, myId))) {
-            join(theirId, other, theirs);
-        }
+                && (members.isEmpty() || !isEmpty(theirs) || isBelow(theirId, myId));
     }
 
     /** Only such a cluster dissolves when it meets another one. */
@@ -481,6 +513,7 @@ public final class ClusterFounding implements ClusterEntry {
         }
         change(Optional.of(theirId), () -> {
             metAt = other.id();
+            olderCluster = Optional.empty();
             // A node without data does not tell whether its cluster has any.
             isChoiceLasting = !isEmpty(theirs) || !other.ownsData();
             log.info("joining cluster {}, met at {}", theirId, other.label());

@@ -7,7 +7,7 @@ import io.keplerfs.base.wire.WireWriter;
 /**
  * The last word of an operator on whether the level may rise by itself: {@code long time | uint level}.
  *
- * <p>It is no part of the view, because release eb7be69e would drop it from there. Each node stores it and tells it to the others.
+ * <p>It is no part of the view. Each node stores it and tells it to the others.
  * A rise needs the promise of every member, so one member that knows the hold is enough.
  *
  * @param millis time of the cluster at which the operator asked. The later hold wins

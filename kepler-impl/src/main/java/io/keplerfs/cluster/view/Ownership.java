@@ -327,6 +327,13 @@ public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
         out.optional(next, (writer, view) -> view.write(writer)).list(syncedInOrder(), WireWriter::node);
     }
 
+    /** Returns the level that was written with the newest view, see {@link View#writtenLevel}. */
+    static int writtenLevel(byte[] ownership) {
+        WireReader in = new WireReader(ownership);
+        View.read(in);
+        return View.writtenLevel(in.bool() ? in : new WireReader(ownership));
+    }
+
     static Ownership read(WireReader in) {
         return new Ownership(View.read(in), in.optional(View::read), Set.copyOf(in.list(WireReader::node)));
     }

@@ -2,6 +2,7 @@ package io.keplerfs.cluster.view;
 
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.text.ReleaseName;
+import java.util.regex.Pattern;
 
 /**
  * A release of KeplerFS, and the numbers of the {@linkplain FormatLevel format levels} at which it works. Another node may know
@@ -9,7 +10,11 @@ import io.keplerfs.text.ReleaseName;
  */
 public record Release(String name, int oldestLevel, int newestLevel) {
     /** What a node runs that announces no release. */
-    public static final Release FIRST = new Release("eb7be69e", 1, 1);
+    public static final Release FIRST = new Release("0.1.0-M1", 1, 1);
+
+    /** The names of the builds that know level 6 and came before the last release. Their levels do not tell them from it. */
+    private static final Pattern BEFORE_THE_LAST =
+            Pattern.compile("0\\.1\\.0-M[67](\\+.*)?|.*\\+(8795f032|35c07748).*");
 
     /** The release of this code. */
     public static final Release THIS =
@@ -24,6 +29,11 @@ public record Release(String name, int oldestLevel, int newestLevel) {
 
     public boolean knows(int level) {
         return oldestLevel <= level && level <= newestLevel;
+    }
+
+    /** Whether this release is too old to work beside the other one at any level. */
+    boolean isTooOldFor(Release other) {
+        return newestLevel < other.oldestLevel || (BEFORE_THE_LAST.matcher(name).matches() && !equals(other));
     }
 
     /** Tells an operator why this release cannot work at a level, and what to do. */

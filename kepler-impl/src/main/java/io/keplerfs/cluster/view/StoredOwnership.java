@@ -72,6 +72,26 @@ final class StoredOwnership {
         return stored;
     }
 
+    /** Returns the level that is stored with the newest view, which may be below the oldest one. 0 if there is no view. */
+    static int level(Store.Snapshot tables) {
+        return tables.setting(OWNERSHIP)
+                .filter(bytes -> bytes.length > 0)
+                .map(Ownership::writtenLevel)
+                .orElse(0);
+    }
+
+    /** Stores the ownership again, with the levels that its views get when they are read. */
+    static boolean lift(Store.Transaction tables) {
+        setting(tables, OWNERSHIP).map(Ownership::read).ifPresent(lifted -> put(tables, lifted));
+        return true;
+    }
+
+    private static void put(Store.Transaction tables, Ownership ownership) {
+        WireWriter out = new WireWriter();
+        ownership.write(out);
+        tables.putSetting(OWNERSHIP, out.toBytes());
+    }
+
     static Optional<UUID> cluster(Store.Snapshot tables) {
         return setting(tables, CLUSTER).map(WireReader::uuid);
     }
@@ -118,9 +138,7 @@ final class StoredOwnership {
             me.ifPresent(member -> putLong(tables, MEMBER_SINCE, member.joinedEpoch()));
             openStage = NO_STAGE;
         }
-        WireWriter out = new WireWriter();
-        after.write(out);
-        tables.putSetting(OWNERSHIP, out.toBytes());
+        put(tables, after);
         // Stored together with the view. A founder that knew only its cluster would wait for ever for a view.
         putCluster(tables, Optional.of(after.current().clusterId()));
         return Optional.empty();

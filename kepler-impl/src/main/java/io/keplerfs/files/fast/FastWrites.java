@@ -462,9 +462,8 @@ public final class FastWrites {
                                     .forEach(successors, later -> deliverOrJoin(key, later.id()))
                                     .thenCompose(delivered -> node.store().read(find));
                 })
-                .thenCompose(Futures.ifPresent(
-                        attempt -> target.spaceOf(key, Manifest.writtenOf(attempt.value()), !isAtOnce(attempt))
-                                .thenCompose(space -> deliverTo(space, attempt))))
+                .thenCompose(Futures.ifPresent(attempt ->
+                        target.spaceOf(key, attempt.value()).thenCompose(space -> deliverTo(space, attempt))))
                 .thenCompose(ended -> index.has(key, version)
                         ? node.disk().write(tables -> index.removeUnlessPending(tables, key, version))
                         : completedFuture(null));

@@ -24,9 +24,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -163,9 +165,14 @@ public final class FormerClusterFiles {
                 .flatMap(row -> formerSpace(row).stream())
                 .distinct()
                 .toList();
+        Set<String> withFiles = page.rows().stream()
+                .filter(row -> RegisterValue.isLive(row.value()))
+                .flatMap(row -> formerSpace(row).stream())
+                .collect(Collectors.toSet());
         return Futures.all(
                 former,
-                space -> buckets.presentSpace(page.cluster(), space).thenAccept(present -> spaces.put(space, present)));
+                space -> buckets.presentSpace(page.cluster(), space, withFiles.contains(space))
+                        .thenAccept(present -> spaces.put(space, present)));
     }
 
     /** The space of a file, a delete or a conflict. Empty for all other rows. */

@@ -8,7 +8,8 @@
  * <p>When clusters merge, files are handed over as fast writes, so that no version has to carry the order of its old
  * cluster. Files wait for the record of their bucket, so every owner hands over the records first. After a minute
  * without one, the files get a provisional bucket, which the record completes if it still arrives
- * ({@code FormerBuckets}).
+ * ({@code FormerBuckets}). A merge that began at format level 1 has stored pages and pending writes that are ahead of
+ * their records. They wait in the same way.
  */
 @NullMarked
 package io.keplerfs.files.fast;

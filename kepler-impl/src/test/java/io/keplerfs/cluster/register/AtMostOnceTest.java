@@ -3,7 +3,6 @@ package io.keplerfs.cluster.register;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Lists;
-import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.AtMostOnce.Verdict;
 import io.keplerfs.cluster.register.RegisterAnswer.Promised;
 import io.keplerfs.cluster.register.value.ChangeFunction;
@@ -84,7 +83,6 @@ class AtMostOnceTest {
         "sent, 60 40, rr-, OVER",
         "sent, 40, vv-, NOT_YET",
         "sent, 60, vo-, NOT_YET",
-        "sent level-1, 60, rvv, NOT_YET",
         "retry, 60, rvv, NOT_YET",
     })
     void ruleDLetsAWriteThatNeverHappenedGoOn(String write, String value, String owners, Verdict expected) {
@@ -146,12 +144,7 @@ class AtMostOnceTest {
                         : List.of(),
                 is.contains("twice") ? 2 : 1,
                 AtMostOnce.Findings.NONE);
-        return rules.judge(
-                promises,
-                promises.current(),
-                ballot(99),
-                !is.contains("late"),
-                is.contains("level-1") ? FormatLevel.ONE : FormatLevel.TWO);
+        return rules.judge(promises, promises.current(), ballot(99), !is.contains("late"));
     }
 
     private static RegisterValue valueOf(String line) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.reflect.Reflection;
 import io.keplerfs.Durability;
 import io.keplerfs.backend.memory.MemoryStore;
-import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.rpc.MessageKind;
@@ -55,9 +54,7 @@ class ChainTest {
     private static final int CHUNK_BYTES = 100_000;
     private static final Pin PIN = pinOf(6);
     private static final Ownership OWNERSHIP = new Ownership(
-            new View(new UUID(7, 7), 3, 5, List.of(member(A), member(B), member(C))).at(FormatLevel.FOUR),
-            Optional.empty(),
-            Set.of());
+            new View(new UUID(7, 7), 3, 5, List.of(member(A), member(B), member(C))), Optional.empty(), Set.of());
 
     private final SimLoop world = new SimLoop(1);
     private final SimNetwork network = new SimNetwork(world, SimNetwork.Weather.FINE);

@@ -14,6 +14,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Fixes the bytes with which nodes of different releases tell each other their levels. */
 class LevelFormatsTest {
@@ -32,11 +34,42 @@ class LevelFormatsTest {
     }
 
     @Test
-    void aViewNamesItsLevelOnlyAboveTheFirst() {
-        assertThat(VIEW.at(FormatLevel.ONE).toBytes()).asHexString().isEqualToIgnoringCase(CLUSTER + REST);
-        assertThat(VIEW.at(FormatLevel.TWO).toBytes()).asHexString().isEqualToIgnoringCase(CLUSTER + "0002" + REST);
-        assertThat(read(CLUSTER + REST)).isEqualTo(VIEW.at(FormatLevel.ONE));
-        assertThat(read(CLUSTER + "0002" + REST)).isEqualTo(VIEW.at(FormatLevel.TWO));
+    void aViewNamesItsLevel() {
+        assertThat(VIEW.at(FormatLevel.SIX).toBytes()).asHexString().isEqualToIgnoringCase(CLUSTER + "0006" + REST);
+        assertThat(read(CLUSTER + "0007" + REST)).isEqualTo(VIEW.at(FormatLevel.SEVEN));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', 1", "0002, 2", "0005, 5", "0006, 6"})
+    void aViewOfALowerLevelIsLifted(String level, int written) {
+        assertThat(read(CLUSTER + level + REST)).isEqualTo(VIEW.at(FormatLevel.OLDEST));
+        assertThat(Ownership.writtenLevel(HexFormat.of().parseHex(CLUSTER + level + REST + "0000")))
+                .isEqualTo(written);
+    }
+
+    @Test
+    void theWrittenLevelOfAMoveIsThatOfItsNextView() {
+        String move = CLUSTER + "0005" + REST + "01" + CLUSTER + "0006" + REST + "00";
+
+        assertThat(Ownership.writtenLevel(HexFormat.of().parseHex(move))).isEqualTo(6);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0.1.0-M1,                1, 1, 0, true",
+        "0.1.0-SNAPSHOT+161394af, 1, 5, 0, true",
+        "0.1.0-SNAPSHOT+8795f032, 1, 6, 6, true",
+        "0.1.0-SNAPSHOT+35c07748, 1, 6, 6, true",
+        "0.1.0-M7,                1, 6, 6, true",
+        "0.1.0-SNAPSHOT+849b634c, 1, 6, 5, true",
+        "0.1.0-SNAPSHOT+849b634c, 1, 6, 6, false",
+        "0.1.0-M8,                1, 6, 0, false",
+        "waits for its lift,      6, 7, 5, false",
+    })
+    void onlyTheLastReleaseAtItsLevelIsNotBehind(String name, int oldest, int newest, int level, boolean isBehind) {
+        Announcement told = new Announcement(new Release(name, oldest, newest), level, Duration.ZERO, LevelHold.NONE);
+
+        assertThat(told.isBehind(Release.THIS)).isEqualTo(isBehind);
     }
 
     @Test
@@ -48,7 +81,7 @@ class LevelFormatsTest {
 
     @Test
     void anOfferWithoutAnAnnouncementIsOfTheFirstRelease() {
-        assertThat(Announcement.read(new WireReader(new byte[0])).release()).isEqualTo(new Release("eb7be69e", 1, 1));
+        assertThat(Announcement.read(new WireReader(new byte[0])).release()).isEqualTo(new Release("0.1.0-M1", 1, 1));
     }
 
     @Test
@@ -67,31 +100,13 @@ class LevelFormatsTest {
                 new WireReader(new WireWriter().bytes(fields.toBytes()).toBytes());
 
         assertThat(Announcement.read(offer))
-                .isEqualTo(
-                        new Announcement(new Release("9.0", 8, 9), 8, Duration.ofMillis(5), new LevelHold(6, 7), true));
+                .isEqualTo(new Announcement(new Release("9.0", 8, 9), 8, Duration.ofMillis(5), new LevelHold(6, 7)));
         assertThat(offer.remaining()).isZero();
     }
 
     @Test
-    void anAnnouncementOfC786ab62KnowsNoSharedUploads() {
-        WireWriter fields = new WireWriter()
-                .text("c786ab62")
-                .uint(1)
-                .uint(4)
-                .uint(4)
-                .int64(5)
-                .int64(0)
-                .uint(0);
-
-        assertThat(Announcement.read(new WireReader(
-                                new WireWriter().bytes(fields.toBytes()).toBytes()))
-                        .knowsSharedUploads())
-                .isFalse();
-    }
-
-    @Test
     void eachLevelHasTheNextNumber() {
-        int number = 1;
+        int number = FormatLevel.OLDEST.number();
         for (FormatLevel level : FormatLevel.values()) {
             assertThat(level.number()).isEqualTo(number++);
         }

@@ -36,6 +36,7 @@ import io.keplerfs.follow.targets.KeyRefusedException;
 import io.keplerfs.follow.targets.OperatorNeededException;
 import io.keplerfs.values.VersionId;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -77,7 +78,6 @@ class BackupIndexTest {
     @BeforeEach
     void begin() throws IOException {
         two = new TwoSites(node.cluster());
-        two.keepsIndex = true;
     }
 
     private void open(MirrorOptions options) throws IOException {
@@ -124,6 +124,16 @@ class BackupIndexTest {
         Instant now = Instant.now();
         TwoSites.awaitLaterThan(now);
         return now;
+    }
+
+    /** Its claim promised no index. */
+    private void claimAsLevelTwoDid() throws IOException {
+        FileInfo claim = two.copies.find(SiteKeys.CLAIM).orElseThrow();
+        String json = new String(two.copies.get(SiteKeys.CLAIM), StandardCharsets.UTF_8);
+        two.copies.put(
+                SiteKeys.CLAIM,
+                json.replaceFirst(",\"indexSince\":\\d+", "").getBytes(StandardCharsets.UTF_8),
+                PutOptions.defaults().withNotes(claim.notes()));
     }
 
     private List<String> indexObjects() {
@@ -472,16 +482,20 @@ class BackupIndexTest {
     }
 
     @Test
-    void aBackupOfLevelTwoRestoresWithoutProofAndGetsItsIndexWhenTheLevelRises() throws IOException {
-        two.keepsIndex = false;
+    void aBackupOfLevelTwoRestoresWithoutProofAndGetsItsIndexAfterTheUpdate() throws IOException {
         write("a", "b");
-        assertThat(indexObjects()).isEmpty();
+        for (String object : indexObjects()) {
+            two.copies.delete(object);
+        }
+        claimAsLevelTwoDid();
         assertThat(restore()).isEqualTo(new Report(Map.of(RESTORED, 2L), 2, Optional.empty(), Map.of(), List.of()));
         assertThat(two.restore(newName(), CURRENT.withMaxAge(Duration.ofDays(1)))
                         .isClean())
                 .isFalse();
 
-        two.keepsIndex = true;
+        position = new ManualPosition();
+        position.isAtStart = false;
+        open(MirrorOptions.defaults());
         page();
         assertThat(restore()).isEqualTo(new Report(Map.of(RESTORED, 2L), 2, Optional.empty(), Map.of(), List.of()));
         compareIfAsked();
@@ -494,11 +508,8 @@ class BackupIndexTest {
     @Test
     void anIndexThatAClusterOfLevelTwoHasLeftBehindDoesNotCount() throws IOException {
         write("a", "b");
-        two.keepsIndex = false;
-        two.copyOf(two.source.name()).adopt(false, found -> {});
-        takeOver();
-        two.source.delete("a");
-        page("a");
+        claimAsLevelTwoDid();
+        two.copies.delete("a");
 
         assertThat(restore()).isEqualTo(new Report(Map.of(RESTORED, 1L), 1, Optional.empty(), Map.of(), List.of()));
     }

@@ -344,22 +344,19 @@ class GrowingCopyTest {
         assertRestores(key);
     }
 
-    /** These samples never change. A release of level 5 finds only a current table. */
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aTableNamesItsObjectAndLeavesWithItFromLevelSixOn(boolean hasLevelSix) throws IOException {
+    /** This sample never changes. */
+    @Test
+    void aTableNamesItsObjectAndLeavesWithIt() throws IOException {
         String tag = "t".repeat(1200);
         String sample =
                 "{\"type\":\"text/plain\",\"metadata\":{},\"notes\":{\"tag\":\"\",\"pairs\":{}},\"parts\":[[1,1,\""
                         + tag + "\"]]"
-                        + (hasLevelSix
-                                ? ",\"of\":\"3b9c358f36f0a31b6ad3e14f309c7cf198ac9246e8316f9ce543d5b19ac02b80\"}"
-                                : "}");
+                        + ",\"of\":\"3b9c358f36f0a31b6ad3e14f309c7cf198ac9246e8316f9ce543d5b19ac02b80\"}";
         Site.Description file =
                 new Site.Description("text/plain", Map.of(), Notes.NONE, List.of(new Site.Part(1, 1, tag)));
         Site.Content content = new BytesContent(new byte[1], file);
         server.createBucket(two.copies.name());
-        site = new S3Site(link, two.copies.name(), () -> hasLevelSix);
+        site = new S3Site(link, two.copies.name());
 
         site.put(
                 "file",
@@ -376,7 +373,7 @@ class GrowingCopyTest {
                 .isEqualTo(sample);
         Site.Entry copy = site.statPinned("file").orElseThrow();
         site.delete("file", copy.etag());
-        assertThat(ownObjects()).hasSize(hasLevelSix ? 0 : 1);
+        assertThat(ownObjects()).isEmpty();
         assertThat(site.open(copy).description()).isEqualTo(file);
     }
 }

@@ -25,7 +25,7 @@ public final class ManualMirror {
         this.bucket = bucket;
         this.link = link;
         this.mirror = new MirrorDelivery(
-                cluster, cluster.bucketInfo(bucket), options, site, link, new SourceNode(1, () -> 0, () -> true, keys));
+                cluster, cluster.bucketInfo(bucket), options, site, link, new SourceNode(1, () -> 0, keys));
     }
 
     /** Claims the site. */

@@ -225,7 +225,7 @@ class MirrorDeliveryTest {
                 MirrorOptions.defaults(),
                 two.site,
                 two.link(),
-                new SourceNode(1, () -> 0, () -> false));
+                new SourceNode(1, () -> 0));
         mirror.begin(new ManualPosition());
 
         assertThatThrownBy(() -> deliver(mirror, "a"))
@@ -356,7 +356,7 @@ class MirrorDeliveryTest {
                         MirrorOptions.defaults(),
                         paged,
                         two.link(),
-                        new SourceNode(1, () -> 0, () -> false))))
+                        new SourceNode(1, () -> 0))))
                 .containsExactlyInAnyOrder(".kepler/a", ".kepler/x", ".kepler/z", "b", "z", "\uD83D\uDE00");
     }
 
@@ -402,7 +402,7 @@ class MirrorDeliveryTest {
                 MirrorOptions.defaults(),
                 two.site,
                 two.link(),
-                new SourceNode(1, () -> 0, () -> false));
+                new SourceNode(1, () -> 0));
 
         for (int outage = 0; outage < 2; outage++) {
             assertThatThrownBy(() -> failing.begin(position)).isInstanceOf(TargetDownException.class);
@@ -422,7 +422,7 @@ class MirrorDeliveryTest {
                 MirrorOptions.defaults(),
                 two.site,
                 two.link(),
-                new SourceNode(1, () -> 0, () -> false));
+                new SourceNode(1, () -> 0));
 
         delivery.begin(new ManualPosition());
         deliver(delivery, "a");

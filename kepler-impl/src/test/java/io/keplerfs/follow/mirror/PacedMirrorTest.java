@@ -72,7 +72,7 @@ class PacedMirrorTest {
     }
 
     private void follow() {
-        SourceNode start = new SourceNode(random.nextLong(), () -> 0, () -> true);
+        SourceNode start = new SourceNode(random.nextLong(), () -> 0);
         followers.start(
                 node,
                 OFFSITE,

@@ -50,9 +50,6 @@ final class TwoSites {
     int timesForgotten;
     long forcedEpoch;
 
-    /** Without it, the mirror writes what format level 2 has. */
-    boolean keepsIndex;
-
     /** Those of the node that runs the mirror. Without keys, it writes no MACs. */
     WrappingKeys wrappingKeys = new WrappingKeys(Optional.empty(), new Random(1));
 
@@ -115,7 +112,7 @@ final class TwoSites {
                 options,
                 to,
                 link(),
-                new SourceNode(start, () -> forcedEpoch, () -> keepsIndex, wrappingKeys));
+                new SourceNode(start, () -> forcedEpoch, wrappingKeys));
         mirror.begin(position);
         return mirror;
     }

@@ -72,6 +72,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -114,22 +115,24 @@ class ReleasedClusterTest {
 
     /** The files {@code cluster-NAME.zip}, the oldest first. Each has all that the one before it has. */
     enum Fixture {
-        EB7BE69E(FormatLevel.ONE),
-        LEVEL_2(FormatLevel.TWO),
-        DED580AC(FormatLevel.TWO),
-        LEVEL_3(FormatLevel.THREE),
-        COMMIT_9536AA84(FormatLevel.THREE),
-        LEVEL_4(FormatLevel.FOUR),
-        COMMIT_C786AB62(FormatLevel.FOUR),
-        LEVEL_5(FormatLevel.FIVE),
-        COMMIT_161394AF(FormatLevel.FIVE),
-        LEVEL_6(FormatLevel.SIX),
-        COMMIT_8795F032(FormatLevel.SIX),
-        COMMIT_35C07748(FormatLevel.SIX);
+        EB7BE69E(1),
+        LEVEL_2(2),
+        DED580AC(2),
+        LEVEL_3(3),
+        COMMIT_9536AA84(3),
+        LEVEL_4(4),
+        COMMIT_C786AB62(4),
+        LEVEL_5(5),
+        COMMIT_161394AF(5),
+        LEVEL_6(6),
+        COMMIT_8795F032(6),
+        COMMIT_35C07748(6),
+        COMMIT_849B634C(6),
+        LEVEL_7(7);
 
-        final FormatLevel level;
+        final int level;
 
-        Fixture(FormatLevel level) {
+        Fixture(int level) {
             this.level = level;
         }
     }
@@ -253,25 +256,46 @@ class ReleasedClusterTest {
     }
 
     @Test
-    void theDirectoriesKeepTheirLevel() throws IOException {
+    void theDirectoriesKeepTheirLevelOrAreLiftedToTheOldestOne() throws IOException {
+        int expected = Math.max(fixture.level, FormatLevel.OLDEST.number());
         for (KeplerNode node : NODES) {
             assertThat(NodeFile.read(homes.resolve(fixture.name()).resolve(node.label()))
                             .format())
-                    .isEqualTo(fixture.level.number());
+                    .isEqualTo(expected);
+            assertThat(ClusterAdmin.of(node.cluster()).upgrade().status().level())
+                    .isEqualTo(expected);
         }
     }
 
     @Test
     void eachLevelHasAFixture() {
-        assertThat(Fixture.values()).extracting(one -> one.level).contains(FormatLevel.values());
+        assertThat(Fixture.values())
+                .extracting(one -> one.level)
+                .containsAll(IntStream.rangeClosed(1, FormatLevel.NEWEST.number())
+                        .boxed()
+                        .toList());
     }
 
     @Test
-    void theHoldOfTheLevelLasts() throws IOException {
+    void inlineFilesAbove64KibAreWhole() throws IOException {
+        assumeSince(Fixture.COMMIT_849B634C);
+        ClusterAdmin admin = ClusterAdmin.of(NODES.get(0).cluster());
+
+        for (int size : new int[] {65_537, 100_000, 131_072, 131_073}) {
+            assertBytes(bucket("inline").get("size-" + size), content(180, size));
+            assertThat(admin.chunks("inline", "size-" + size, 0, 10)).hasSize(size <= 131_072 ? 0 : 1);
+        }
+        assertBytes(bucket("sealed-inline").get("file"), content(181, 66_000));
+        assertThat(admin.chunks("sealed-inline", "file", 0, 10)).isEmpty();
+    }
+
+    /** A hold keeps the way back to the releases of its level, which a lifted cluster has left. */
+    @Test
+    void theHoldOfTheLevelLastsUnlessThatLevelIsLifted() throws IOException {
         assumeSince(Fixture.DED580AC);
 
         assertThat(ClusterAdmin.of(NODES.get(0).cluster()).upgrade().status().held())
-                .isTrue();
+                .isEqualTo(fixture.level >= FormatLevel.OLDEST.number());
     }
 
     @Test
@@ -445,15 +469,16 @@ class ReleasedClusterTest {
     }
 
     @Test
-    void mirrorsWaitForLevelTwo() throws IOException {
-        assumeThat(fixture.level).isEqualTo(FormatLevel.ONE);
+    void aClusterOfLevelOneTakesAMirrorAtOnce() throws IOException {
+        assumeThat(fixture.level).isOne();
         KeplerCluster cluster = NODES.get(0).cluster();
         FollowRule rule = FollowRule.mirror("offsite", 1, MirrorOptions.defaults());
-        String bucket = cluster.buckets().get(0).name();
+        cluster.createBucket("mirrored-now");
 
-        assertThatThrownBy(() -> SystemBucket.create(cluster)).hasMessageContaining("needs format level 2");
-        assertThatThrownBy(() -> cluster.changeBucket(bucket, rule::addTo))
-                .hasMessageContaining("needs format level 2");
+        SystemBucket.create(cluster);
+        cluster.changeBucket("mirrored-now", rule::addTo);
+
+        assertThat(follower("mirrored-now").target()).isEqualTo("offsite");
     }
 
     @Test

@@ -6,7 +6,6 @@ import io.keplerfs.CorruptFileException;
 import io.keplerfs.IndeterminateException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.base.async.CompletionFailures;
-import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.sim.plans.Simulation;
 import io.keplerfs.sim.whole.SimThreads;
 import io.keplerfs.sim.whole.WholeNode;
@@ -58,8 +57,7 @@ final class FaultyDestination {
                 || world.nodes.stream()
                         .flatMap(node -> node.lastOwnership().stream())
                         .anyMatch(known -> known.current().lineage() != 0);
-        return (isAtRest || !mayLoseFiles)
-                && client.nodes().stream().allMatch(node -> node.level().has(FormatLevel.THREE));
+        return isAtRest || !mayLoseFiles;
     }
 
     /** Returns the first result that claims success, or that no fault has touched. */

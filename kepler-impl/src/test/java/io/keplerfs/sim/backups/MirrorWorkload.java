@@ -17,7 +17,6 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.MirrorOptions;
 import io.keplerfs.admin.Mirrors;
 import io.keplerfs.base.notes.FollowRule;
-import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.register.ChangeCursor;
 import io.keplerfs.follow.feed.Delivery;
 import io.keplerfs.follow.mirror.IndexCheck;
@@ -186,18 +185,9 @@ public final class MirrorWorkload implements Workload, FaultySite.Faults {
         world.loop.after(Duration.ofMillis(500), this::startFollowers);
         for (WholeNode node : world.running(any -> !any.isTwin())) {
             if (!Objects.equals(followingLives.put(node, node.lives()), node.lives())) {
-                SourceNode start = new SourceNode(
-                        world.random.nextLong(),
-                        () -> forcedEpoch(node),
-                        () -> node.level().has(FormatLevel.THREE));
+                SourceNode start = new SourceNode(world.random.nextLong(), () -> forcedEpoch(node));
                 followers.start(node, OFFSITE, (cluster, bucket, rule, link) -> {
-                    Site site = new FaultySite(
-                            new KeplerSite(
-                                    client.connect(target),
-                                    BUCKET,
-                                    () -> node.level().has(FormatLevel.SIX)),
-                            hasConditions,
-                            this);
+                    Site site = new FaultySite(new KeplerSite(client.connect(target), BUCKET), hasConditions, this);
                     return watched(
                             OFFSITE, new MirrorDelivery(cluster, bucket, rule.mirrorOptions(), site, link, start));
                 });

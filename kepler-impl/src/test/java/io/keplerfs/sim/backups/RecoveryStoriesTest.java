@@ -272,7 +272,7 @@ class RecoveryStoriesTest {
             } else {
                 restore(scene.clusters.connect(interim), monday);
             }
-            Site other = otherSite(true);
+            Site other = otherSite();
             scene.mirrorFrom(interim, other).send(KEYS);
             assertThat(scene.copy(scene.clusters.connect(interim), NAME, other)
                             .verify(true, finding -> {})
@@ -303,7 +303,7 @@ class RecoveryStoriesTest {
     void aTailThatACrashHasLeftDoesNotStayCurrent() {
         simulate(() -> {
             scene.source.changeBucket(NAME, BucketSettings::withoutEncryption);
-            Site other = otherSite(true);
+            Site other = otherSite();
             var mirror = scene.mirrorFrom(scene.sourceNodes, other);
             scene.bucket.put(KEY, new byte[17_000]);
             mirror.send(KEYS);
@@ -316,11 +316,10 @@ class RecoveryStoriesTest {
         });
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void anInactiveAclWaitsForLevelSix(boolean hasLevelSix) {
+    @Test
+    void aNoncurrentCopyHasNoActiveAcl() {
         simulate(() -> {
-            var mirror = scene.mirrorFrom(scene.sourceNodes, otherSite(hasLevelSix));
+            var mirror = scene.mirrorFrom(scene.sourceNodes, otherSite());
             scene.bucket.put(KEY, new byte[1], PutOptions.defaults().withNotes(PUBLIC));
             mirror.send(KEYS);
             scene.bucket.put(KEY, new byte[2]);
@@ -328,7 +327,7 @@ class RecoveryStoriesTest {
 
             assertThat(target().bucket("other").versions().list(KEY))
                     .filteredOn(version -> version.file().notes().pairs().containsKey(S3Notes.ACL))
-                    .hasSize(hasLevelSix ? 0 : 1);
+                    .isEmpty();
         });
     }
 
@@ -409,9 +408,9 @@ class RecoveryStoriesTest {
         return scene.clusters.connect(scene.targetNodes.orElseThrow());
     }
 
-    private Site otherSite(boolean hasLevelSix) throws IOException {
+    private Site otherSite() throws IOException {
         target().createBucket("other", BucketSettings.DEFAULTS.withVersioning(BucketSettings.Versioning.ON));
-        return new KeplerSite(target(), "other", () -> hasLevelSix);
+        return new KeplerSite(target(), "other");
     }
 
     private KeplerCluster newCluster() throws IOException {

@@ -15,9 +15,9 @@ import io.keplerfs.GetOptions;
 import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.AsyncAppends;
+import io.keplerfs.base.async.Thresholds;
 import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.rpc.MessageKind;
-import io.keplerfs.cluster.view.Release;
 import io.keplerfs.files.context.WriteCondition;
 import io.keplerfs.files.format.ChunkPage;
 import io.keplerfs.files.format.Manifest;
@@ -25,6 +25,7 @@ import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.PatchedCode;
 import io.keplerfs.sim.plans.Losses;
 import io.keplerfs.sim.whole.ClustersApart;
+import io.keplerfs.sim.whole.SimLimits;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.spi.Reference;
@@ -201,8 +202,13 @@ class AppendStoriesTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shortChunksAreMergedAndAllGarbageGoes(boolean encrypts) {
-        // Here a full inline tail is no short chunk, so the nodes have none.
-        cluster = new ClustersApart(1, List.of(3), Duration.ofDays(100), number -> new Release("161394af", 1, 5));
+        // No line fits into an inline tail, so each becomes a short chunk.
+        for (WholeNode node : cluster.nodes) {
+            node.crash();
+            node.limits = new SimLimits(Thresholds.PRODUCTION, LINE - 1, LINE - 1, Duration.ofDays(100));
+            node.start();
+        }
+        cluster.pass(Duration.ofSeconds(20));
         encryptIf(encrypts);
         put(3 * WholeNode.CHUNK);
         for (int line = 0; line < 220; line++) {
@@ -256,18 +262,8 @@ class AppendStoriesTest {
     }
 
     /** An owner misses an append and the fast write against which that loses. It then replaces its older version by the fast write. */
-    private boolean keepsTheConflictOfAMissedAppend(Release ofLastNode) {
-        // An older release cannot join a cluster that this one has founded, so the others are updated.
-        cluster = new ClustersApart(1, List.of(4), Duration.ofDays(100), number -> ofLastNode);
-        for (WholeNode node : cluster.nodes.subList(0, 3)) {
-            if (!node.release.equals(Release.THIS)) {
-                node.crash();
-                node.release = Release.THIS;
-                node.start();
-                cluster.until(node::isServing);
-                cluster.pass(Duration.ofSeconds(20));
-            }
-        }
+    private boolean keepsTheConflictOfAMissedAppend() {
+        cluster = new ClustersApart(1, List.of(4));
         put(3 * WholeNode.CHUNK);
         cluster.pass(Duration.ofSeconds(1));
         List<WholeNode> owners = cluster.nodes.stream()
@@ -301,20 +297,16 @@ class AppendStoriesTest {
 
     @Test
     void anOwnerThatHasMissedAnAppendKeepsTheChunksOfItsConflict() {
-        assertThat(keepsTheConflictOfAMissedAppend(Release.THIS)).isTrue();
+        assertThat(keepsTheConflictOfAMissedAppend()).isTrue();
     }
 
-    /** The planted bug is what c786ab62 does. */
     @Test
-    void aNodeOfTheLastReleaseWouldLoseThatConflictSoNoUploadIsSharedBesideIt() {
+    void anOwnerThatLooksForTheConflictByVersionLosesIt() {
         PatchedCode planted =
                 Patch.named("conflict-is-looked-for-by-version").plant().inPlace();
 
-        assertThat(planted.call(() -> new AppendStoriesTest().keepsTheConflictOfAMissedAppend(Release.THIS)))
+        assertThat(planted.call(() -> new AppendStoriesTest().keepsTheConflictOfAMissedAppend()))
                 .isFalse();
-        assertThat(planted.call(
-                        () -> new AppendStoriesTest().keepsTheConflictOfAMissedAppend(new Release("c786ab62", 1, 4))))
-                .isTrue();
     }
 
     @Test

@@ -260,17 +260,6 @@ class OneKeyTest {
         assertThat(crowd.requests(MessageKind.PREPARE)).isEqualTo(prepares);
     }
 
-    @Test
-    void aDeleteTakesTwoRoundsAtLevelOne() {
-        Crowd crowd = new Crowd(1, Release.FIRST);
-        crowd.apart.put(crowd.apart.nodes.get(0), "key", "content");
-        int prepares = crowd.requests(MessageKind.PREPARE);
-
-        assertThat(crowd.apart.await(crowd.files(1).deleteAsync("key"))).isTrue();
-
-        assertThat(crowd.requests(MessageKind.PREPARE)).isEqualTo(prepares + 2);
-    }
-
     /** The node of the delete has missed the put. */
     @ParameterizedTest
     @CsvSource({"false", "true"})
@@ -298,16 +287,6 @@ class OneKeyTest {
                     .hasSize(2)
                     .contains(put.join().version());
         }
-    }
-
-    @Test
-    void nothingIsForwardedAtLevelOne() {
-        Crowd crowd = new Crowd(1, Release.FIRST);
-
-        crowd.apart.await(crowd.begin("key", INLINE, 2, Beside.NOTHING));
-
-        assertThat(crowd.written).isNotEmpty();
-        assertThat(crowd.requests(MessageKind.FORWARD)).isZero();
     }
 
     @Test

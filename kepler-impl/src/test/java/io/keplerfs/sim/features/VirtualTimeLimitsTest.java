@@ -142,7 +142,7 @@ class VirtualTimeLimitsTest {
         SimFollowers followers = new SimFollowers(threads, BUCKET, bugs::add);
         followers.ttl = ttlOfRealNodes();
         for (WholeNode node : apart.clusters.get(0)) {
-            SourceNode start = new SourceNode(node.life().random().nextLong(), () -> 0, () -> true);
+            SourceNode start = new SourceNode(node.life().random().nextLong(), () -> 0);
             followers.start(
                     node,
                     OFFSITE,

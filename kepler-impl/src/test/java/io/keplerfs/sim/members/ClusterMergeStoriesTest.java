@@ -9,9 +9,10 @@ import io.keplerfs.admin.AccessKeyOptions;
 import io.keplerfs.admin.AccessKeys;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterViews;
-import io.keplerfs.cluster.view.Release;
 import io.keplerfs.sim.whole.ClustersApart;
+import io.keplerfs.sim.whole.OldFormats;
 import io.keplerfs.sim.whole.WholeNode;
+import io.keplerfs.sim.whole.World;
 import io.keplerfs.spi.Reference;
 import io.keplerfs.values.VersionId;
 import java.time.Duration;
@@ -68,16 +69,14 @@ class ClusterMergeStoriesTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
     void bucketsWithDifferentNumbersOfShardsBecomeOne(int old) {
-        Release second = new Release("ded580ac", 1, 2);
-        ClustersApart apart = new ClustersApart(
-                1, List.of(2, 1), Duration.ofDays(100), node -> node / 2 == old ? second : Release.THIS);
+        ClustersApart apart = new ClustersApart(1, List.of(2, 1));
+        apart.pass(Duration.ofSeconds(5));
         for (WholeNode node : apart.clusters.get(old)) {
-            node.crash();
-            node.release = Release.THIS;
-            node.start();
+            apart.await(node.store().write(tables -> OldFormats.withFewShards(tables, World.BUCKET)));
         }
+        apart.clusters.get(old).forEach(WholeNode::crash);
+        apart.clusters.get(old).forEach(WholeNode::start);
         apart.pass(Duration.ofMinutes(1));
-        apart.await(apart.clusters.get(old).get(0).levels().finish());
         apart.put(apart.clusters.get(0).get(0), "large", "of the large cluster");
         apart.put(apart.clusters.get(1).get(0), "small", "of the small cluster".repeat(20));
 

@@ -3,27 +3,17 @@ package io.keplerfs.sim.members;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.keplerfs.ListOptions;
 import io.keplerfs.PreconditionFailedException;
-import io.keplerfs.admin.BucketUsage;
 import io.keplerfs.admin.ClusterAdmin;
-import io.keplerfs.admin.Quota;
-import io.keplerfs.admin.Quotas;
 import io.keplerfs.base.wire.FormatLevel;
-import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
-import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.view.LevelStatus;
 import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.View;
-import io.keplerfs.files.format.BucketRecord;
-import io.keplerfs.files.usage.UsageRecord;
 import io.keplerfs.sim.plans.Losses;
 import io.keplerfs.sim.whole.ClustersApart;
-import io.keplerfs.sim.whole.FaultyNetwork;
+import io.keplerfs.sim.whole.OldFormats;
 import io.keplerfs.sim.whole.WholeNode;
-import io.keplerfs.sim.whole.World;
-import io.keplerfs.spi.RegisterKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -36,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tells step by step how whole simulated nodes are updated, go back, and raise their format level. */
 @Tag("long")
 class LevelStoriesTest {
-    private static final Release OLD = Release.FIRST;
+    private static final Release OLD = OldFormats.LAST_RELEASE;
     private static final Release NEW = Release.THIS;
 
     @Test
@@ -45,20 +35,6 @@ class LevelStoriesTest {
 
         story.assertLevel(FormatLevel.NEWEST);
         assertThat(story.status(0).risesIn()).isEmpty();
-        story.await(story.node(0).releases().require(FormatLevel.NEWEST, "a feature"));
-    }
-
-    @Test
-    void aNodeLearnsThatAllKnowALevelBeforeItRises() {
-        Story story = new Story(new Release("161394af", 1, 5), 3);
-        for (int updated = 0; updated < 3; updated++) {
-            story.restart(NEW, updated);
-            story.apart.world.loop.runUntil(
-                    () -> story.node(0).releases().allKnow(FormatLevel.SIX), Duration.ofSeconds(40));
-
-            assertThat(story.node(0).releases().allKnow(FormatLevel.SIX)).isEqualTo(updated == 2);
-        }
-        story.assertLevel(FormatLevel.FIVE);
     }
 
     @Test
@@ -70,12 +46,10 @@ class LevelStoriesTest {
         assertThat(story.status(0).holdingUp())
                 .extracting(LevelStatus.Member::label)
                 .containsExactly("n2", "n3");
-        story.assertRefused(story.node(0).levels().finish(), "n2 does not answer, n3 runs release eb7be69e (level 1)");
         story.assertRefused(
-                story.node(0).releases().require(FormatLevel.TWO, "a feature"),
-                "a feature needs format level 2, and the cluster is at level 1. These nodes hold it up: n2");
+                story.node(0).levels().finish(), "n2 does not answer, n3 runs release 0.1.0-M8 (levels 1 to 6)");
         story.node(1).start();
-        story.assertLevel(FormatLevel.ONE);
+        story.assertLevel(FormatLevel.OLDEST);
     }
 
     @Test
@@ -83,7 +57,7 @@ class LevelStoriesTest {
         Story story = new Story(OLD, 3);
         story.apart.put(story.node(0), "old", "kept");
         story.restart(NEW, 0, 1, 2);
-        story.assertLevel(FormatLevel.ONE);
+        story.assertLevel(FormatLevel.OLDEST);
 
         assertThat(story.await(story.node(1).levels().finish()).level()).isEqualTo(FormatLevel.NEWEST.number());
 
@@ -93,102 +67,20 @@ class LevelStoriesTest {
 
     @Test
     @Tag("promise")
-    void aClusterOfLevelTwoKeepsItsLevelThroughAnUpdateAndADowngradeUntilItIsRaised() {
-        Release second = new Release("ded580ac", 1, 2);
-        Story story = new Story(second, 3);
+    void aClusterKeepsItsLevelThroughAnUpdateAndADowngradeUntilItIsRaised() {
+        Story story = new Story(OLD, 3);
         story.apart.put(story.node(0), "old", "kept");
         story.restart(NEW, 0, 1);
-        story.assertRefused(
-                story.node(0).releases().require(FormatLevel.THREE, "a feature"), "n3 runs release ded580ac");
+        story.assertRefused(story.node(0).levels().finish(), "n3 runs release 0.1.0-M8");
         story.restart(NEW, 2);
-        story.restart(second, 0, 1, 2);
+        story.restart(OLD, 0, 1, 2);
         story.restart(NEW, 0, 1, 2);
-        story.assertLevel(FormatLevel.TWO);
+        story.assertLevel(FormatLevel.OLDEST);
 
         story.await(story.node(1).levels().finish());
 
         story.assertLevel(FormatLevel.NEWEST);
         assertThat(story.apart.read(story.node(2), "old")).isEqualTo("kept");
-    }
-
-    @Test
-    @Tag("promise")
-    void aClusterOfLevelFourSendsNothingInBulkAndCanBeDowngradedUntilItIsRaised() {
-        Release fourth = new Release("c786ab62", 1, 4);
-        Story story = new Story(fourth, 3);
-        FaultyNetwork network = story.apart.world.network();
-        story.restart(NEW, 0, 1);
-        missFiles(story, "mixed", fourth);
-        story.assertRefused(story.node(0).levels().finish(), "n3 runs release c786ab62");
-        missFiles(story, "updated", NEW);
-        story.restart(fourth, 0, 1, 2);
-        story.restart(NEW, 0, 1, 2);
-        story.assertLevel(FormatLevel.FOUR);
-        assertThat(network.bytes(MessageKind.BULK_QUERY)).isZero();
-
-        story.await(story.node(1).levels().finish());
-        story.assertLevel(FormatLevel.NEWEST);
-        missFiles(story, "raised", NEW);
-
-        assertThat(network.bytes(MessageKind.BULK_QUERY)).isPositive();
-        assertThat(story.apart.read(story.node(2), "mixed 1")).isEqualTo("mixed");
-    }
-
-    /** The third node misses some files, and returns with this release. */
-    private static void missFiles(Story story, String name, Release release) {
-        story.node(2).crash();
-        for (int number = 0; number < 3; number++) {
-            story.apart.put(story.node(0), name + " " + number, name);
-        }
-        story.restart(release, 2);
-        story.apart.world.loop.runUntil(() -> false, Duration.ofSeconds(10));
-    }
-
-    @Test
-    @Tag("promise")
-    void aClusterOfLevelThreeUsesNoChainAndCanBeDowngradedUntilItIsRaised() {
-        Release third = new Release("9536aa84", 1, 3);
-        Story story = new Story(third, 3);
-        FaultyNetwork network = story.apart.world.network();
-        story.restart(NEW, 0, 1);
-        story.apart.put(story.node(0), "mixed", "m".repeat(WholeNode.CHUNK));
-        story.assertRefused(story.node(0).levels().finish(), "n3 runs release 9536aa84");
-        story.restart(NEW, 2);
-        story.apart.put(story.node(0), "updated", "u".repeat(WholeNode.CHUNK));
-        story.restart(third, 0, 1, 2);
-        story.restart(NEW, 0, 1, 2);
-        story.assertLevel(FormatLevel.THREE);
-        assertThat(network.chunksPassedOn).isZero();
-
-        story.await(story.node(1).levels().finish());
-        story.assertLevel(FormatLevel.NEWEST);
-        story.apart.put(story.node(0), "raised", "r".repeat(WholeNode.CHUNK));
-
-        assertThat(network.chunksPassedOn).isOne();
-        assertThat(story.apart.read(story.node(2), "mixed")).isEqualTo("m".repeat(WholeNode.CHUNK));
-    }
-
-    @Test
-    void aQuotaWaitsForLevelTwoAndACountStoresNothingUntilThen() {
-        Story story = new Story(OLD, 3);
-        story.restart(NEW, 0, 1, 2);
-        story.apart.put(story.node(0), "old", "kept");
-        Quotas quotas = ClusterAdmin.of(story.node(0).cluster()).quotas();
-        Quota one = Quota.NONE.withFiles(1);
-
-        story.assertRefused(quotas.setAsync(World.BUCKET, one), "a quota needs format level 2");
-        assertThat(story.await(quotas.usagePageAsync(ListOptions.prefix("")))
-                        .buckets()
-                        .get(0)
-                        .count())
-                .map(BucketUsage.Count::bytes)
-                .contains(4L);
-        RegisterKey usage = BucketRecord.UNRECORDED.registerOf(UsageRecord.USAGE, World.BUCKET);
-        byte[] stored = story.node(0).onDisk(tables -> tables.register(usage).value());
-        assertThat(stored).isEmpty();
-
-        story.await(story.node(1).levels().finish());
-        assertThat(story.await(quotas.setAsync(World.BUCKET, one)).quota()).isEqualTo(one);
     }
 
     @Test
@@ -203,7 +95,7 @@ class LevelStoriesTest {
         story.apart.pass(Duration.ofMinutes(10));
         story.node(2).start();
         story.apart.pass(Duration.ofMinutes(3));
-        story.assertLevel(FormatLevel.ONE);
+        story.assertLevel(FormatLevel.OLDEST);
 
         story.apart.pass(Duration.ofMinutes(3));
         story.assertLevel(FormatLevel.NEWEST);
@@ -214,19 +106,18 @@ class LevelStoriesTest {
         Story story = new Story(OLD, 3);
         story.restart(NEW, 0, 1, 2);
         story.leaveToRun(Duration.ofMinutes(2), 0, 1, 2);
-        story.restart(OLD, 1);
-        story.restart(NEW, 1);
+        // The last release resets the count like this, when it finds that another release has stored the incarnation.
         byte[] incarnation =
                 story.node(2).onDisk(tables -> tables.setting("incarnation").orElseThrow());
-        // A start of release eb7be69e leaves nothing but this.
-        story.rewrite(2, "incarnation", new WireWriter().int64(new WireReader(incarnation).int64() + 1));
+        assertThat(incarnation).hasSize(Long.BYTES);
+        story.rewrite(2, "release", new WireWriter().uint(1).int64(0));
 
         story.apart.pass(Duration.ofMinutes(5));
 
-        story.assertLevel(FormatLevel.ONE);
+        story.assertLevel(FormatLevel.OLDEST);
         assertThat(story.status(0).members())
                 .extracting(member -> member.ran().toHours())
-                .containsExactly(24L, 0L, 0L);
+                .containsExactly(24L, 24L, 0L);
     }
 
     @Test
@@ -240,7 +131,7 @@ class LevelStoriesTest {
         story.leaveToRun(Duration.ZERO, 0, 1, 2);
 
         story.apart.pass(Duration.ofMinutes(5));
-        story.assertLevel(FormatLevel.ONE);
+        story.assertLevel(FormatLevel.OLDEST);
         assertThat(story.status(1).held()).isTrue();
         assertThat(story.status(1).risesIn()).isEmpty();
 
@@ -271,7 +162,7 @@ class LevelStoriesTest {
         story.restart(NEW, 0, 1);
 
         story.apart.pass(Duration.ofSeconds(20));
-        story.assertLevel(FormatLevel.ONE);
+        story.assertLevel(FormatLevel.OLDEST);
     }
 
     @Test
@@ -331,7 +222,7 @@ class LevelStoriesTest {
         story.apart.meet();
 
         story.apart.awaitOne(story.apart.nodes);
-        story.assertLevel(FormatLevel.ONE);
+        story.assertLevel(FormatLevel.OLDEST);
     }
 
     @Test
@@ -483,10 +374,10 @@ class LevelStoriesTest {
         void assertStaysOut(WholeNode old) {
             apart.pass(Duration.ofSeconds(80));
             assertThat(view(0).has(old.id())).isFalse();
-            assertThat(old.level()).isEqualTo(FormatLevel.ONE);
-            assertThat(old.diskContent.formatLevel).isEqualTo(1);
+            assertThat(old.level()).isEqualTo(FormatLevel.OLDEST);
+            assertThat(old.diskContent.formatLevel).isEqualTo(FormatLevel.OLDEST.number());
             assertThat(old.releases().refusal().orElseThrow())
-                    .contains("at format level " + NEW.newestLevel(), "eb7be69e (level 1). Update it");
+                    .contains("at format level " + NEW.newestLevel(), "0.1.0-M8 (levels 1 to 6). Update it");
             apart.put(node(0), "meanwhile", "written");
         }
     }

@@ -24,6 +24,7 @@ import io.keplerfs.cluster.view.Release;
 import io.keplerfs.sim.whole.ChangingOwners;
 import io.keplerfs.sim.whole.ClustersApart;
 import io.keplerfs.sim.whole.ContentGenerator;
+import io.keplerfs.sim.whole.OldFormats;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
 import java.time.Duration;
@@ -214,11 +215,10 @@ class NonOwnerStoriesTest {
 
     @Test
     void theLevelDoesNotRiseWhileThatWouldLockItOut() {
-        Release third = new Release("9536aa84", 1, 3);
-        world = new ClustersApart(1, List.of(3), Duration.ofDays(1), number -> third);
+        world = new ClustersApart(1, List.of(3), Duration.ofDays(1), number -> OldFormats.LAST_RELEASE);
         WholeNode old = world.newNode(false);
         old.ownsData = false;
-        old.release = third;
+        old.release = OldFormats.LAST_RELEASE;
         old.start();
         for (int number = 0; number < 3; number++) {
             owner(number).crash();
@@ -229,23 +229,14 @@ class NonOwnerStoriesTest {
 
         assertThatThrownBy(() -> world.await(owner(0).levels().finish()))
                 .hasCauseInstanceOf(PreconditionFailedException.class)
-                .hasMessageContaining("n4 runs release 9536aa84");
+                .hasMessageContaining("n4 runs release 0.1.0-M8");
         world.put(old, "file", LARGE);
-        assertThat(owner(0).diskContent.formatLevel).isEqualTo(3);
+        assertThat(owner(0).diskContent.formatLevel).isEqualTo(6);
 
         old.crash();
         WholeNode updated = startNonOwner();
         assertThat(world.await(owner(0).levels().finish()).level()).isEqualTo(FormatLevel.NEWEST.number());
         assertThat(world.read(updated, "file")).isEqualTo(LARGE);
-    }
-
-    @Test
-    void itWaitsForLevelThreeAndSaysSo() {
-        world = new ClustersApart(1, List.of(3), Duration.ofDays(1), number -> new Release("older", 1, 2));
-        WholeNode node = startNonOwner();
-
-        assertThat(health(node).reason()).contains("needs format level 3", "at level 2");
-        assertThat(world.world.membership().members(owner(0).id())).hasSize(3);
     }
 
     @Test

@@ -2,7 +2,6 @@ package io.keplerfs.sim.plans;
 
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
-import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.identity.StoredLedger;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.view.Ownership;
@@ -337,7 +336,7 @@ public final class FaultInjector {
         Map<WholeNode, DiskContent> snapshots = new LinkedHashMap<>();
         othersAround(witness).forEach(node -> snapshots.put(node, node.diskContent.copy()));
         Optional<Ownership> before = run.newestAround(witness);
-        if (!snapshots.isEmpty() && witness.level().has(FormatLevel.TWO)) {
+        if (!snapshots.isEmpty()) {
             world.loop.after(YOUNGEST_SNAPSHOT, () -> rollBack(snapshots, witness, before.orElseThrow(), time));
         }
         return false;

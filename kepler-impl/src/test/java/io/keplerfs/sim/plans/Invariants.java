@@ -67,7 +67,7 @@ public final class Invariants {
     Invariants(Simulation run) {
         this.run = run;
         this.world = run.world;
-        levels = run.plan.has(Feature.OLD_RELEASE) ? new MixedLevels(world, run.plan.oldRelease) : null;
+        levels = run.plan.has(Feature.OLD_RELEASE) ? new MixedLevels(world) : null;
     }
 
     /** Runs twice a second, and after each wipe that a report has allowed. */

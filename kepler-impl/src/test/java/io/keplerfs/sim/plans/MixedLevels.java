@@ -2,18 +2,13 @@ package io.keplerfs.sim.plans;
 
 import com.google.common.primitives.Bytes;
 import io.keplerfs.base.wire.FormatLevel;
-import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.register.OwnerLookup;
-import io.keplerfs.cluster.register.value.RegisterValue;
 import io.keplerfs.cluster.rpc.MessageKind;
-import io.keplerfs.cluster.run.Run;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.View;
-import io.keplerfs.files.format.BucketRecord;
-import io.keplerfs.files.format.SmallFiles;
-import io.keplerfs.files.format.StoredVersion;
+import io.keplerfs.sim.whole.OldFormats;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.spi.Message;
@@ -29,41 +24,16 @@ import java.util.stream.Stream;
 
 /** Checks that nothing of a later format level reaches a node of an older release, or a disk that such a release can open. */
 final class MixedLevels {
-    /** The kinds of requests of release eb7be69e. */
-    private static final Set<Integer> OLD_KINDS =
-            Set.of(1, 2, 3, 4, 5, 11, 12, 13, 15, 20, 21, 22, 23, 24, 30, 31, 32, 33, 34, 35, 36, 37, 40, 44, 45, 46);
-
-    /** The kinds of requests that release ded580ac adds. */
-    private static final Set<Integer> KINDS_OF_LEVEL_TWO = Set.of(50, 60, 70, 71);
-
-    /** The kinds of requests that release 9536aa84 adds. */
-    private static final Set<Integer> KINDS_OF_LEVEL_THREE = Set.of(80, 81, 82);
-
-    /** The kinds of requests that release c786ab62 adds. */
-    private static final Set<Integer> KINDS_OF_LEVEL_FOUR = Set.of(90, 91);
-
-    /** The kinds of requests that format level 5 adds. */
-    private static final Set<Integer> KINDS_OF_LEVEL_FIVE = Set.of(110, 111, 112);
-
-    /** The requests that no level announces. Their sender takes the refusal of an old node as "unknown", and changes nothing then. */
-    private static final Set<Integer> MAY_BE_REFUSED = Set.of(
-            MessageKind.LEVEL_PROMISE.code(),
-            MessageKind.SURVEY.code(),
-            MessageKind.SOLE_HOLDERS.code(),
-            MessageKind.GIVE_WAY.code(),
-            MessageKind.STOPPING.code(),
-            MessageKind.LAST_WRITES.code(),
-            MessageKind.FORCE_VIEW.code(),
-            MessageKind.ID_SPENT.code(),
-            MessageKind.RECALL.code(),
-            MessageKind.PENDING_DELETE.code());
+    /** The kinds of requests that the last release knows. */
+    private static final Set<Integer> OLD_KINDS = Set.of(
+            1, 2, 3, 4, 5, 11, 12, 13, 15, 20, 21, 22, 23, 24, 30, 31, 32, 33, 34, 35, 36, 37, 40, 44, 45, 46, 47, 50,
+            60, 70, 71, 80, 81, 82, 90, 91, 100, 101, 102, 110, 111, 112, 113, 114, 120, 121, 125);
 
     private final World world;
-    private final Release older;
+    private final Release older = OldFormats.LAST_RELEASE;
     private final Set<UUID> clusters = new LinkedHashSet<>();
 
-    MixedLevels(World world, Release older) {
-        this.older = older;
+    MixedLevels(World world) {
         this.world = world;
         world.network().watcher = this::checkMessage;
     }
@@ -102,29 +72,6 @@ final class MixedLevels {
             world.violation(
                     "the old release can open the disk of " + node.name() + ", which has a view of a later level");
         }
-        if (!older.knows(FormatLevel.THREE.number())
-                && node.onDisk(tables -> tables.registersAfter(null, Integer.MAX_VALUE)).stream()
-                        .anyMatch(MixedLevels::isCompressed)) {
-            world.violation("the old release can open the disk of " + node.name() + ", which has a compressed file");
-        }
-        if (node.onDisk(tables -> tables.registersAfter(null, Integer.MAX_VALUE)).stream()
-                .anyMatch(MixedLevels::hasInlineTail)) {
-            world.violation("the old release can open the disk of " + node.name() + ", which has an inline tail");
-        }
-    }
-
-    private static boolean hasInlineTail(RegisterRow row) {
-        return BucketRecord.holdsManifest(row.key())
-                && StoredVersion.newest(RegisterValue.decode(row.value()))
-                        .filter(version -> !version.manifest().tail().isEmpty())
-                        .isPresent();
-    }
-
-    private static boolean isCompressed(RegisterRow row) {
-        return BucketRecord.holdsManifest(row.key())
-                && StoredVersion.newest(RegisterValue.decode(row.value()))
-                        .filter(version -> SmallFiles.isCompressed(version.manifest()))
-                        .isPresent();
     }
 
     /**
@@ -143,49 +90,10 @@ final class MixedLevels {
         ByteBuffer head = message.head().duplicate();
         byte[] bytes = new byte[head.remaining()];
         head.get(bytes);
-        boolean isNewQuery = kind == MessageKind.QUERY.code() && !isAnswer && asksForSummary(new WireReader(bytes));
-        boolean knowsLevelTwo = older.knows(FormatLevel.TWO.number());
-        boolean knowsLevelFive = older.knows(FormatLevel.FIVE.number());
-        boolean knowsKind = OLD_KINDS.contains(kind)
-                || (knowsLevelTwo && KINDS_OF_LEVEL_TWO.contains(kind))
-                || (older.knows(FormatLevel.THREE.number()) && KINDS_OF_LEVEL_THREE.contains(kind))
-                || (older.knows(FormatLevel.FOUR.number()) && KINDS_OF_LEVEL_FOUR.contains(kind))
-                || (knowsLevelFive && KINDS_OF_LEVEL_FIVE.contains(kind));
-        boolean isNewScan = kind == MessageKind.STAMPED.code() && !isAnswer && hasPrefixes(new WireReader(bytes));
-        // A node that the level keeps out still gossips, and its refusal counts as silence.
-        knowsKind |= kind == MessageKind.FIRST_KEYS.code() && isOutside(node);
-        if ((isNewQuery && !knowsLevelTwo)
-                || (isNewScan && !knowsLevelFive)
-                || isNews(bytes, node)
-                || (!knowsKind && !MAY_BE_REFUSED.contains(kind))) {
+        if (isNews(bytes, node) || !OLD_KINDS.contains(kind)) {
             world.violation(
                     node.name() + " runs the old release, and gets a message of a later level, of kind " + kind);
         }
-    }
-
-    /** The level does not wait for an owner that has yet to join, and keeps it out afterwards. */
-    private static boolean isOutside(WholeNode node) {
-        return node.ownership() == null
-                || (node.ownsData && !node.ownership().allMembers().contains(node.id()));
-    }
-
-    private static boolean hasPrefixes(WireReader scan) {
-        scan.u8();
-        scan.int64();
-        scan.text();
-        scan.int64();
-        if (scan.remaining() > 0) {
-            scan.list(Run.Mark::read);
-        }
-        return scan.remaining() > Long.BYTES;
-    }
-
-    private static boolean asksForSummary(WireReader query) {
-        query.u8();
-        query.int64();
-        query.register();
-        query.bool();
-        return query.remaining() > 0;
     }
 
     /** Whether the bytes have a view of a later level. A proposal that the node knows to have lost is never read, and does not count. */

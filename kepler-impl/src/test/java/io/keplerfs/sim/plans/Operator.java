@@ -20,6 +20,7 @@ import io.keplerfs.admin.UpgradeStatus;
 import io.keplerfs.admin.ViewStatus;
 import io.keplerfs.cluster.view.Release;
 import io.keplerfs.sim.whole.DiskContent;
+import io.keplerfs.sim.whole.OldFormats;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
 import io.keplerfs.values.NodeId;
@@ -597,7 +598,7 @@ public final class Operator {
         run.overlaps.begin(Order.UPDATE, () -> run.now() <= untilNanos && !run.isOver());
         List<WholeNode> old = world.nodes(node -> !node.release.equals(Release.THIS));
         List<WholeNode> updated = world.running(node -> !old.contains(node));
-        Runnable downgrade = () -> restart(world.anyOf(world.nodes), run.plan.oldRelease);
+        Runnable downgrade = () -> restart(world.anyOf(world.nodes), OldFormats.LAST_RELEASE);
         int choice = world.random.nextInt(10);
         if (choice < 6 && !old.isEmpty()) {
             restart(world.anyOf(old), Release.THIS);

@@ -1,6 +1,5 @@
 package io.keplerfs.sim.plans;
 
-import io.keplerfs.cluster.view.Release;
 import io.keplerfs.sim.whole.PlantedNodeBug;
 import io.keplerfs.sim.whole.SimLimits;
 import java.time.Duration;
@@ -20,13 +19,6 @@ import org.jspecify.annotations.Nullable;
  * depends on the seed and on its own name alone, so a new one leaves the others as they were.
  */
 public final class Plan {
-    static final List<Release> OLD_RELEASES = List.of(
-            Release.FIRST,
-            new Release("ded580ac", 1, 2),
-            new Release("9536aa84", 1, 3),
-            new Release("c786ab62", 1, 4),
-            new Release("161394af", 1, 5));
-
     final long seed;
     final Set<Feature> features = EnumSet.noneOf(Feature.class);
     public final Set<Fault> faults = EnumSet.noneOf(Fault.class);
@@ -36,8 +28,6 @@ public final class Plan {
     public List<Integer> clusters;
 
     public SimLimits limits;
-    /** Counts only with {@link Feature#OLD_RELEASE}. */
-    public Release oldRelease;
 
     public Duration length = Duration.ofSeconds(30);
     /** The longest pauses between two calls, two faults and two orders. */
@@ -84,7 +74,6 @@ public final class Plan {
         this.seed = seed;
         clusters = List.of(draw("nodes", 3, 4, 5));
         limits = SimLimits.PRODUCTION;
-        oldRelease = OLD_RELEASES.get(dice("release").nextInt(OLD_RELEASES.size()));
         callMillis = draw("calls", 200, 400, 1_000);
         faultMillis = draw("faults", 2_000, 5_000, 12_000);
         orderMillis = draw("orders", 3_000, 6_000, 15_000);
@@ -187,11 +176,6 @@ public final class Plan {
         return this;
     }
 
-    Plan from(Release older) {
-        oldRelease = older;
-        return with(Feature.OLD_RELEASE);
-    }
-
     public Plan seconds(int seconds) {
         length = Duration.ofSeconds(seconds);
         return this;
@@ -233,7 +217,7 @@ public final class Plan {
                 .formatted(
                         clusters,
                         features,
-                        has(Feature.OLD_RELEASE) ? " from level " + oldRelease.newestLevel() : "",
+                        has(Feature.OLD_RELEASE) ? " from the last release" : "",
                         faults,
                         orders,
                         callMillis,

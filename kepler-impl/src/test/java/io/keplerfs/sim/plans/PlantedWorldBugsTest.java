@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import io.keplerfs.cluster.view.Release;
 import io.keplerfs.sim.Patch;
 import io.keplerfs.sim.PatchedCode;
 import io.keplerfs.sim.recorded.RecordedSeeds;
@@ -147,7 +146,6 @@ class PlantedWorldBugsTest {
             old-marks-are-dropped,            3, ROLLBACK CONDITIONS CRASH,          .
             RISES_WITHOUT_PROMISES,           3, OLD_RELEASE UPDATE,                 old release
             ADMITS_WITHOUT_PROMISE,           3, OLD_RELEASE UPDATE JOIN,            old release
-            SUMMARY_AT_LEVEL_ONE,             5, OLD_RELEASE UPDATE CONDITIONS,      old release
             """)
     @Tag("recorded")
     void aFixedPlanFindsTheBug(String bug, int nodes, String subjects, String violation) {
@@ -185,7 +183,6 @@ class PlantedWorldBugsTest {
                 .forEach(plan::with);
         plan.cleansUp = names.contains("clean-up");
         plan.strikesMoves = names.contains("moves");
-        plan.oldRelease = Release.FIRST;
         plan.faultMillis = 2_000;
         plan.callMillis = names.contains("hasty") ? 50 : plan.callMillis;
         plan.bug = nodeBug(bug);

@@ -5,6 +5,7 @@ import io.keplerfs.cluster.replication.Bandwidth;
 import io.keplerfs.cluster.view.Ownership;
 import io.keplerfs.cluster.view.Release;
 import io.keplerfs.sim.Seeds;
+import io.keplerfs.sim.whole.OldFormats;
 import io.keplerfs.sim.whole.TroubledStore;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.Workload;
@@ -136,7 +137,7 @@ public final class Simulation {
         for (int side = 0; side < plan.clusters.size(); side++) {
             for (int number = 0; number < plan.clusters.get(side); number++) {
                 WholeNode node = newNode(side, number == 0);
-                node.release = plan.has(Feature.OLD_RELEASE) ? plan.oldRelease : Release.THIS;
+                node.release = plan.has(Feature.OLD_RELEASE) ? OldFormats.LAST_RELEASE : Release.THIS;
                 node.start();
             }
         }
@@ -174,7 +175,7 @@ public final class Simulation {
         WholeNode node = newNode(sideOf(other), false);
         setUp.accept(node);
         if (node.ownsData && !isOver && plan.has(Feature.OLD_RELEASE) && world.oneIn(2)) {
-            node.release = plan.oldRelease;
+            node.release = OldFormats.LAST_RELEASE;
         }
         world.note(node.ownsData ? "start" : "start without data", node.name() + " as " + node.labelOf.name());
         node.start();

@@ -14,8 +14,6 @@ import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs some drawn plans, and fixed plans that each keep to one subject. {@code -Dseed=4711} replays one seed and prints its last events.
@@ -132,17 +130,16 @@ class WorldTest {
                 seed -> Plan.quiet(seed).with(Fault.ROLLBACK, Fault.TWIN, Feature.CONDITIONS, Feature.FAST_WRITES));
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2, 3, 4})
+    @Test
     @Tag("gate")
     @Tag("seeds")
     @Tag("recorded")
-    void nodesAreUpdatedAndGoBackWithoutLoss(int release) {
+    void nodesAreUpdatedAndGoBackWithoutLoss() {
         check(
-                "update-" + release,
-                1,
+                "update",
+                5,
                 seed -> Plan.quiet(seed)
-                        .from(Plan.OLD_RELEASES.get(release))
+                        .with(Feature.OLD_RELEASE)
                         .with(Order.UPDATE, Order.JOIN, Fault.CRASH, Fault.PARTITION, Feature.COMPRESSION));
     }
 

@@ -93,7 +93,6 @@ final class InstanceBackup {
                 () -> instance.lastOwnership()
                         .map(known -> known.newest().lineage())
                         .orElse(0L),
-                () -> true,
                 new WrappingKeys(Optional.empty(), new SplittableRandom(1)),
                 backup.owner());
         settings.bucketAtTarget.ifPresent(copy -> followers.start(

@@ -15,6 +15,7 @@ import io.keplerfs.sim.plans.FaultInjector;
 import io.keplerfs.sim.whole.ClustersApart;
 import io.keplerfs.sim.whole.DiskContent;
 import io.keplerfs.sim.whole.MoveStory;
+import io.keplerfs.sim.whole.OldFormats;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.values.NodeId;
 import java.time.Duration;
@@ -256,8 +257,7 @@ class RecoveryAdviceTest {
     /** The nodes that were taken for lost have raised their level meanwhile, so they cannot follow the forced view. */
     @Test
     void aNodeOfAHistoryThatAForcedViewHasEndedJoinsWithAnEmptyDirectory() {
-        ClustersApart apart =
-                new ClustersApart(1, List.of(4), Duration.ofDays(100), node -> new Release("older", 1, 2));
+        ClustersApart apart = new ClustersApart(1, List.of(4), Duration.ofDays(100), node -> OldFormats.LAST_RELEASE);
         WholeNode survivor = apart.nodes.get(0);
         List<WholeNode> others = List.copyOf(apart.nodes.subList(1, 4));
         for (WholeNode node : apart.nodes) {

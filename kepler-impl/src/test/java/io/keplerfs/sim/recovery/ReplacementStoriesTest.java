@@ -15,6 +15,7 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.cluster.view.Release;
 import io.keplerfs.sim.whole.ClustersApart;
+import io.keplerfs.sim.whole.OldFormats;
 import io.keplerfs.sim.whole.WholeNode;
 import io.keplerfs.sim.whole.World;
 import java.time.Duration;
@@ -90,7 +91,7 @@ class ReplacementStoriesTest {
     @Test
     @Tag("promise")
     void replacementsRefuseEveryCallUntilTheirSurvivorIsForcedAndHasRisen() {
-        lose(2, Release.FIRST, Release.THIS);
+        lose(2, OldFormats.LAST_RELEASE, Release.THIS);
         WholeNode node = replacements.get(0);
 
         assertThat(advice())
@@ -113,7 +114,7 @@ class ReplacementStoriesTest {
 
     @Test
     void replacementsOfALowerLevelRiseWhileTheyAreSuspended() {
-        lose(2, Release.THIS, Release.FIRST);
+        lose(2, Release.THIS, OldFormats.LAST_RELEASE);
 
         assertThat(advice()).contains("run here: kepler upgrade finish");
         force();
@@ -139,7 +140,7 @@ class ReplacementStoriesTest {
 
     @Test
     void aMajorityThatCannotRiseTakesAnEmptyReplacement() {
-        lose(1, Release.FIRST, Release.THIS);
+        lose(1, OldFormats.LAST_RELEASE, Release.THIS);
         assertThatThrownBy(() -> finishOn(survivors.get(0))).hasCauseInstanceOf(PreconditionFailedException.class);
 
         assertThat(advice()).contains("empty directories", "kepler rebuild --into");

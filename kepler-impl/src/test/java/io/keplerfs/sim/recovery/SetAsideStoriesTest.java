@@ -21,7 +21,6 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.ClusterViews;
 import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.cluster.register.value.RegisterValue;
-import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.SetAsideFiles;
 import io.keplerfs.files.format.Manifest;
 import io.keplerfs.files.format.WriteTime;
@@ -199,18 +198,9 @@ class SetAsideStoriesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "3, false, true",
-        "3, false, false",
-        "4, true, true",
-        "4, true, false",
-        "5, true, true",
-        "5, true, false",
-        "6, true, true",
-        "6, true, false"
-    })
-    void aBusyLogIsComparedAtEachLevelAndThroughItsEncryption(int level, boolean encrypts, boolean isMissed) {
-        beginAt(level);
+    @CsvSource({"false, true", "false, false", "true, true", "true, false"})
+    void aBusyLogIsComparedAlsoThroughItsEncryption(boolean encrypts, boolean isMissed) {
+        beginWithKeys();
         if (encrypts) {
             changeBucket(survivor, BucketSettings::withEncryption);
         }
@@ -491,9 +481,9 @@ class SetAsideStoriesTest {
         assertThat(obstacleAfterAWhile()).isEmpty();
     }
 
-    /** Replaces the cluster by one of this format level, whose nodes have encryption keys. */
-    private void beginAt(int level) {
-        world = new ClustersApart(1, List.of(3), Duration.ofMinutes(2), node -> new Release("test", 1, level));
+    /** Replaces the cluster by one whose nodes have encryption keys. */
+    private void beginWithKeys() {
+        world = new ClustersApart(1, List.of(3), Duration.ofMinutes(2));
         survivor = world.nodes.get(2);
         lost = List.copyOf(world.nodes.subList(0, 2));
         for (WholeNode node : world.nodes) {

@@ -11,7 +11,6 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.cluster.view.Ownership;
-import io.keplerfs.cluster.view.Release;
 import io.keplerfs.cluster.view.View;
 import io.keplerfs.files.format.BucketRecord;
 import io.keplerfs.sim.SimNetwork.Courier;
@@ -40,10 +39,9 @@ class SurvivingSettingsStoriesTest {
             .withExpiry("tmp/", Duration.ofDays(1))
             .withNote("owner", "ada");
 
-    @ParameterizedTest
-    @ValueSource(ints = {3, 4, 5})
-    void eachChangeSurvivesFromItsAcknowledgementOn(int level) {
-        Story story = new Story(4, level);
+    @Test
+    void eachChangeSurvivesFromItsAcknowledgementOn() {
+        Story story = new Story(4);
         WholeNode survivor = story.nonOwners().get(0);
         List<BucketInfo> expected = story.changeBuckets(story.owner());
 
@@ -305,11 +303,7 @@ class SurvivingSettingsStoriesTest {
         final ClustersApart world;
 
         Story(int size) {
-            this(size, Release.THIS.newestLevel());
-        }
-
-        Story(int size, int level) {
-            world = new ClustersApart(1, List.of(size), Duration.ofDays(100), node -> new Release("test", 1, level));
+            world = new ClustersApart(1, List.of(size), Duration.ofDays(100));
         }
 
         private boolean ownsRecords(WholeNode node) {

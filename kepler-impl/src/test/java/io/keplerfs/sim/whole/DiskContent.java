@@ -1,6 +1,7 @@
 package io.keplerfs.sim.whole;
 
 import io.keplerfs.backend.memory.DiskTables;
+import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.spi.ChunkRow;
 import io.keplerfs.spi.Store;
 import io.keplerfs.values.ChunkId;
@@ -19,7 +20,7 @@ import java.util.function.Consumer;
 public final class DiskContent {
     public DiskTables tables = new DiskTables();
     /** The format level that a release must know to open this disk. */
-    public int formatLevel = 1;
+    public int formatLevel = FormatLevel.OLDEST.number();
     /** Bytes by chunk, possibly damaged. A file counts only if its chunk has a row. */
     public final NavigableMap<ChunkId, byte[]> files = new TreeMap<>();
 

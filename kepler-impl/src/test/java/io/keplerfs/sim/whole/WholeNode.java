@@ -2,6 +2,7 @@ package io.keplerfs.sim.whole;
 
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.access.SignedLink;
+import io.keplerfs.base.async.CompletionFailures;
 import io.keplerfs.base.async.Listeners;
 import io.keplerfs.base.encryption.WrappingKeys;
 import io.keplerfs.base.wire.FormatLevel;
@@ -103,6 +104,9 @@ public class WholeNode {
     public int failingStarts;
     /** So many starts after those crash when their run has entered the store, and before a member hears of it. */
     public int shortStarts;
+
+    /** Why the last start has refused a rolling update. */
+    public Optional<String> refusedStart = Optional.empty();
 
     private SimProcess life;
     private @Nullable SimDisk disk;
@@ -262,15 +266,27 @@ public class WholeNode {
         if (awaitsSeeds) {
             built.holdForSeeds();
         }
-        built.isAlone(address.host(), address.transferPort()).thenAccept(isAlone -> {
-            parts = built;
-            if (isAlone && goesOnAlone.getAsBoolean()) {
-                join(built, loop, self, known);
-                if (awaitsSeeds) {
-                    var unused = built.awaitSeeds();
-                }
+        // An older release goes on at its stored level.
+        CompletableFuture<Void> lifted = release.oldestLevel() < FormatLevel.OLDEST.number()
+                ? CompletableFuture.completedFuture(null)
+                : built.views().lift().run();
+        lifted.whenComplete((done, refusal) -> {
+            refusedStart =
+                    Optional.ofNullable(refusal).map(CompletionFailures::unwrap).map(Throwable::getMessage);
+            if (refusal != null) {
+                loop.execute(this::crash);
             }
         });
+        lifted.thenCompose(done -> built.isAlone(address.host(), address.transferPort()))
+                .thenAccept(isAlone -> {
+                    parts = built;
+                    if (isAlone && goesOnAlone.getAsBoolean()) {
+                        join(built, loop, self, known);
+                        if (awaitsSeeds) {
+                            var unused = built.awaitSeeds();
+                        }
+                    }
+                });
     }
 
     protected Transport transport(SimProcess loop) {

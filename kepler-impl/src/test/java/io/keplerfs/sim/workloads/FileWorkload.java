@@ -105,8 +105,7 @@ public final class FileWorkload implements Workload {
         BucketSettings settings = BucketSettings.DEFAULTS;
         settings = run.plan.has(Feature.VERSIONS) ? settings.withVersioning(Versioning.ON) : settings;
         settings = run.plan.has(Feature.ENCRYPTION) ? settings.withEncryption() : settings;
-        boolean knowsRules = !run.plan.has(Feature.OLD_RELEASE) || run.plan.oldRelease.knows(3);
-        return run.plan.has(Feature.EXPIRY) && knowsRules ? ExpiryWorkload.withRules(settings) : settings;
+        return run.plan.has(Feature.EXPIRY) ? ExpiryWorkload.withRules(settings) : settings;
     }
 
     @Override

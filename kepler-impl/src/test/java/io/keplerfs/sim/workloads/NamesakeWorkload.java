@@ -12,7 +12,6 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
-import io.keplerfs.base.wire.FormatLevel;
 import io.keplerfs.sim.plans.Feature;
 import io.keplerfs.sim.plans.Losses;
 import io.keplerfs.sim.plans.Simulation;
@@ -53,9 +52,6 @@ public final class NamesakeWorkload implements Workload {
     private Set<String> ofNamesakes = Set.of();
     /** The writes that had begun when the present bucket was found created. */
     private Set<String> earlier = Set.of();
-
-    /** Whether an attempt to delete the last bucket has begun below level 2. */
-    private boolean isDeletedAtLevelOne;
 
     private enum Phase {
         CREATING,
@@ -123,35 +119,22 @@ public final class NamesakeWorkload implements Workload {
     /** Goes on from where the last attempt has failed, until the bucket is in use. */
     private boolean advance(KeplerCluster cluster) throws IOException {
         if (phase == Phase.DELETING) {
-            boolean separates = client.nodes().stream().allMatch(NamesakeWorkload::separatesNamesakes);
-            isDeletedAtLevelOne |= !separates;
             Set<String> unseen = yetToArrive();
             delete(cluster);
             world.note("bucket deleted", BUCKET);
             write(2);
             ofNamesakes = Set.copyOf(Sets.difference(
-                    Maps.filterValues(writes, write -> separates && write.call().isDone())
-                            .keySet(),
-                    unseen));
+                    Maps.filterValues(writes, write -> write.call().isDone()).keySet(), unseen));
             phase = Phase.CREATING;
         }
         if (phase == Phase.CREATING) {
             cluster.createBucket(BUCKET);
             world.note("bucket created", BUCKET);
             earlier = Set.copyOf(writes.keySet());
-            if (isDeletedAtLevelOne && client.nodes().stream().anyMatch(NamesakeWorkload::separatesNamesakes)) {
-                // The puts that raced with the delete have succeeded, and the new bucket does not inherit them.
-                deleted.addAll(earlier);
-            }
-            isDeletedAtLevelOne = false;
             phase = Phase.IN_USE;
             writeEverywhere();
         }
         return true;
-    }
-
-    private static boolean separatesNamesakes(WholeNode node) {
-        return node.level().has(FormatLevel.TWO);
     }
 
     /** The files of nodes that were stopped during a merge. They arrive in whichever bucket has the name, or bring their own. */

@@ -19,7 +19,7 @@ import java.nio.file.Path;
  *
  * <pre>
  * {
- *   "format": 1,                                       the format level that a release must know
+ *   "format": 7,                                       the format level that a release must know
  *   "nodeId": "2f1c0e64-6d5b-4c8e-9d0a-0f6a3f7b1c22",  for ever
  *   "label": "node-a",                                 name in the configuration
  *   "createdMillis": 1767225600000                     since 1970
@@ -34,7 +34,7 @@ public record NodeFile(NodeId nodeId, String label, long createdMillis, int form
     public static final String FILE = "node.json";
     public static final String UNPUBLISHED = "node.json.tmp";
 
-    /** Describes a new directory, which every release can open. */
+    /** Describes a new directory. */
     public NodeFile(NodeId nodeId, String label, long createdMillis) {
         this(nodeId, label, createdMillis, FormatLevel.OLDEST.number());
     }

@@ -124,7 +124,7 @@ public class RepairControlServerTest {
             server = new RepairControlServer(
                     context,
                     List.of(work),
-                    new CompressionJob(context.loop(), context.store(), false, () -> true),
+                    new CompressionJob(context.loop(), context.store(), false),
                     new MissingFileSearch(context, new NoChunks(), List::of),
                     events::add);
             repair = new RepairControlClient(context, node -> "n" + node.uuid().getLeastSignificantBits());

@@ -40,7 +40,6 @@ class CompressionJobTest {
     private final List<ChunkId> tried = new ArrayList<>();
     private final Set<ChunkId> unreadable = new HashSet<>();
     private int stored;
-    private boolean levelAllows = true;
     private boolean full;
 
     private final Store store = new ForwardingStore(memory) {
@@ -75,7 +74,7 @@ class CompressionJobTest {
     };
 
     private CompressionJob started(Store on, boolean enabled) {
-        CompressionJob job = new CompressionJob(loop, on, enabled, () -> levelAllows);
+        CompressionJob job = new CompressionJob(loop, on, enabled);
         loop.execute(job::start);
         return job;
     }
@@ -149,23 +148,6 @@ class CompressionJobTest {
         world.runUntil(() -> tried.size() > CompressionJob.MAX_COPIES + 3, Duration.ofHours(2));
         pass(MINUTE);
         assertThat(pendingSince).isEmpty();
-    }
-
-    @Test
-    void nothingIsCompressedBelowLevelThreeEvenOnRequest() {
-        levelAllows = false;
-        CompressionJob job = started(store, true);
-        List<ChunkId> chunks = put(2);
-        job.copied(chunks.get(0));
-        job.startNow();
-        pass(Duration.ofHours(2));
-        assertThat(tried).isEmpty();
-        assertThat(job.status().obstacle()).contains("format level 3");
-
-        levelAllows = true;
-        pass(MINUTE);
-        assertThat(tried).isEqualTo(chunks);
-        assertThat(job.status().obstacle()).isEmpty();
     }
 
     @Test
