@@ -74,18 +74,8 @@ public interface KeplerNode extends AutoCloseable {
     /** The files of the cluster, through this node. */
     KeplerCluster cluster();
 
-    /**
-     * Returns the administration of this node. It does no I/O, and also works through the proxy that a container injects.
-     *
-     * @throws UnsupportedOperationException only in another implementation, such as a fake in a test
-     */
-    default NodeAdmin admin() {
-        if (this instanceof NodeAdmin admin) {
-            return admin;
-        }
-        throw new UnsupportedOperationException(
-                getClass().getName() + " neither implements NodeAdmin nor forwards admin()");
-    }
+    /** Returns the administration of this node. It does no I/O, and also works through the proxy that a container injects. */
+    NodeAdmin admin();
 
     /**
      * Says if the node works and if another one may be stopped, and if not, why. It asks every other member, which takes up to

@@ -108,15 +108,6 @@ final class PartSender {
 
     /** Begins to send a part, and leaves its result to a later call. The content must not change until then. Its streams are closed. */
     void putAhead(Part part) throws IOException {
-        if (Waiting.needsBlockingCalls(upload)) {
-            store(part.number, part.options, () -> {
-                try (InputStream content = part.content.run()) {
-                    return upload.put(part.number, content, part.options);
-                }
-            });
-            tick.run();
-            return;
-        }
         awaitAllBut(PARALLEL - 1);
         running.addLast(start(part));
     }

@@ -1,6 +1,6 @@
 package io.keplerfs;
 
-import io.keplerfs.inner.OwnHandle;
+import io.keplerfs.inner.OwnProxy;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.Interrupts;
 import java.io.IOException;
@@ -77,23 +77,7 @@ public final class Waiting {
     /** Returns the object that a blocking call uses for its async call. It never leads around an application's proxy. */
     @SuppressWarnings("unchecked") // a Direct object returns one of its own type
     public static <A> A withoutCallbackExecutor(A api) {
-        return api instanceof Direct<?> twofold && !OwnHandle.isImitation(api) ? (A) twofold.direct() : api;
-    }
-
-    /** As {@link #withoutCallbackExecutor}, for a default method of the bucket itself. A spy has already seen that call. */
-    @SuppressWarnings("unchecked")
-    static <A> A forDefaultMethod(A self) {
-        return self instanceof OwnHandle && self instanceof Direct<?> twofold
-                ? (A) twofold.direct()
-                : withoutCallbackExecutor(self);
-    }
-
-    /**
-     * Whether an application's proxy or spy stands before a {@link Direct} object. Only its blocking methods then avoid the callback
-     * executor, so a caller must not wait for one of its futures.
-     */
-    public static boolean needsBlockingCalls(Object api) {
-        return api instanceof Direct<?> && OwnHandle.isImitation(api);
+        return api instanceof Direct<?> twofold && !OwnProxy.isForeign(api) ? (A) twofold.direct() : api;
     }
 
     /**
@@ -149,7 +133,7 @@ public final class Waiting {
      * Returns a future with the same outcome, but without the {@link CompletionException} that the stages of a future put around
      * a failure.
      */
-    static <T> CompletableFuture<T> unwrapped(CompletableFuture<T> stage) {
+    public static <T> CompletableFuture<T> unwrapped(CompletableFuture<T> stage) {
         CompletableFuture<T> future = new CompletableFuture<>();
         stage.whenComplete((result, failure) -> {
             if (failure == null) {
@@ -161,7 +145,8 @@ public final class Waiting {
         return future;
     }
 
-    static Throwable unwrap(Throwable failure) {
+    /** Returns the failure without the {@link CompletionException} of a stage. */
+    public static Throwable unwrap(Throwable failure) {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.keplerfs.inner.FeedSubscription;
 import io.keplerfs.inner.InnerBucket;
-import io.keplerfs.inner.OwnHandle;
+import io.keplerfs.inner.OwnProxy;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.FeedQuery;
 import java.lang.reflect.InvocationHandler;
@@ -31,7 +31,7 @@ class HeldSubscriptionTest {
 
     @BeforeEach
     void subscribe() {
-        InvocationHandler node = (proxy, method, given) -> {
+        OwnProxy node = (proxy, method, given) -> {
             if (method.isDefault()) {
                 return InvocationHandler.invokeDefault(proxy, method, given);
             } else if (method.getName().equals("name")) {
@@ -41,7 +41,7 @@ class HeldSubscriptionTest {
             calls.add(call);
             return call.page();
         };
-        Bucket bucket = (Bucket) OwnHandle.proxy(node, InnerBucket.class);
+        Bucket bucket = (Bucket) OwnProxy.of(node, InnerBucket.class);
         bucket.changes(Optional.of("C1")).subscribe(new Flow.Subscriber<Change>() {
             @Override
             public void onSubscribe(Flow.Subscription given) {

@@ -9,12 +9,8 @@ final class AdminLookup {
 
     /** A mock may implement the type and still return null from {@code admin()}, so the object itself comes first. */
     static <A> Optional<A> find(Class<A> type, Object api, Supplier<?> admin) {
-        try {
-            return Optional.ofNullable(type.isInstance(api) ? api : admin.get())
-                    .filter(type::isInstance)
-                    .map(type::cast);
-        } catch (UnsupportedOperationException fake) {
-            return Optional.empty();
-        }
+        return Optional.ofNullable(type.isInstance(api) ? api : admin.get())
+                .filter(type::isInstance)
+                .map(type::cast);
     }
 }

@@ -65,11 +65,9 @@ public interface MirrorCopy extends AutoCloseable {
     /**
      * Returns a view whose restores and adoptions tell their progress: when they begin, after each file and each megabyte, and at their
      * end. The total comes from the index of the backup. The listener runs on one thread at a time, and holds the work up while it
-     * runs. Closing either object closes both. The default returns this object.
+     * runs. Closing either object closes both.
      */
-    default MirrorCopy withProgress(Consumer<BackupProgress> listener) {
-        return this;
-    }
+    MirrorCopy withProgress(Consumer<BackupProgress> listener);
 
     /**
      * Compares each file with its copy, and the settings with those of the backup. It changes nothing. The report is not clean if the

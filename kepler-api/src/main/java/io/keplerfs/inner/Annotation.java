@@ -30,12 +30,12 @@ public final class Annotation {
     /** The attempts in between make the nodes hold puts back, which the mark does not outlast. */
     private static final int MARKS_EVERY = 3;
 
-    private final CurrentNotes.Target bucket;
+    private final InnerNotes bucket;
     private final UnaryOperator<Notes> change;
     private int attempts;
     private long lastSizeBytes;
 
-    public Annotation(CurrentNotes.Target bucket, UnaryOperator<Notes> change) {
+    public Annotation(InnerNotes bucket, UnaryOperator<Notes> change) {
         this.bucket = bucket;
         this.change = change;
     }
@@ -97,7 +97,7 @@ public final class Annotation {
     }
 
     private boolean mayUseMark() {
-        return attempts % MARKS_EVERY == 0 && bucket.inner().isPresent();
+        return attempts % MARKS_EVERY == 0;
     }
 
     private boolean outlastsAppends(FileInfo file) {

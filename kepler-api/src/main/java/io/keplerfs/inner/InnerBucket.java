@@ -2,43 +2,75 @@ package io.keplerfs.inner;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.ChangePage;
+import io.keplerfs.FileInfo;
+import io.keplerfs.FileSnapshot;
+import io.keplerfs.GetOptions;
 import io.keplerfs.KeplerException;
+import io.keplerfs.Notes;
 import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
 import io.keplerfs.values.VersionId;
 import io.keplerfs.work.FeedQuery;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 
 /**
  * A bucket that also takes the requests which the public API lacks. The embedded and the remote bucket implement it, and the wrappers of
- * KeplerFS pass it on. Each of them is an {@link OwnHandle}. Thread-safe.
+ * KeplerFS pass it on. Thread-safe.
  *
  * <p>Any other bucket is an application's, and may change keys, check rights or count calls. It gets only the documented calls of {@link
- * Bucket}, with their documented meaning. So each caller of this interface has a second way, which may be slower.
+ * Bucket}, with their documented meaning. A caller that cannot do with those uses {@link #require}.
  */
 public interface InnerBucket extends Bucket, InnerNotes {
     /** Empty for a bucket of an application, even if that has this interface. So never ask with {@code instanceof}. */
     static Optional<InnerBucket> of(Bucket bucket) {
-        return bucket instanceof InnerBucket inner && !OwnHandle.isImitation(bucket)
+        return bucket instanceof InnerBucket inner && !OwnProxy.isForeign(bucket)
                 ? Optional.of(inner)
                 : Optional.empty();
     }
 
-    /** Lets {@link CurrentNotes} change the notes in any bucket. */
-    static CurrentNotes.Target notesOf(Bucket bucket) {
-        return new CurrentNotes.Target(of(bucket), bucket::versions);
-    }
-
-    /** As {@link Waiting#needsBlockingCalls}. It also finds an application's wrapper behind one of KeplerFS. */
-    static boolean needsBlockingCalls(Bucket bucket) {
-        return bucket instanceof Waiting.Direct<?> && of(bucket).isEmpty();
+    /** @throws IllegalArgumentException for a bucket of an application */
+    static InnerBucket require(Bucket bucket) {
+        return of(bucket)
+                .orElseThrow(() -> new IllegalArgumentException("this call needs a bucket of KeplerFS itself, but got "
+                        + bucket.getClass().getName()
+                        + ". Pass the bucket or the cluster without its wrapper or proxy"));
     }
 
     /** Reads a page of any bucket. That of an application gets the cursor alone. */
     static ChangePage changePageOf(Bucket bucket, FeedQuery query) throws KeplerException {
         Optional<InnerBucket> inner = of(bucket);
         return inner.isPresent() ? inner.get().changePage(query) : bucket.changePage(query.cursor());
+    }
+
+    @Override
+    default FileInfo annotate(String key, Optional<VersionId> version, UnaryOperator<Notes> change)
+            throws KeplerException {
+        Annotation ofCurrent = new Annotation(this, change);
+        return CompareAndSet.repeatBlocking(() -> {
+            FileInfo seen = version.isPresent()
+                    ? versions()
+                            .snapshot(key, version.get(), GetOptions.defaults().withStoredBytes())
+                            .info()
+                    : head(key, GetOptions.defaults());
+            return version.isPresent()
+                    ? versions().replaceNotes(seen, change.apply(seen.notes()), false)
+                    : ofCurrent.attempt(seen);
+        });
+    }
+
+    @Override
+    default CompletableFuture<FileInfo> annotateAsync(
+            String key, Optional<VersionId> version, UnaryOperator<Notes> change) {
+        Annotation ofCurrent = new Annotation(this, change);
+        return CompareAndSet.repeat(() -> version.map(id -> versions()
+                        .snapshotAsync(key, id, GetOptions.defaults().withStoredBytes())
+                        .thenApply(FileSnapshot::info))
+                .orElseGet(() -> headAsync(key, GetOptions.defaults()))
+                .thenCompose(seen -> version.isPresent()
+                        ? versions().replaceNotesAsync(seen, change.apply(seen.notes()), false)
+                        : ofCurrent.attemptAsync(seen)));
     }
 
     /** Whether a node of this process serves it. Its caller then needs no access key, and may choose the tags of parts. */

@@ -4,14 +4,14 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.Notes;
 import java.util.concurrent.CompletableFuture;
 
-/** The part of {@code InnerBucket} that {@code Bucket.annotate} needs. It names neither, so that they form no cycle. */
-public interface InnerNotes extends OwnHandle.Only {
+/** The part of {@code InnerBucket} that {@code Annotation} needs. It names neither, so that they form no cycle. */
+public interface InnerNotes {
     /**
      * Replaces the notes of the version that is current at the commit, if it has the notes that were seen. So an append in between does
      * not make it fail. It neither compares nor changes the notes that {@code CurrentNotes.withoutKey} leaves out.
      */
     CompletableFuture<FileInfo> replaceCurrentNotesAsync(FileInfo seen, Notes notes, boolean overridesHold);
 
-    /** As {@link #replaceCurrentNotesAsync}, but it also fails if the version that was seen is no longer the current one. */
+    /** Replaces all notes of the version that was seen, if it is still the current one and has the notes that were seen. */
     CompletableFuture<FileInfo> replaceNotesIfCurrentAsync(FileInfo seen, Notes notes, boolean overridesHold);
 }

@@ -8,7 +8,7 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.NodeAdmin;
 import io.keplerfs.inner.InnerBucket;
-import io.keplerfs.inner.OwnHandle;
+import io.keplerfs.inner.OwnProxy;
 import io.keplerfs.inner.PathChange;
 import io.keplerfs.values.VersionId;
 import java.lang.reflect.InvocationTargetException;
@@ -141,7 +141,7 @@ final class Handles {
     }
 
     private static Object proxy(String description, Handler handler, Class<?>... types) {
-        return OwnHandle.proxy(
+        return OwnProxy.of(
                 (self, method, arguments) -> switch (method.getName()) {
                     case "equals" -> self == arguments[0];
                     case "hashCode" -> System.identityHashCode(self);

@@ -6,8 +6,6 @@ import io.keplerfs.FileInfo;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Notes;
 import io.keplerfs.PreconditionFailedException;
-import io.keplerfs.inner.CurrentNotes;
-import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.PathChange;
 import io.keplerfs.nio.protocol.FileNotes;
 import io.keplerfs.work.Interrupts;
@@ -140,7 +138,7 @@ record AttributeView(BucketPath path, String name) implements PosixFileAttribute
             if (stored.isEmpty()) {
                 FileTree.putMarker(path, FileNotes.with(Notes.NONE, notes));
             } else {
-                annotate(stored.get(), FileNotes.with(stored.get().notes(), notes));
+                annotate(stored.get(), notes);
             }
             return Optional.of(true);
         } catch (FileAlreadyExistsException taken) {
@@ -159,12 +157,12 @@ record AttributeView(BucketPath path, String name) implements PosixFileAttribute
         }
     }
 
-    private void annotate(FileInfo file, Notes notes) throws IOException {
-        if (!notes.equals(file.notes())) {
+    private void annotate(FileInfo file, Map<String, String> attributes) throws IOException {
+        if (!FileNotes.with(file.notes(), attributes).equals(file.notes())) {
             path.getFileSystem()
                     .repeats()
-                    .untilKnown(
-                            () -> CurrentNotes.OF_ANY_VERSION.replace(InnerBucket.notesOf(path.bucket()), file, notes));
+                    .untilKnown(() -> path.bucket()
+                            .annotate(file.key(), Optional.empty(), notes -> FileNotes.with(notes, attributes)));
         }
     }
 

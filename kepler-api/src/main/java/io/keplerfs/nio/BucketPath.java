@@ -6,7 +6,6 @@ import io.keplerfs.KeplerException;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.Waiting;
-import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.work.Interrupts;
 import java.io.File;
 import java.io.IOException;
@@ -244,9 +243,6 @@ final class BucketPath implements Path {
         }
         try {
             ListOptions firstKey = ListOptions.prefix(prefix()).withPageSize(1);
-            if (InnerBucket.needsBlockingCalls(bucket())) {
-                return !hasFile() && !bucket().listPage(firstKey).files().isEmpty();
-            }
             Bucket direct = Waiting.withoutCallbackExecutor(bucket());
             return direct.findAsync(key())
                             .get(URI_WAIT_SECONDS, TimeUnit.SECONDS)
@@ -258,7 +254,7 @@ final class BucketPath implements Path {
         } catch (InterruptedException interrupt) {
             Thread.currentThread().interrupt();
             return !Interrupts.mustStop() && isKnownAsDirectory();
-        } catch (ExecutionException | TimeoutException | KeplerException | IllegalStateException unknown) {
+        } catch (ExecutionException | TimeoutException | IllegalStateException unknown) {
             return false;
         }
     }

@@ -138,7 +138,7 @@ record OpenRequest(BucketPath path, Set<? extends OpenOption> options, Kind kind
     }
 
     VersionReader readerOf(FileSnapshot version) throws IOException {
-        // With a node of c786ab62, only a copy lets a file channel read on when its file is replaced.
+        // Without a handle, only a copy lets a file channel read on when its file is replaced.
         long ofFileChannel = VersionReader.isFleeting(version) ? Long.MAX_VALUE : MOST_COPIED_BYTES;
         return VersionReader.open(version, kind == Kind.FILE_CHANNEL && !writes() ? ofFileChannel : 0, memory());
     }

@@ -8,7 +8,6 @@ import io.keplerfs.ListPage;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.Waiting;
-import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.work.Retry;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -30,9 +29,7 @@ final class ParallelReads {
     }
 
     static Retry.Call<ListPage> page(BucketPath directory, ListOptions options) {
-        Bucket bucket = directory.bucket();
-        Retry.Call<ListPage> page =
-                start(bucket, direct -> direct.listPageAsync(options), () -> bucket.listPage(options));
+        Retry.Call<ListPage> page = start(directory, bucket -> bucket.listPageAsync(options));
         return () -> {
             try {
                 return page.run();
@@ -82,17 +79,11 @@ final class ParallelReads {
     }
 
     private static Retry.Call<Optional<FileInfo>> find(BucketPath path, String key) {
-        Bucket bucket = path.bucket();
-        return start(bucket, direct -> direct.findAsync(key), () -> bucket.find(key));
+        return start(path, bucket -> bucket.findAsync(key));
     }
 
-    /** Through an application's proxy, a read is only sent when the caller asks for its answer. */
-    private static <T> Retry.Call<T> start(
-            Bucket bucket, Function<Bucket, CompletableFuture<T>> async, Retry.Call<T> blocking) {
-        if (InnerBucket.needsBlockingCalls(bucket)) {
-            return blocking;
-        }
-        CompletableFuture<T> sent = async.apply(Waiting.withoutCallbackExecutor(bucket));
+    private static <T> Retry.Call<T> start(BucketPath path, Function<Bucket, CompletableFuture<T>> read) {
+        CompletableFuture<T> sent = read.apply(Waiting.withoutCallbackExecutor(path.bucket()));
         return () -> Waiting.forResult(sent);
     }
 }

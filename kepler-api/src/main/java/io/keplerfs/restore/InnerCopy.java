@@ -37,14 +37,12 @@ public interface InnerCopy extends MirrorCopy {
     Restored restoreWithAdvice(RestoreOptions options, Consumer<Finding> listener) throws IOException;
 
     /**
-     * Passes its warnings on. The default leaves them in the log.
+     * Passes its warnings on.
      *
      * @param warnings hears of risks, those of grants before the first file is written. They say nothing against a file or the backup
      */
-    default Restored restoreWithAdvice(RestoreOptions options, Consumer<Finding> listener, Consumer<String> warnings)
-            throws IOException {
-        return restoreWithAdvice(options, listener);
-    }
+    Restored restoreWithAdvice(RestoreOptions options, Consumer<Finding> listener, Consumer<String> warnings)
+            throws IOException;
 
     @Override
     default Report restore(RestoreOptions options, Consumer<Finding> listener) throws IOException {

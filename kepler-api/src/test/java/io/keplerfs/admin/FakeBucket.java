@@ -6,6 +6,8 @@ import io.keplerfs.Conflict;
 import io.keplerfs.ConflictPage;
 import io.keplerfs.Conflicts;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.ExpiryPage;
+import io.keplerfs.ExpiryRule;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
@@ -253,6 +255,27 @@ public final class FakeBucket implements Bucket {
     @Override
     public CompletableFuture<FileInfo> joinAsync(String key, List<Piece> pieces, PutOptions options) {
         throw new UnsupportedOperationException("joins are tested with real nodes");
+    }
+
+    @Override
+    public FileInfo append(String key, InputStream content, PutOptions options) {
+        throw new UnsupportedOperationException("appends are tested with real nodes");
+    }
+
+    @Override
+    public FileInfo annotate(String key, Optional<VersionId> version, UnaryOperator<Notes> change) {
+        throw new UnsupportedOperationException("notes are tested with real nodes");
+    }
+
+    @Override
+    public CompletableFuture<FileInfo> annotateAsync(
+            String key, Optional<VersionId> version, UnaryOperator<Notes> change) {
+        throw new UnsupportedOperationException("notes are tested with real nodes");
+    }
+
+    @Override
+    public CompletableFuture<ExpiryPage> dryRunExpiryAsync(ExpiryRule rule, Instant time, Optional<String> after) {
+        throw new UnsupportedOperationException("expiry is tested with real nodes");
     }
 
     @Override

@@ -5,12 +5,14 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketPage;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.ClusterStatus;
 import io.keplerfs.FileInfo;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerException;
 import io.keplerfs.KeplerListener;
+import io.keplerfs.ListOptions;
 import io.keplerfs.Member;
 import io.keplerfs.NodeHealth;
 import io.keplerfs.NotFoundException;
@@ -169,6 +171,11 @@ public final class FakeCluster implements KeplerCluster, ClusterAdmin {
     }
 
     @Override
+    public ClusterAdmin admin() {
+        return this;
+    }
+
+    @Override
     public FakeBucket bucket(String name) {
         FakeBucket existing = buckets.get(name);
         return existing == null ? new FakeBucket(this, name) : existing;
@@ -192,6 +199,22 @@ public final class FakeCluster implements KeplerCluster, ClusterAdmin {
         return answer(() -> buckets.keySet().stream()
                 .map(name -> new BucketInfo(name, NOW, BucketSettings.DEFAULTS))
                 .toList());
+    }
+
+    @Override
+    public CompletableFuture<BucketPage> bucketPageAsync(ListOptions options) {
+        return bucketsAsync().thenApply(all -> {
+            List<BucketInfo> rest = all.stream()
+                    .filter(bucket -> bucket.name().startsWith(options.prefix())
+                            && bucket.name().compareTo(options.after().orElse("")) > 0)
+                    .toList();
+            int size = options.pageSize();
+            return rest.size() > size
+                    ? new BucketPage(
+                            rest.subList(0, size),
+                            Optional.of(rest.get(size - 1).name()))
+                    : new BucketPage(rest, Optional.empty());
+        });
     }
 
     @Override
@@ -275,6 +298,16 @@ public final class FakeCluster implements KeplerCluster, ClusterAdmin {
                     case "listAsync" -> CompletableFuture.completedFuture(List.of());
                     default -> throw new UnsupportedOperationException(method.getName());
                 });
+    }
+
+    @Override
+    public Quotas quotas() {
+        throw new UnsupportedOperationException("tests of quotas use real nodes");
+    }
+
+    @Override
+    public DataKeys dataKeys() {
+        throw new UnsupportedOperationException("tests of data keys use real nodes");
     }
 
     @Override

@@ -4,6 +4,8 @@ import io.keplerfs.Bucket;
 import io.keplerfs.ChangePage;
 import io.keplerfs.Conflicts;
 import io.keplerfs.DeleteOptions;
+import io.keplerfs.ExpiryPage;
+import io.keplerfs.ExpiryRule;
 import io.keplerfs.FileInfo;
 import io.keplerfs.FileSnapshot;
 import io.keplerfs.GetOptions;
@@ -33,6 +35,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps files in a map and checks the conditions of puts. A test decides how each write ends. */
@@ -162,6 +165,27 @@ final class MemoryBucket implements Bucket {
     @Override
     public CompletableFuture<FileInfo> joinAsync(String key, List<Piece> pieces, PutOptions options) {
         throw new UnsupportedOperationException("joins are tested with real nodes");
+    }
+
+    @Override
+    public FileInfo append(String key, InputStream content, PutOptions options) {
+        throw new UnsupportedOperationException("appends are tested with real nodes");
+    }
+
+    @Override
+    public FileInfo annotate(String key, Optional<VersionId> version, UnaryOperator<Notes> change) {
+        throw new UnsupportedOperationException("notes are tested with real nodes");
+    }
+
+    @Override
+    public CompletableFuture<FileInfo> annotateAsync(
+            String key, Optional<VersionId> version, UnaryOperator<Notes> change) {
+        throw new UnsupportedOperationException("notes are tested with real nodes");
+    }
+
+    @Override
+    public CompletableFuture<ExpiryPage> dryRunExpiryAsync(ExpiryRule rule, Instant time, Optional<String> after) {
+        throw new UnsupportedOperationException("expiry is tested with real nodes");
     }
 
     @Override

@@ -73,6 +73,11 @@ public final class FakeNode implements KeplerNode, NodeAdmin {
     }
 
     @Override
+    public NodeAdmin admin() {
+        return this;
+    }
+
+    @Override
     public KeplerCluster cluster() {
         return cluster;
     }

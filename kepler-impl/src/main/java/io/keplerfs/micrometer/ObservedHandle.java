@@ -7,7 +7,7 @@ import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.NodeMaintenance;
 import io.keplerfs.inner.FleetingSnapshot;
 import io.keplerfs.inner.InnerBucket;
-import io.keplerfs.inner.OwnHandle;
+import io.keplerfs.inner.OwnProxy;
 import io.keplerfs.inner.PathChange;
 import io.keplerfs.text.ContentHeaders;
 import io.micrometer.observation.Observation;
@@ -43,7 +43,7 @@ record ObservedHandle(Class<?> type, Object target, Spans spans, Subject subject
                         FleetingSnapshot.class,
                         ContentHeaders.Holder.class)
                 .filter(candidate -> candidate.isInstance(target))
-                .filter(candidate -> candidate != InnerBucket.class || !OwnHandle.isImitation(target))
+                .filter(candidate -> candidate != InnerBucket.class || !OwnProxy.isForeign(target))
                 .distinct()
                 .toList();
         return TransparentProxy.of(interfaces, new ObservedHandle(type, target, spans, subject));
@@ -76,7 +76,7 @@ record ObservedHandle(Class<?> type, Object target, Spans spans, Subject subject
 
     /** Runs the default method on a proxy, so that each page is a span. The JDK does that only for a proxy of its own. */
     private @Nullable Object runDefault(Method listing, @Nullable Object[] arguments) throws Throwable {
-        Object pages = OwnHandle.proxy(this, type, Waiting.Direct.class);
+        Object pages = OwnProxy.of(this::invoke, type, Waiting.Direct.class);
         return InvocationHandler.invokeDefault(pages, listing, arguments);
     }
 

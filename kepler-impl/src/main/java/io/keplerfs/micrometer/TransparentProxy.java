@@ -1,6 +1,5 @@
 package io.keplerfs.micrometer;
 
-import io.keplerfs.inner.OwnHandle;
 import io.keplerfs.work.ClassFileWriter;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
@@ -21,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each list of interfaces has a subclass, whose methods are {@code return (Result) dispatch(number, new Object[] {arguments})}.
  */
-abstract class TransparentProxy extends OwnHandle {
+abstract class TransparentProxy {
 
     private static final Map<List<Class<?>>, Subclass> SUBCLASSES = new ConcurrentHashMap<>();
     private static final AtomicInteger LAST_NUMBER = new AtomicInteger();
@@ -88,7 +87,7 @@ abstract class TransparentProxy extends OwnHandle {
 
     /** Null if the object is no such proxy. */
     static @Nullable InvocationHandler handlerOf(Object object) {
-        return object instanceof TransparentProxy proxy && !isImitation(proxy) ? proxy.handler : null;
+        return object instanceof TransparentProxy proxy ? proxy.handler : null;
     }
 
     /** Each method of a subclass calls this one, with its own position in the list. */

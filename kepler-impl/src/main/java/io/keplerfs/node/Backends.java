@@ -170,7 +170,6 @@ final class Backends {
         provider.nodeStarts(options, HostText.bracketed(address.host()) + ":" + address.gossipPort());
         closeStack.add(() -> deregister(history));
         if (provider.registersNodes()) {
-            PlugInGaps.ofRegistry(options, provider).ifPresent(log::warn);
             closeStack.add(discovery::lookForFirstFile);
         }
     }
@@ -208,7 +207,6 @@ final class Backends {
             for (UnaryOperator<T> wrapper : wrappers) {
                 outer = Objects.requireNonNull(
                         wrapper.apply(outer), () -> "the function of wrap" + spi.getSimpleName() + " returned null");
-                PlugInGaps.ofWrapper(spi, inner, outer).ifPresent(log::warn);
             }
             return outer;
         } finally {

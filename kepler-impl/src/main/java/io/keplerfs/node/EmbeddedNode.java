@@ -135,6 +135,11 @@ final class EmbeddedNode implements KeplerNode, NodeAdmin, HostedNode {
     }
 
     @Override
+    public NodeAdmin admin() {
+        return this;
+    }
+
+    @Override
     public KeplerCluster cluster() {
         return forApplication;
     }

@@ -3,13 +3,8 @@ package io.keplerfs.node;
 import io.keplerfs.KeplerOptions;
 import io.keplerfs.SeedProvider;
 import io.keplerfs.spi.Transport;
-import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Names what a node loses through its plug-ins. These are warnings, because such a node works, and the loss may be intended. */
@@ -34,25 +29,12 @@ final class PlugInGaps {
         return gaps;
     }
 
-    /** Autopilot relies on the history of a seed provider that registers nodes. */
-    static Optional<String> ofRegistry(KeplerOptions options, SeedProvider registry) {
-        Set<String> lost = defaultsIn(SeedProvider.class, registry);
-        lost.retainAll(Set.of("history", "rememberCluster"));
-        return !options.autopilot() || lost.isEmpty()
-                ? Optional.empty()
-                : Optional.of(
-                        "the seed provider " + registry.getClass().getName() + " does not implement "
-                                + String.join(", ", lost)
-                                + ", so nodes with empty disks can found a second cluster. A wrapper must pass on all methods of SeedProvider");
-    }
-
     /** This gap is no warning, because each empty node could bootstrap a cluster of its own. */
     static void requireFounderChoice(KeplerOptions options, SeedProvider provider) {
         if (options.ownsData()
                 && options.disks().isPresent()
                 && options.expectedNodes() == 0
-                && (!provider.registersNodes()
-                        || defaultsIn(SeedProvider.class, provider).contains("claimBootstrap"))) {
+                && (!provider.registersNodes() || keepsDefaultClaim(provider))) {
             throw new IllegalArgumentException(
                     "the seed provider " + provider.getClass().getName()
                             + " cannot choose the node that bootstraps the cluster, so DISKS (disks) needs EXPECTED_NODES (expectedNodes). "
@@ -60,21 +42,9 @@ final class PlugInGaps {
         }
     }
 
-    /** The compiler demands only abstract methods of a wrapper. Repair and the format mark are among the others. */
-    static <T> Optional<String> ofWrapper(Class<T> spi, T inner, T wrapper) {
-        Set<String> lost = defaultsIn(spi, wrapper);
-        lost.removeAll(defaultsIn(spi, inner));
-        return lost.isEmpty()
-                ? Optional.empty()
-                : Optional.of(
-                        "the wrapper " + wrapper.getClass().getName() + " does not pass on " + String.join(", ", lost)
-                                + ", so the node works without these. Extend Forwarding" + spi.getSimpleName());
-    }
-
-    private static <T> Set<String> defaultsIn(Class<T> spi, T plugIn) {
-        return Stream.of(plugIn.getClass().getMethods())
-                .filter(method -> method.isDefault() && method.getDeclaringClass() == spi)
-                .map(Method::getName)
-                .collect(Collectors.toCollection(TreeSet::new));
+    private static boolean keepsDefaultClaim(SeedProvider provider) {
+        return Stream.of(provider.getClass().getMethods())
+                .anyMatch(method ->
+                        method.getName().equals("claimBootstrap") && method.getDeclaringClass() == SeedProvider.class);
     }
 }

@@ -25,11 +25,6 @@ record MeteredClient(Bucket bucket, AtomicInteger requests, Runnable closer) imp
                 requests.incrementAndGet();
                 return (CompletableFuture<?>) method.invoke(target, arguments);
             }
-
-            @Override
-            public boolean sendsAppends() {
-                return true;
-            }
         };
         SimThreads threads = new SimThreads();
         Bucket bucket = threads.carried(cluster.firstNode(), counter).bucket(MeteredCluster.BUCKET);

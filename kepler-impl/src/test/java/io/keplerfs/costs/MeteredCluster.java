@@ -10,7 +10,7 @@ import io.keplerfs.base.async.Patience;
 import io.keplerfs.base.wire.PushedStream;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.files.VirtualCluster;
-import io.keplerfs.inner.OwnHandle;
+import io.keplerfs.inner.OwnProxy;
 import io.keplerfs.nio.VirtualEnvironment;
 import io.keplerfs.sim.SimNetwork;
 import io.keplerfs.sim.whole.SimThreads;
@@ -125,7 +125,7 @@ final class MeteredCluster {
         Class<?>[] types = TypeToken.of(real.getClass()).getTypes().interfaces().rawTypes().stream()
                 .filter(type -> Modifier.isPublic(type.getModifiers()) && !HIDDEN.contains(type))
                 .toArray(Class<?>[]::new);
-        Object view = OwnHandle.proxy(
+        Object view = OwnProxy.of(
                 (self, method, given) -> callWithWholeBody(real, method, given == null ? new Object[0] : given), types);
         originals.put(view, real);
         return view;

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.DeleteOptions;
@@ -24,11 +23,8 @@ import io.keplerfs.inner.Annotation;
 import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.inner.MoveClaim;
 import io.keplerfs.inner.PathChange;
-import io.keplerfs.sim.whole.SimThreads;
 import io.keplerfs.values.VersionId;
 import java.io.ByteArrayInputStream;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -106,7 +102,7 @@ class BusyFileTest {
     void anAsyncFunctionThatEachAppendOvertakesRunsThreeTimes(boolean fails) {
         cluster.await(append(KEY, "start;"));
         AtomicInteger runs = new AtomicInteger();
-        Annotation annotation = new Annotation(InnerBucket.notesOf(bucket(2)), notes -> {
+        Annotation annotation = new Annotation(InnerBucket.require(bucket(2)), notes -> {
             if (runs.incrementAndGet() == 3 && fails) {
                 throw new IllegalStateException("broken");
             }
@@ -168,21 +164,12 @@ class BusyFileTest {
         assertThat(content(KEY)).isEqualTo("start;........");
     }
 
-    /** Has only the public calls, as an application's wrapper does. */
-    private static Bucket wrapped(Bucket bucket) {
-        return Reflection.newProxy(
-                Bucket.class,
-                (proxy, method, arguments) -> method.getName().equals("annotateAsync")
-                        ? InvocationHandler.invokeDefault(proxy, method, arguments)
-                        : method.invoke(bucket, arguments));
-    }
-
     @ParameterizedTest
-    @CsvSource({"OFF, false", "OFF, true", "ON, false", "ON, true"})
-    void aNoteBesideAMoveReachesTheTargetOrFindsNoFile(BucketSettings.Versioning versioning, boolean isWrapped) {
+    @CsvSource({"OFF", "ON"})
+    void aNoteBesideAMoveReachesTheTargetOrFindsNoFile(BucketSettings.Versioning versioning) {
         setVersioning(versioning);
         cluster.network.courier((from, to, kind) -> 2);
-        Bucket bucket = isWrapped ? wrapped(bucket(2)) : bucket(2);
+        Bucket bucket = bucket(2);
         for (int millis = 0; millis < 30; millis += 2) {
             cluster.put(1, KEY, new byte[1]);
             String target = "log." + millis;
@@ -232,37 +219,6 @@ class BusyFileTest {
         cluster.pass(Duration.ofSeconds(1));
 
         assertThat(append.isDone()).isEqualTo(!isMover);
-    }
-
-    @ParameterizedTest
-    @CsvSource({"OFF", "ON"})
-    void theAppendOfAnApplicationsBucketGetsItsTurn(BucketSettings.Versioning versioning) {
-        setVersioning(versioning);
-        cluster.await(append(KEY, "start;"));
-        cluster.nodes.forEach(each -> cluster.network.slow(each.id(), each == cluster.node(2) ? 8 : 2));
-        CompletableFuture<FileInfo> appender = appendWithoutRest();
-        AtomicInteger calls = new AtomicInteger();
-        try (SimThreads threads = new SimThreads()) {
-            Bucket real = threads.blocking(cluster.node(2).cluster).bucket(VirtualCluster.BUCKET);
-            Bucket wrapper = Reflection.newProxy(Bucket.class, (self, method, arguments) -> {
-                assertThat(calls.incrementAndGet()).isLessThan(60);
-                for (int delay = 0; delay < 12; delay++) {
-                    real.find("far away");
-                }
-                try {
-                    return method.getName().equals("append")
-                            ? InvocationHandler.invokeDefault(self, method, arguments)
-                            : method.invoke(real, arguments);
-                } catch (InvocationTargetException failure) {
-                    throw failure.getCause();
-                }
-            });
-            cluster.await(threads.start(cluster.node(2).life(), () -> wrapper.append(KEY, "mine".getBytes(UTF_8))));
-        }
-
-        rests = true;
-        cluster.await(appender);
-        assertThat(content(KEY)).matches("start;\\.*mine\\.*");
     }
 
     private MoveClaim claim(String sourceKey) {

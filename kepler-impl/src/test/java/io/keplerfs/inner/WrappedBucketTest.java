@@ -3,6 +3,7 @@ package io.keplerfs.inner;
 import static java.nio.file.StandardWatchEventKinds.ENTRY_CREATE;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.reflect.Reflection;
 import io.keplerfs.Bucket;
@@ -11,10 +12,6 @@ import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
 import io.keplerfs.KeplerOptions;
-import io.keplerfs.PartUpload;
-import io.keplerfs.PartUploads;
-import io.keplerfs.PendingFile;
-import io.keplerfs.PutOptions;
 import io.keplerfs.Waiting;
 import io.keplerfs.folder.PrefixWatch;
 import io.keplerfs.junit.KeplerTestCluster;
@@ -22,12 +19,10 @@ import io.keplerfs.micrometer.KeplerObservations;
 import io.keplerfs.nio.Intercepted;
 import io.keplerfs.nio.KeplerFileSystems;
 import io.micrometer.observation.ObservationRegistry;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.nio.file.FileSystem;
 import java.nio.file.Files;
@@ -42,10 +37,8 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Flow;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
-import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -54,14 +47,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.aop.framework.ProxyFactory;
-import org.springframework.objenesis.SpringObjenesis;
-import org.springframework.util.ReflectionUtils;
 
 /** However an application wraps a bucket, its wrapper sees each call, and only documented ones. */
 @Tag("long")
 @Timeout(90)
 class WrappedBucketTest {
-    private static final AtomicInteger CALLBACKS = new AtomicInteger();
     private static KeplerNode node;
     private static KeplerCluster remote;
 
@@ -81,10 +71,6 @@ class WrappedBucketTest {
     static void start() throws IOException {
         node = KeplerNode.start(KeplerOptions.inMemory("a", InMemoryNetwork.create())
                 .httpPort(0)
-                .callbackExecutor(task -> {
-                    CALLBACKS.incrementAndGet();
-                    new Thread(task).start();
-                })
                 .build());
         remote = KeplerCluster.connect(node.httpUri().orElseThrow().toString());
     }
@@ -127,19 +113,6 @@ class WrappedBucketTest {
         calls.add(new Call(method, Arrays.toString(arguments)));
     }
 
-    /** Mockito makes a spy in this way. It then needs an agent to see the calls, and these tests run without one. */
-    private static Bucket spyOf(Bucket real) {
-        Bucket spy = new SpringObjenesis().newInstance(real.getClass());
-        ReflectionUtils.doWithFields(
-                real.getClass(),
-                field -> {
-                    field.setAccessible(true);
-                    field.set(spy, field.get(real));
-                },
-                field -> !Modifier.isStatic(field.getModifiers()));
-        return spy;
-    }
-
     private static Bucket traced(Bucket bucket) {
         KeplerCluster cluster = Reflection.newProxy(KeplerCluster.class, (self, method, arguments) -> bucket);
         return KeplerObservations.of(ObservationRegistry.create())
@@ -179,63 +152,12 @@ class WrappedBucketTest {
             assertThat(argumentsOf("changePage"))
                     .isNotEmpty()
                     .noneMatch(cursor -> cursor.matches(".*(wait|only)\\..*"));
+            assertThat(argumentsOf("annotate")).anyMatch(key -> key.contains("inbox/order"));
             assertThat(argumentsOf("delete"))
                     .anyMatch(key -> key.contains("inbox/order"))
                     .anyMatch(key -> key.contains("inbox/done"));
             assertThat(argumentsOf("listPage")).anyMatch(options -> options.contains("inbox/absent"));
         }
-    }
-
-    /** The caller may be the last free thread of that executor. */
-    @Test
-    void blockingCallsThroughAProxyOrASpyDoNotNeedTheCallbackExecutor() throws IOException {
-        Bucket real = node.cluster().createBucket("pooled");
-        Bucket proxy = wrap(Wrapper.SPRING_AOP, real);
-        SoftAssertions all = new SoftAssertions();
-        for (Bucket wrapped : List.of(proxy, traced(proxy), spyOf(real), traced(spyOf(real)))) {
-            CALLBACKS.set(0);
-            try (FileSystem files = KeplerFileSystems.of(wrapped)) {
-                Path inbox = Files.createDirectory(files.getPath("/" + UUID.randomUUID()));
-                Path done = Files.move(Files.writeString(inbox.resolve("order"), "a"), inbox.resolve("done"));
-                assertThat(done).hasContent("a");
-                Files.delete(Files.copy(done, inbox.resolve("copy")));
-                all.assertThat(CALLBACKS.getAndSet(0)).as("files").isZero();
-
-                assertThat(inbox.toUri().toString()).endsWith("/");
-                assertThat(done.toUri().toString()).endsWith("done");
-                assertThat(inbox.resolve("absent").toUri().toString()).endsWith("absent");
-                all.assertThat(CALLBACKS.getAndSet(0)).as("URIs").isZero();
-
-                wrapped.find(done.toString().substring(1));
-                all.assertThat(CALLBACKS.get()).as("find").isZero();
-            }
-        }
-        all.assertAll();
-    }
-
-    @Test
-    void partsThroughAProxyOfTheUploadDoNotNeedTheCallbackExecutor() throws IOException {
-        Bucket real = node.cluster().createBucket("parts");
-        byte[] content = new byte[100];
-        PendingFile file = new PendingFile((Bucket) withProxiedUploads(real), "file", PutOptions.defaults());
-        CALLBACKS.set(0);
-
-        file.putPartAhead(() -> new ByteArrayInputStream(content));
-        file.complete(PutOptions.defaults());
-
-        assertThat(CALLBACKS).hasValue(0);
-        assertThat(calls).anyMatch(call -> call.method.getDeclaringClass() == PartUpload.class);
-        assertThat(real.find("file").orElseThrow().sizeBytes()).isEqualTo(content.length);
-    }
-
-    private Object withProxiedUploads(Object real) {
-        ProxyFactory factory = new ProxyFactory(real);
-        factory.addAdvice((MethodInterceptor) call -> {
-            note(call.getMethod(), call.getArguments());
-            Object result = call.proceed();
-            return result instanceof PartUploads || result instanceof PartUpload ? withProxiedUploads(result) : result;
-        });
-        return factory.getProxy();
     }
 
     private List<String> argumentsOf(String method) {
@@ -291,7 +213,7 @@ class WrappedBucketTest {
     }
 
     @Test
-    void theWrappersOfTheProjectPassTheInterfaceOnAndTheirImitationsDoNot() throws Exception {
+    void theWrappersOfTheProjectPassTheInterfaceOnAndOtherProxiesDoNot() throws Exception {
         try (KeplerTestCluster test = KeplerTestCluster.start(1)) {
             Bucket embedded = node.cluster().createBucket("own");
             for (Bucket own : List.of(
@@ -306,12 +228,11 @@ class WrappedBucketTest {
                                 .get()
                                 .obstacle())
                         .isPresent();
-                assertThat(InnerBucket.of(wrap(Wrapper.SPRING_AOP, own))).isEmpty();
-            }
-            for (Bucket own : List.of(embedded, remote.bucket("own"), traced(embedded))) {
-                Bucket spy = spyOf(own);
-                assertThat(InnerBucket.of(spy)).isEmpty();
-                assertThat(Waiting.withoutCallbackExecutor(spy)).isSameAs(spy);
+                Bucket proxy = wrap(Wrapper.SPRING_AOP, own);
+                assertThat(Waiting.withoutCallbackExecutor(proxy)).isSameAs(proxy);
+                assertThatThrownBy(() -> InnerBucket.require(proxy))
+                        .isInstanceOf(IllegalArgumentException.class)
+                        .hasMessageContaining("without its wrapper or proxy");
             }
             assertThat(calls).isEmpty();
         }

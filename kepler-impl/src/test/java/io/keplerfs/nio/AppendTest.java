@@ -35,9 +35,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.PipedInputStream;
 import java.io.SequenceInputStream;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -69,8 +66,7 @@ class AppendTest {
 
     enum Way {
         EMBEDDED,
-        REMOTE,
-        DEFAULT_METHOD
+        REMOTE
     }
 
     @BeforeAll
@@ -109,19 +105,6 @@ class AppendTest {
         return switch (way) {
             case EMBEDDED -> bucket;
             case REMOTE -> remote.bucket(bucket.name());
-            case DEFAULT_METHOD -> {
-                Bucket real = remote.bucket(bucket.name());
-                yield (Bucket) Proxy.newProxyInstance(
-                        Bucket.class.getClassLoader(), new Class<?>[] {Bucket.class}, (proxy, method, arguments) -> {
-                            try {
-                                return method.getName().equals("append")
-                                        ? InvocationHandler.invokeDefault(proxy, method, arguments)
-                                        : method.invoke(real, arguments);
-                            } catch (InvocationTargetException failure) {
-                                throw failure.getCause();
-                            }
-                        });
-            }
         };
     }
 
@@ -143,14 +126,7 @@ class AppendTest {
 
     /** The sizes leave a manifest, a block and a chunk, end on their borders, and end within a block of AES. */
     @ParameterizedTest
-    @CsvSource({
-        "EMBEDDED, false",
-        "EMBEDDED, true",
-        "REMOTE, false",
-        "REMOTE, true",
-        "DEFAULT_METHOD, false",
-        "DEFAULT_METHOD, true"
-    })
+    @CsvSource({"EMBEDDED, false", "EMBEDDED, true", "REMOTE, false", "REMOTE, true"})
     @Tag("long")
     void bytesOfAnySizeFollowEachOther(Way way, boolean encrypts) throws IOException {
         node.cluster().changeBucket(bucket.name(), settings -> encrypts ? settings.withEncryption() : settings);

@@ -4,7 +4,7 @@ import io.keplerfs.Bucket;
 import io.keplerfs.PartUpload;
 import io.keplerfs.Versions;
 import io.keplerfs.inner.InnerBucket;
-import io.keplerfs.inner.OwnHandle;
+import io.keplerfs.inner.OwnProxy;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.util.List;
@@ -38,7 +38,7 @@ public interface Intercepted {
     }
 
     private <T> T proxy(Class<T> type, String prefix, T real) {
-        return type.cast(OwnHandle.proxy(
+        return type.cast(OwnProxy.of(
                 (proxy, method, given) -> {
                     Object[] arguments = given == null ? new Object[0] : given;
                     Call call = () -> {

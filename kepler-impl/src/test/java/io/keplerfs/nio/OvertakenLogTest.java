@@ -83,7 +83,7 @@ class OvertakenLogTest {
         Intercepted network = (name, arguments, call) -> {
             if (name.startsWith("changePath")) {
                 throw new PreconditionFailedException("the node declines");
-            } else if (name.contains("replace")) {
+            } else if (name.equals("annotate")) {
                 bucket.delete("log");
             }
             return call.run();

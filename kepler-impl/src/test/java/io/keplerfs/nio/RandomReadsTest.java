@@ -17,12 +17,11 @@ import io.keplerfs.KeplerNode;
 import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
 import io.keplerfs.inner.FleetingSnapshot;
-import io.keplerfs.inner.OwnHandle;
+import io.keplerfs.inner.OwnProxy;
 import io.keplerfs.nio.memory.ChannelMemory;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.lang.reflect.InvocationHandler;
 import java.nio.ByteBuffer;
 import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.ClosedChannelException;
@@ -122,7 +121,7 @@ class RandomReadsTest {
     }
 
     private Object counted(FileSnapshot real) {
-        InvocationHandler handler = (proxy, method, arguments) -> {
+        OwnProxy handler = (proxy, method, arguments) -> {
             if (method.getName().equals("endsWithVersion") && isNodeOld) {
                 return true;
             } else if (!method.getName().equals("stream")) {
@@ -139,7 +138,7 @@ class RandomReadsTest {
                 }
             };
         };
-        return OwnHandle.proxy(handler, FileSnapshot.class, FleetingSnapshot.class);
+        return OwnProxy.of(handler, FileSnapshot.class, FleetingSnapshot.class);
     }
 
     private static ByteBuffer expected(long position, int length) {

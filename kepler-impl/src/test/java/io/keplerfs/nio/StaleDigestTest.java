@@ -4,11 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.reflect.Reflection;
-import io.keplerfs.Bucket;
 import io.keplerfs.PutOptions;
 import java.io.IOException;
-import java.lang.reflect.InvocationHandler;
 import java.nio.channels.FileChannel;
 import java.util.Map;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -21,7 +18,7 @@ class StaleDigestTest {
     static final TestFiles FILES = new TestFiles();
 
     @ParameterizedTest
-    @ValueSource(strings = {"append", "joined append", "patch", "truncate"})
+    @ValueSource(strings = {"append", "patch", "truncate"})
     void onlyTheDigestsGo(String change) throws IOException {
         assertThat(after(change, Map.of("Md5chksum", "old"))).isEmpty();
         assertThat(after(change, Map.of("s3cmd-attrs", "gid:0/md5:9e10/mode:1", "author", "ada")))
@@ -30,15 +27,9 @@ class StaleDigestTest {
 
     private static Map<String, String> after(String change, Map<String, String> metadata) throws IOException {
         FILES.bucket.put("file", new byte[400_000], PutOptions.defaults().withMetadata(metadata));
-        Bucket joining = Reflection.newProxy(
-                Bucket.class,
-                (self, method, arguments) -> method.getName().equals("append")
-                        ? InvocationHandler.invokeDefault(self, method, arguments)
-                        : method.invoke(FILES.bucket, arguments));
         try (FileChannel channel = FileChannel.open(FILES.path("file"), WRITE)) {
             switch (change) {
                 case "append" -> FILES.bucket.append("file", new byte[1]);
-                case "joined append" -> joining.append("file", new byte[1]);
                 case "patch" -> channel.write(UTF_8.encode("x"));
                 default -> channel.truncate(300_000);
             }

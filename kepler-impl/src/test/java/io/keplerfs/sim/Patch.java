@@ -48,7 +48,6 @@ public final class Patch {
     private static final Supplier<List<Path>> SOURCES = Suppliers.memoize(() -> Stream.of(
                     "src/main/java",
                     "src/test/java/io/keplerfs/sim/paths",
-                    "../kepler-api/src/main/java/io/keplerfs/JoinedAppend.java",
                     "../kepler-api/src/main/java/io/keplerfs/inner",
                     "../kepler-api/src/main/java/io/keplerfs/jdbc",
                     "../kepler-api/src/main/java/io/keplerfs/lock/file",

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.mockito.Mockito.mock;
-import static org.mockito.Mockito.when;
 
 import io.keplerfs.InMemoryNetwork;
 import io.keplerfs.KeplerCluster;
@@ -56,12 +55,9 @@ class InjectedProxyTest {
     }
 
     @Test
-    void aMockOrAFakeHasNoAdministration() {
+    void aMockHasNoAdministration() {
         KeplerNode node = mock(KeplerNode.class);
         assertThat(NodeAdmin.find(node)).isEmpty();
-
-        when(node.admin()).thenCallRealMethod();
-        assertThatThrownBy(node::admin).isInstanceOf(UnsupportedOperationException.class);
         assertThatThrownBy(() -> NodeAdmin.of(node)).isInstanceOf(IllegalArgumentException.class);
     }
 

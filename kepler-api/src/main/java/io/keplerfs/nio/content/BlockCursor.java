@@ -99,7 +99,7 @@ final class BlockCursor implements Closeable {
         } finally {
             lock.unlock();
         }
-        if (FleetingSnapshot.of(file).isPresent()) {
+        if (file instanceof FleetingSnapshot) {
             enterIdle();
         }
     }
@@ -145,7 +145,7 @@ final class BlockCursor implements Closeable {
     }
 
     private void leaveIdle() {
-        if (FleetingSnapshot.of(file).isPresent()) {
+        if (file instanceof FleetingSnapshot) {
             synchronized (IDLE) {
                 IDLE.remove(this);
             }

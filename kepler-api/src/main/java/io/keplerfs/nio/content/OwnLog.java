@@ -6,9 +6,7 @@ import io.keplerfs.ForbiddenException;
 import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.Notes;
-import io.keplerfs.PreconditionFailedException;
 import io.keplerfs.inner.CurrentNotes;
-import io.keplerfs.inner.InnerBucket;
 import io.keplerfs.nio.protocol.FileNotes;
 import java.time.Instant;
 import java.util.Map;
@@ -65,18 +63,20 @@ public final class OwnLog {
         if (isNoteRefused || createdAt(known).isPresent()) {
             return;
         }
-        Notes noted = FileNotes.withDistinctCreation(
-                known.notes(), FileNotes.modifiedAt(known), known.etag().hashCode());
         try {
-            try {
-                known = CurrentNotes.OF_ANY_VERSION.replace(InnerBucket.notesOf(bucket), known, noted);
-            } catch (PreconditionFailedException notedByOther) {
-                known = bucket.find(known.key()).orElse(known);
-            }
+            known = bucket.annotate(known.key(), Optional.empty(), this::withCreationTime);
         } catch (ForbiddenException | InvalidRequestException | UnsupportedOperationException refused) {
             isNoteRefused = true;
         } catch (KeplerException leftToNextAppend) {
             // Until then, the version tells.
         }
+    }
+
+    /** Other notes than the known ones may have a creation time by now, or belong to the next log. */
+    private Notes withCreationTime(Notes present) {
+        return CurrentNotes.withoutKey(present).equals(CurrentNotes.withoutKey(known.notes()))
+                ? FileNotes.withDistinctCreation(
+                        present, FileNotes.modifiedAt(known), known.etag().hashCode())
+                : present;
     }
 }

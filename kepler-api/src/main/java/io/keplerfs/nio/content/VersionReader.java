@@ -57,8 +57,7 @@ public final class VersionReader implements Closeable {
 
     private VersionReader(FileSnapshot version, Source source) {
         this.info = version.info();
-        this.mayBeEncrypted =
-                FleetingSnapshot.of(version).map(FleetingSnapshot::isEncrypted).orElseGet(info::isEncrypted);
+        this.mayBeEncrypted = version instanceof FleetingSnapshot remote ? remote.isEncrypted() : info.isEncrypted();
         this.source = source;
     }
 
@@ -68,11 +67,10 @@ public final class VersionReader implements Closeable {
         return reason instanceof NotFoundException;
     }
 
-    /** Whether the bytes of a version can no longer be requested once its file is replaced, as with a node of c786ab62. */
+    /** Whether the bytes of a version can no longer be requested once its file is replaced. */
     public static boolean isFleeting(FileSnapshot version) {
-        return FleetingSnapshot.of(version)
-                        .filter(FleetingSnapshot::endsWithVersion)
-                        .isPresent()
+        return version instanceof FleetingSnapshot remote
+                && remote.endsWithVersion()
                 && !version.info().versioned();
     }
 

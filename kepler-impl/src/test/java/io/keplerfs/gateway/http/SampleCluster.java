@@ -3,7 +3,9 @@ package io.keplerfs.gateway.http;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.reflect.TypeToken;
+import io.keplerfs.Bucket;
 import io.keplerfs.BucketInfo;
+import io.keplerfs.BucketPage;
 import io.keplerfs.BucketSettings;
 import io.keplerfs.Change;
 import io.keplerfs.ChangePage;
@@ -26,13 +28,12 @@ import io.keplerfs.PartUploadPage;
 import io.keplerfs.Receipt;
 import io.keplerfs.VersionPage;
 import io.keplerfs.admin.AccessKey;
+import io.keplerfs.admin.AccessKeyPage;
 import io.keplerfs.admin.ChunkReport;
 import io.keplerfs.admin.ClusterAdmin;
-import io.keplerfs.admin.ClusterUpgrade;
 import io.keplerfs.admin.EventFilter;
 import io.keplerfs.admin.FollowerStatus;
 import io.keplerfs.admin.MirrorOptions;
-import io.keplerfs.admin.Mirrors;
 import io.keplerfs.admin.RepairReport;
 import io.keplerfs.admin.RepairStatus;
 import io.keplerfs.admin.Right;
@@ -40,6 +41,8 @@ import io.keplerfs.admin.Rights;
 import io.keplerfs.admin.UpgradeStatus;
 import io.keplerfs.admin.User;
 import io.keplerfs.admin.ViewStatus;
+import io.keplerfs.inner.InnerBucket;
+import io.keplerfs.inner.OwnProxy;
 import io.keplerfs.values.Backlog;
 import io.keplerfs.values.ChunkId;
 import io.keplerfs.values.Contact;
@@ -53,7 +56,6 @@ import io.keplerfs.values.VersionId;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
-import java.lang.reflect.Proxy;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.time.Instant;
@@ -65,7 +67,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /** A cluster that answers each call with a fixed value of the type that the call returns. */
-final class SampleCluster implements InvocationHandler {
+final class SampleCluster implements OwnProxy {
     static final String UPLOAD_ID = "0123456789abcdef".repeat(2);
     static final ChunkId CHUNK = ChunkId.parse("ab".repeat(32));
 
@@ -178,27 +180,34 @@ final class SampleCluster implements InvocationHandler {
 
     @Override
     public Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
+        if (method.getName().equals("admin")) {
+            return proxy;
+        }
         return method.isDefault()
-                        && method.getReturnType() != ClusterUpgrade.class
-                        && method.getReturnType() != Mirrors.class
                 ? InvocationHandler.invokeDefault(proxy, method, arguments)
                 : sample(method.getGenericReturnType());
     }
 
     private Object sample(Type type) {
         Class<?> raw = TypeToken.of(type).getRawType();
-        if (type instanceof ParameterizedType container) {
+        if (raw == BucketPage.class) {
+            return new BucketPage(List.of((BucketInfo) sample(BucketInfo.class)), Optional.empty());
+        } else if (raw == AccessKeyPage.class) {
+            return new AccessKeyPage(List.of((AccessKey) sample(AccessKey.class)), Optional.empty());
+        } else if (raw == Map.class) {
+            return Map.of();
+        } else if (type instanceof ParameterizedType container) {
             Object content = sample(container.getActualTypeArguments()[0]);
             return raw == CompletableFuture.class
                     ? completedFuture(content)
                     : raw == List.class ? List.of(content) : Optional.of(content);
         }
         return raw.isInterface()
-                ? stub(raw)
+                ? stub(raw == Bucket.class ? InnerBucket.class : raw)
                 : samples.stream().filter(raw::isInstance).findFirst().orElseThrow();
     }
 
     private Object stub(Class<?>... interfaces) {
-        return Proxy.newProxyInstance(getClass().getClassLoader(), interfaces, this);
+        return OwnProxy.of(this, interfaces);
     }
 }

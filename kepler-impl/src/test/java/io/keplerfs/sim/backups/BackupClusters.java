@@ -112,11 +112,6 @@ final class BackupClusters implements FollowClock, SimThreads.Gate, AutoCloseabl
             public CompletableFuture<?> send(Object target, Method method, Object[] arguments) throws Exception {
                 return pass(() -> world.threads.ended((CompletableFuture<?>) method.invoke(target, arguments)));
             }
-
-            @Override
-            public boolean sendsAppends() {
-                return true;
-            }
         });
     }
 

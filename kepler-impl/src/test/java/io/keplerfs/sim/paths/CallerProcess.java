@@ -32,6 +32,7 @@ final class CallerProcess extends VirtualEnvironment implements Intercepted {
             "append",
             "join",
             "delete",
+            "annotate",
             "Versions.replaceNotes",
             "Versions.delete",
             "PartUpload.complete");

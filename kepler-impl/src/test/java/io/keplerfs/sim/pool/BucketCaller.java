@@ -286,10 +286,7 @@ final class BucketCaller extends Caller {
         readPresent(file);
         record(Kind.NOTES, file, call -> {
             call.seen = Seen.PRESENT;
-            bucket.annotate(key(file), Optional.empty(), notes -> {
-                call.attempts++;
-                return notes.with(MARK, Integer.toString(call.number));
-            });
+            bucket.annotate(key(file), Optional.empty(), notes -> notes.with(MARK, Integer.toString(call.number)));
         });
     }
 

@@ -94,9 +94,6 @@ final class Call {
     /** Whether one of its requests has failed, so that a move may have left its last step to others. */
     boolean isTroubled;
 
-    /** How many versions a change of notes has read, and tried to change. */
-    int attempts;
-
     /** Whether it has sent a write to its node. */
     boolean hasWritten;
 

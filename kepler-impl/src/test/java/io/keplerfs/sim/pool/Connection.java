@@ -243,11 +243,6 @@ final class Connection extends VirtualEnvironment implements SimThreads.Carrier 
         return answer;
     }
 
-    @Override
-    public boolean sendsAppends() {
-        return true;
-    }
-
     private void requireAlive(boolean diesNow) {
         isDead |= diesNow;
         if (isDead() && !failsOver) {

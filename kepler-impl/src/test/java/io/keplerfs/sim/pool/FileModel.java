@@ -29,9 +29,6 @@ import org.jspecify.annotations.Nullable;
 final class FileModel {
     private static final int UNKNOWN = -1;
 
-    /** Each one doubles the cost of the search. */
-    private static final int MOST_EARLIER_ATTEMPTS = 3;
-
     private final FilePair pair;
     private final Records records;
     private final List<Operation<State>> operations = new ArrayList<>();
@@ -74,7 +71,7 @@ final class FileModel {
     /**
      * @param transfers by the numbers of their calls
      * @param delivered the numbers of the fast writes that have taken effect, as far as that matters
-     * @param passedNanos fast writes and repeated changes of notes that end by this time can no longer take effect
+     * @param passedNanos fast writes that end by this time can no longer take effect
      */
     private record State(List<File> files, Map<Integer, Transfer> transfers, Set<Integer> delivered, long passedNanos) {
         State withDelivered(Call call) {
@@ -135,9 +132,6 @@ final class FileModel {
                 return file.mayExist() ? state : state.with(call.file, file.replaced(call, List.of(), 0));
             });
         }
-        if (call.kind == Kind.NOTES && call.way == Way.WRAPPER) {
-            addEarlierAttempts(call);
-        }
         if (call.isBlocked && !hasRival(call)) {
             add(call, true, state -> hasObstacle(call, state) ? state : null);
         } else if (call.outcome == Outcome.NOTHING || (call.isListing && isRaced(call)) || hasLeftNoTrace(call)) {
@@ -172,18 +166,6 @@ final class FileModel {
             }
             return next;
         }));
-    }
-
-    /** In a versioned bucket, each attempt of a wrapper's change of notes may take effect before the call ends (L31). */
-    private void addEarlierAttempts(Call call) {
-        int earlier = Math.min(MOST_EARLIER_ATTEMPTS, call.attempts - (call.mayHaveChanged() ? 1 : 0));
-        if (earlier > 0 && (pair.hasVersions || pair.calls.stream().anyMatch(any -> any.isKept))) {
-            for (int attempt = 0; attempt < earlier; attempt++) {
-                add(call, false, state -> state.passedNanos < call.returnedNanos ? after(call, state) : null);
-            }
-            long end = call.returnedNanos;
-            operations.add(Operation.certain("", end, end, state -> state.at(end)));
-        }
     }
 
     /** In a log that only grows, an append of unknown outcome whose record nobody has read can explain no result. */

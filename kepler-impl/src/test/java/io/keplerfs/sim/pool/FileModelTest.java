@@ -81,22 +81,15 @@ class FileModelTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "WRAPPER, true, 2, 30, true",
-        "WRAPPER, true, 2, 14, false",
-        "WRAPPER, true, 1, 30, false",
-        "WRAPPER, false, 2, 30, false",
-        "BUCKET, true, 2, 30, false"
-    })
-    void onlyAWrapperChangesTheNotesOfTwoVersions(
-            Way way, boolean isVersioned, int attempts, long endNanos, boolean isAllowed) {
-        call(Kind.PUT, Way.BUCKET, 1, 2).isKept = isVersioned;
-        call(Kind.NOTES, way, 10, endNanos).attempts = attempts;
+    @CsvSource({"WRAPPER", "BUCKET"})
+    void noCallChangesTheNotesOfTwoVersions(Way way) {
+        call(Kind.PUT, Way.BUCKET, 1, 2).isKept = true;
+        call(Kind.NOTES, way, 10, 30);
         call(Kind.READ, Way.BUCKET, 11, 12).seen = new Seen(true, List.of(1), null, 2);
         call(Kind.PUT, Way.BUCKET, 15, 16);
         call(Kind.READ, Way.BUCKET, 40, 41).seen = new Seen(true, List.of(4), null, 2);
 
-        assertThat(mayEndWith(4)).isEqualTo(isAllowed);
+        assertThat(mayEndWith(4)).isFalse();
     }
 
     @ParameterizedTest

@@ -7,7 +7,7 @@ import io.keplerfs.Bucket;
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.async.AsyncAppends;
-import io.keplerfs.inner.OwnHandle;
+import io.keplerfs.inner.OwnProxy;
 import io.keplerfs.sim.SimProcess;
 import io.keplerfs.sim.whole.SimThreads;
 import io.keplerfs.sim.whole.WholeNode;
@@ -87,7 +87,7 @@ final class RealNode extends WholeNode {
                 .toArray(Class<?>[]::new);
         return real == null || types.length == 0
                 ? real
-                : OwnHandle.proxy((self, method, arguments) -> call(real, method, arguments), types);
+                : OwnProxy.of((self, method, arguments) -> call(real, method, arguments), types);
     }
 
     private @Nullable Object call(Object real, Method method, Object[] arguments) throws Throwable {

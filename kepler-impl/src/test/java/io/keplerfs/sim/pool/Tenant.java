@@ -44,10 +44,10 @@ public final class Tenant {
         return wrap(Bucket.class, bucket);
     }
 
-    /** It implements the abstract methods and {@code append}. The others keep their defaults. */
+    /** It implements the abstract methods. The others keep their defaults. */
     private static <T> T wrap(Class<T> type, Object real) {
         return Reflection.newProxy(type, (self, method, given) -> {
-            if (method.isDefault() && !method.getName().equals("append")) {
+            if (method.isDefault()) {
                 return InvocationHandler.invokeDefault(self, method, given);
             }
             Object[] arguments = given == null ? new Object[0] : given;

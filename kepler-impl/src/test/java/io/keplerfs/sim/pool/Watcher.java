@@ -9,7 +9,7 @@ import io.keplerfs.Bucket;
 import io.keplerfs.Change;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.inner.InnerBucket;
-import io.keplerfs.inner.OwnHandle;
+import io.keplerfs.inner.OwnProxy;
 import io.keplerfs.nio.Intercepted.Killed;
 import io.keplerfs.sim.pool.Call.Seen;
 import io.keplerfs.sim.whole.World;
@@ -154,7 +154,7 @@ final class Watcher {
     }
 
     private Bucket relay(Thread own) {
-        InvocationHandler relay = (self, method, arguments) -> {
+        OwnProxy relay = (self, method, arguments) -> {
             if (method.getName().equals("name")) {
                 return bucket;
             } else if (method.getName().equals("changes")) {
@@ -172,7 +172,7 @@ final class Watcher {
                 throw new UnavailableException("the watch has ended", cancelled);
             }
         };
-        return (Bucket) OwnHandle.proxy(relay, isWrapped ? Bucket.class : InnerBucket.class);
+        return (Bucket) OwnProxy.of(relay, isWrapped ? Bucket.class : InnerBucket.class);
     }
 
     /** Like a remote client, it goes on at another node. */

@@ -42,7 +42,6 @@
  *   <li>A fast write may lose, and become a conflict (docs/guarantees.md#fast-writes)
  *   <li>A late duplicate may happen again (L1, L12, L30), and the second answer may differ (L2)
  *   <li>A node that has missed the start of versioning may keep no version (L7)
- *   <li>A wrapper's change of notes may happen twice (L31)
  * </ul>
  *
  * <p>It also checks that no keystream is used twice, and that no existing file loses the references to its chunks.

@@ -19,7 +19,7 @@ import io.keplerfs.admin.Quotas;
 import io.keplerfs.base.async.AsyncAppends;
 import io.keplerfs.base.async.Loop;
 import io.keplerfs.inner.InnerBucket;
-import io.keplerfs.inner.OwnHandle;
+import io.keplerfs.inner.OwnProxy;
 import io.keplerfs.sim.SimProcess;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -35,7 +35,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -87,11 +86,6 @@ public final class SimThreads implements AutoCloseable {
     public interface Carrier {
         /** Calls an async method of the target, and returns when its result is complete. */
         CompletableFuture<?> send(Object target, Method method, Object[] arguments) throws Exception;
-
-        /** Whether the node runs an append. Otherwise the caller joins the file and the bytes, as it does for an older node. */
-        default boolean sendsAppends() {
-            return false;
-        }
     }
 
     /** Unwinds the threads that are left at the end. */
@@ -202,16 +196,17 @@ public final class SimThreads implements AutoCloseable {
         Class<?>[] types = API.stream().filter(type -> type.isInstance(real)).toArray(Class<?>[]::new);
         return real == null || types.length == 0
                 ? real
-                : OwnHandle.proxy((view, method, arguments) -> call(real, view, method, arguments, carrier), types);
+                : OwnProxy.of((view, method, arguments) -> call(real, view, method, arguments, carrier), types);
     }
 
     private @Nullable Object call(Object real, Object view, Method method, Object[] arguments, Carrier carrier)
             throws Throwable {
-        if (method.getName().equals("append") && arguments[1] instanceof InputStream bytes && carrier.sendsAppends()) {
+        if (method.getName().equals("append") && arguments[1] instanceof InputStream bytes) {
             return append(real, (String) arguments[0], bytes, (PutOptions) arguments[2], carrier);
-        } else if (method.isDefault()
-                && !Set.of(CompletableFuture.class, Mirrors.class, DataKeys.class, Quotas.class)
-                        .contains(method.getReturnType())) {
+        } else if (method.getName().equals("annotate")) {
+            Method ofInner = InnerBucket.class.getMethod("annotate", method.getParameterTypes());
+            return InvocationHandler.invokeDefault(view, ofInner, arguments);
+        } else if (method.isDefault() && method.getReturnType() != CompletableFuture.class) {
             return InvocationHandler.invokeDefault(view, method, arguments);
         } else if (method.getName().equals("put")) {
             byte[] bytes = ((InputStream) arguments[1]).readAllBytes();

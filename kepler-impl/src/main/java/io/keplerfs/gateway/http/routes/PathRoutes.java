@@ -55,8 +55,7 @@ record PathRoutes(Admission admission) {
     private static Supplier<CompletableFuture<VersionId>> call(
             Exchange exchange, RequestTarget target, PathChange change) throws RefusedRequestException {
         PutOptions options = OptionsParser.pathChange(exchange.headers());
-        InnerBucket bucket =
-                InnerBucket.of(exchange.cluster().bucket(target.bucket())).orElseThrow();
+        InnerBucket bucket = InnerBucket.require(exchange.cluster().bucket(target.bucket()));
         return () -> bucket.changePathAsync(target.key(), change, options);
     }
 }

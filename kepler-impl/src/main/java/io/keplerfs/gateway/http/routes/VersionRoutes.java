@@ -127,10 +127,10 @@ record VersionRoutes(Admission admission) {
             CompletableFuture<FileInfo> changed;
             if (ifCurrent) {
                 changed = CurrentNotes.OF_SEEN_VERSION.replaceAsync(
-                        InnerBucket.notesOf(bucket), present, allowed, overridesHold);
+                        InnerBucket.require(bucket), present, allowed, overridesHold);
             } else if (ofCurrent) {
                 changed = CurrentNotes.OF_ANY_VERSION.replaceAsync(
-                        InnerBucket.notesOf(bucket), present, CurrentNotes.withKeyOf(present, allowed), overridesHold);
+                        InnerBucket.require(bucket), present, CurrentNotes.withKeyOf(present, allowed), overridesHold);
             } else {
                 changed = bucket.versions().replaceNotesAsync(present, allowed, overridesHold);
             }

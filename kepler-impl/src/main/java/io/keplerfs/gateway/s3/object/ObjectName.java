@@ -96,7 +96,7 @@ public record ObjectName(Call call, BucketInfo bucket, String key, Optional<Stri
                                 ? versions.replaceNotesAsync(seen, change.apply(seen.notes()), overridesHold)
                                 : CurrentNotes.OF_ANY_VERSION
                                         .replaceAsync(
-                                                InnerBucket.notesOf(files()),
+                                                InnerBucket.require(files()),
                                                 seen,
                                                 change.apply(seen.notes()),
                                                 overridesHold)

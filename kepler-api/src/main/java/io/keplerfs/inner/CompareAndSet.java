@@ -1,16 +1,20 @@
-package io.keplerfs;
+package io.keplerfs.inner;
 
+import io.keplerfs.KeplerException;
+import io.keplerfs.PreconditionFailedException;
+import io.keplerfs.UnavailableException;
+import io.keplerfs.Waiting;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** Repeats a read and a conditional write for as long as other writers come in between. */
-final class CompareAndSet {
+public final class CompareAndSet {
     /** Each lost attempt means that another writer has succeeded. So this many writers at once all succeed. */
     private static final int MOST_ATTEMPTS = 200;
 
     private CompareAndSet() {}
 
-    static <T> CompletableFuture<T> repeat(Supplier<CompletableFuture<T>> attempt) {
+    public static <T> CompletableFuture<T> repeat(Supplier<CompletableFuture<T>> attempt) {
         return Waiting.unwrapped(repeat(attempt, 1));
     }
 
@@ -24,12 +28,12 @@ final class CompareAndSet {
     }
 
     /** A read and a conditional write that block. */
-    interface BlockingAttempt<T> {
+    public interface BlockingAttempt<T> {
         T run() throws KeplerException;
     }
 
     /** Runs the attempts on the caller's thread. So an interrupt ends them, and tells whether a write may still happen. */
-    static <T> T repeatBlocking(BlockingAttempt<T> attempt) throws KeplerException {
+    public static <T> T repeatBlocking(BlockingAttempt<T> attempt) throws KeplerException {
         for (int number = 1; ; number++) {
             try {
                 return attempt.run();
