@@ -74,7 +74,7 @@ public interface DataKeys {
      * One step of a pass through the cluster.
      *
      * @param next the cursor of the next step. Empty after the last
-     * @param keys all keys of the node, with the data keys of this step. Empty from a node of release 9536aa84
+     * @param keys all keys of the node, with the data keys of this step
      */
     record Step(Counts counts, Optional<String> next, List<Key> keys) {
         public Step {

@@ -164,7 +164,7 @@ public interface MirrorCopy extends AutoCloseable {
 
         /**
          * Whether the copy is encrypted with a key of the nodes and was accepted without a MAC, so that a forgery would not show. The
-         * copies of release c786ab62 and earlier have none. See {@link RestoreOptions#withRequireMac}.
+         * oldest backups have none. See {@link RestoreOptions#withRequireMac}.
          */
         public boolean lacksMac() {
             return !outcome.needsALook() && Remark.WITHOUT_MAC.isIn(detail);

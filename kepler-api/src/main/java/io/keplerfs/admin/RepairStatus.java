@@ -25,8 +25,8 @@ import java.util.Optional;
  * @param bandwidthBytesPerSecond limit for copies in the background
  * @param trashBytes disk space of chunks in the trash, which are deleted after a retention of one day
  * @param unreferencedBytes disk space of chunks that no file needs as far as this node knows, and that are not in the trash yet
- * @param recurringJobs all work that the node repeats in the background, by name. Empty if an older release has sent or passed on the status
- * @param compression space saved by compressed chunks, and the progress. Empty if an older release has sent or passed on the status
+ * @param recurringJobs all work that the node repeats in the background, by name
+ * @param compression space saved by compressed chunks, and the progress. Empty if the node has not told
  */
 public record RepairStatus(
         NodeId node,

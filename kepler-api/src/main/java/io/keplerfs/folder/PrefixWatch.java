@@ -3,7 +3,6 @@ package io.keplerfs.folder;
 import io.keplerfs.Bucket;
 import io.keplerfs.Change;
 import io.keplerfs.ChangePage;
-import io.keplerfs.InvalidRequestException;
 import io.keplerfs.KeplerException;
 import io.keplerfs.inner.FeedSubscription;
 import io.keplerfs.work.FeedQuery;
@@ -24,24 +23,15 @@ import java.util.function.Predicate;
  * @param prefix any start of a key. Empty for the whole bucket
  */
 public record PrefixWatch(Bucket bucket, String prefix) {
-    /**
-     * Returns a cursor behind the changes so far, and before those that happen during this call. The cluster's time tells them apart.
-     * Through a node of an older release, it reads the feed to its end and lies behind both.
-     */
+    /** Returns a cursor behind the changes so far, and before those that happen during this call. The cluster's time tells them apart. */
     public String cursorOfNow() throws KeplerException {
         return pageOfNow().cursor();
     }
 
     private ChangePage pageOfNow() throws KeplerException {
         ChangePage page = bucket.changePage(Optional.empty());
-        try {
-            while (page.more()) {
-                page = bucket.changePage(Optional.of(ChangePage.SKIP + page.cursor()));
-            }
-        } catch (InvalidRequestException olderRelease) {
-            while (page.more()) {
-                page = bucket.changePage(Optional.of(page.cursor()));
-            }
+        while (page.more()) {
+            page = bucket.changePage(Optional.of(ChangePage.SKIP + page.cursor()));
         }
         return page;
     }

@@ -129,7 +129,7 @@ final class NewFile {
         try {
             reserved = path.getFileSystem().reservations().tryReserveForCopy(path.key());
         } catch (ForbiddenException onlyTheFile) {
-            // A wrapper, or the quota at an older node, may allow the file and refuse its reservation.
+            // A wrapper may allow the file and refuse its reservation.
             return Optional.of(OpenFile.toWrite(request, Optional.empty(), false, description));
         }
         if (reserved.isEmpty()) {

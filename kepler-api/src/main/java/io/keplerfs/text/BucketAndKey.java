@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
  * @param key all text after the first slash, exactly as it was given. It can be empty
  */
 public record BucketAndKey(String bucket, String key) {
-    /** Begins the advice behind a missing bucket. It reaches commands as text, also from older nodes, and some leave it out. */
+    /** Begins the advice behind a missing bucket. It reaches commands as text, and some leave it out. */
     public static final String ADVICE_TO_CREATE = ". Create it first, with 'kepler mb ";
 
     /** Follows a refused name in a message. */

@@ -47,7 +47,7 @@ public record EncryptionRule(String keyName, boolean isNamed) {
 
     /**
      * Whether {@link #note} has made the rule, so that no S3 client knows of SSE-KMS. PutBucketEncryption stores its document with a
-     * namespace. Release 9536aa84 did not, so its rules count as made here if they have the same form.
+     * namespace. Rules that were stored without one count as made here if they have the same form.
      */
     public static boolean isNative(Map<String, String> notes) {
         return in(notes)

@@ -300,9 +300,18 @@ public final class FakeCluster implements KeplerCluster, ClusterAdmin {
                 });
     }
 
+    /** It has counted no bucket. */
     @Override
     public Quotas quotas() {
-        throw new UnsupportedOperationException("tests of quotas use real nodes");
+        UsagePage empty = new UsagePage(List.of(), Optional.empty());
+        return (Quotas) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {Quotas.class},
+                (proxy, method, arguments) -> switch (method.getName()) {
+                    case "usagePage" -> empty;
+                    case "usagePageAsync" -> completedFuture(empty);
+                    default -> throw new UnsupportedOperationException(method.getName());
+                });
     }
 
     @Override

@@ -1,7 +1,6 @@
 package io.keplerfs.admin;
 
 import io.keplerfs.InvalidRequestException;
-import io.keplerfs.UnavailableException;
 import io.keplerfs.values.Backlog;
 import io.keplerfs.values.JobProgress;
 import io.keplerfs.values.NodeId;
@@ -54,9 +53,6 @@ public class FakeRepair implements ClusterRepair {
     /** The members that the next answers about missing files name as unchecked, one for each answer. */
     public final Queue<NodeId> unchecked = new ConcurrentLinkedQueue<>();
 
-    /** Whether it fails like the client of a gateway that has no list of missing files. */
-    public volatile boolean isOfOlderRelease;
-
     public List<String> orders() {
         return List.copyOf(orders);
     }
@@ -73,10 +69,6 @@ public class FakeRepair implements ClusterRepair {
 
     @Override
     public CompletableFuture<MissingFiles> missingFilesAsync(String after, int limit) {
-        if (isOfOlderRelease) {
-            return CompletableFuture.failedFuture(
-                    new UnavailableException("no such call", new UnsupportedOperationException()));
-        }
         List<MissingFiles.File> all = missing;
         int from = after.isEmpty() ? 0 : Integer.parseInt(after);
         List<MissingFiles.File> page =

@@ -88,7 +88,7 @@ public final class CompressionCommand extends JobsCommand {
                                     Amounts.bytes(status.savedBytes()),
                                     Amounts.bytes(status.pendingBytes()),
                                     state(status)),
-                            () -> table.row(node.label(), "-", "-", "-", "-", "-", "unknown to an older release"));
+                            () -> table.row(node.label(), "-", "-", "-", "-", "-", "unknown"));
         }
         return table.toString();
     }

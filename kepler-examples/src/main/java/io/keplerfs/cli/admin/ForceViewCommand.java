@@ -61,7 +61,7 @@ public final class ForceViewCommand extends ViewCommand {
         return code;
     }
 
-    /** False if the node cannot tell, as one of an older release. The view is forced, so the command must not fail. */
+    /** False if the node cannot tell. The view is forced, so the command must not fail. */
     private static boolean canLevelRise(KeplerCluster cluster) {
         try {
             UpgradeStatus status = ClusterAdmin.of(cluster).upgrade().status();

@@ -163,7 +163,7 @@ public final class MirrorCommand extends FollowerCommand {
                 output.jsonNote(note);
             });
         } catch (KeplerException unknown) {
-            // The mirror is added, and a node of an earlier release lacks this call.
+            // The mirror is added, so the command must not fail.
         }
     }
 

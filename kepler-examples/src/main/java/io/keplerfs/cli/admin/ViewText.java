@@ -23,7 +23,7 @@ record ViewText(ViewStatus view, Map<NodeId, String> labels) {
     /** With fewer replicas, a majority of the owners is all of them, so no node may ever be stopped. */
     private static final int FEWEST_REPLICAS = 3;
 
-    /** @param known labels that the command has seen. A node of an older release has no others to tell */
+    /** @param known labels that the command has seen */
     static ViewText of(ClusterViews views, ViewStatus view, Map<NodeId, String> known) {
         Map<NodeId, String> labels = new HashMap<>(known);
         if (!labels.keySet().containsAll(view.departed())) {

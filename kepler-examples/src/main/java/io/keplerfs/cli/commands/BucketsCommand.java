@@ -11,7 +11,6 @@ import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.BucketUsage;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.Quota;
-import io.keplerfs.cli.console.ErrorReport;
 import io.keplerfs.cli.console.ExitCode;
 import io.keplerfs.cli.console.JsonShapes;
 import io.keplerfs.cli.console.Output;
@@ -245,17 +244,9 @@ public final class BucketsCommand extends ClientCommand {
         }
     }
 
-    /** Empty if the release of the node knows no usage. */
     private static Map<String, BucketUsage> usageOf(KeplerCluster cluster, ListOptions page) throws IOException {
-        try {
-            return ClusterAdmin.of(cluster).quotas().usagePage(page).buckets().stream()
-                    .collect(Collectors.toMap(BucketUsage::bucket, usage -> usage));
-        } catch (UnavailableException | UnsupportedOperationException failure) {
-            if (ErrorReport.isCausedBy(failure, UnsupportedOperationException.class)) {
-                return Map.of();
-            }
-            throw failure;
-        }
+        return ClusterAdmin.of(cluster).quotas().usagePage(page).buckets().stream()
+                .collect(Collectors.toMap(BucketUsage::bucket, usage -> usage));
     }
 
     private static void show(BucketUsage usage, Output output) {

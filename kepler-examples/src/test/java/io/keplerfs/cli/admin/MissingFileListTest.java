@@ -96,14 +96,6 @@ class MissingFileListTest {
     }
 
     @Test
-    void statusAndRepairWorkThroughANodeOfAnOlderRelease() {
-        terminal.cluster().repair().isOfOlderRelease = true;
-
-        assertThat(terminal.run("status").exitCode()).isZero();
-        assertThat(terminal.run("repair").exitCode()).isZero();
-    }
-
-    @Test
     void theListCannotBeLimitedToOneNode() {
         assertThat(terminal.run("repair", "missing", "--node", "node-a").exitCode())
                 .isEqualTo(ExitCode.USAGE.code());

@@ -320,9 +320,8 @@ class BrowseCommandsTest {
         assertThat(json(result.out()).get("key").getAsString()).isEqualTo("new");
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aWatchLosesNoChangeWhileItFindsItsStart(boolean isOlderRelease) throws IOException {
+    @Test
+    void aWatchLosesNoChangeWhileItFindsItsStart() throws IOException {
         Bucket filled = newBucket(
                 IntStream.range(0, 300).mapToObj(number -> "old" + number).toArray(String[]::new));
         try (KeplerCluster remote =
@@ -334,9 +333,7 @@ class BrowseCommandsTest {
                     filled.put("new", new byte[1]);
                     filled.delete("old0");
                 }
-                // An older release takes no text with a dot for a cursor.
-                Optional<String> cursor = ((Optional<?>) arguments[0])
-                        .map(text -> (isOlderRelease && text.toString().contains(".") ? "." : "") + text);
+                Optional<String> cursor = ((Optional<?>) arguments[0]).map(String.class::cast);
                 return bucket.changePage(cursor);
             };
             Bucket watched =
@@ -348,7 +345,7 @@ class BrowseCommandsTest {
 
             assertThat(bucket.changePage(Optional.of(cursor)).changes())
                     .map(Change::key)
-                    .isEqualTo(isOlderRelease ? List.of() : List.of("new", "old0"));
+                    .isEqualTo(List.of("new", "old0"));
         }
     }
 
