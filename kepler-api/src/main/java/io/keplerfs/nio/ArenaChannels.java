@@ -1,6 +1,5 @@
 package io.keplerfs.nio;
 
-import io.keplerfs.work.ClassFileWriter;
 import java.lang.invoke.MethodHandles;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
@@ -55,7 +54,7 @@ final class ArenaChannels {
 
     private static byte[] classFile(Method map) {
         String name = BucketFileChannel.class.getPackageName() + ".ArenaFileChannel";
-        ClassFileWriter file = new ClassFileWriter(name, BucketFileChannel.class, List.of(), List.of(OpenFile.class));
+        ClassFileWriter file = new ClassFileWriter(name, BucketFileChannel.class, List.of(OpenFile.class));
         file.override(map)
                 .pushArguments()
                 .call("mapInArena", FileChannel.MapMode.class, long.class, long.class, Object.class);

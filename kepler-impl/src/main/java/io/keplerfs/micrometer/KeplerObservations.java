@@ -1,6 +1,7 @@
 package io.keplerfs.micrometer;
 
 import io.keplerfs.KeplerCluster;
+import io.keplerfs.micrometer.observed.ObservedKeplerCluster;
 import io.micrometer.observation.ObservationRegistry;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -51,7 +52,6 @@ public final class KeplerObservations {
      */
     public KeplerCluster observe(KeplerCluster cluster) {
         Objects.requireNonNull(cluster, "cluster");
-        return (KeplerCluster)
-                ObservedHandle.wrap(KeplerCluster.class, cluster, new Spans(registry, showsKeys), Subject.NONE);
+        return ObservedKeplerCluster.of(cluster, registry, showsKeys);
     }
 }

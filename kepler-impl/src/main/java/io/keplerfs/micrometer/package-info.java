@@ -3,14 +3,8 @@
  *
  * <pre>
  * KeplerMeters → for each registry: MeasureMeters (counters and gauges), CallTimers
- * KeplerObservations → ObservedHandle (a proxy for each handle; ApiMethod classifies its methods) → ObservedFuture, ObservedStream
- *                    → Spans (names and outcomes), Subject (bucket and key)
+ * KeplerObservations → the package observed
  * </pre>
- *
- * <p>{@code KeplerObservations} wraps clusters and buckets in proxies. So a new method is traced without further code,
- * and an application without Micrometer pays nothing. A proxy of the JDK would wrap the undeclared checked exceptions
- * that Kotlin and Lombok throw, and a bytecode library would be one more dependency. So {@code ClassFileWriter} writes
- * the proxy classes. The price is a reflective call, and that tracing needs a JVM that can define classes.
  */
 @NullMarked
 package io.keplerfs.micrometer;

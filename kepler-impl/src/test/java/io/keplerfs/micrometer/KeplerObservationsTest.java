@@ -20,6 +20,7 @@ import io.keplerfs.KeplerOptions;
 import io.keplerfs.ListOptions;
 import io.keplerfs.NotFoundException;
 import io.keplerfs.PutOptions;
+import io.keplerfs.Subscription;
 import io.keplerfs.Waiting;
 import io.keplerfs.admin.ClusterAdmin;
 import io.keplerfs.admin.NodeMaintenance;
@@ -55,6 +56,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -104,22 +106,19 @@ class KeplerObservationsTest {
         assertThat(registry.getCurrentObservation()).isNull();
     }
 
-    /** A new method that fails this test reaches no other node, and belongs in the list, or ApiMethod must learn its signature. */
+    /** The compiler demands only the abstract methods. A default one that is not forwarded would run on the wrapper. */
     @Test
-    void onlyTheseMethodsOfTheApiHaveNoSpan() {
-        assertThat(ApiCalls.methods())
-                .filteredOn(method -> ApiMethod.of(method).kind() == ApiMethod.Kind.LOCAL
-                        && !ApiMethod.of(method).returnsHandle()
-                        && method.getReturnType() != InputStream.class)
-                .map(method -> method.getDeclaringClass().getSimpleName() + "." + method.getName())
-                .containsExactlyInAnyOrder(
-                        "Bucket.changes",
-                        "Bucket.name",
-                        "FileSnapshot.info",
-                        "KeplerCluster.close",
-                        "KeplerCluster.onEvent",
-                        "PartUpload.id",
-                        "Subscription.close");
+    void everyMethodButTheListingsIsForwarded() throws ReflectiveOperationException {
+        for (Method method : ApiCalls.methods()) {
+            Class<?> handle = method.getDeclaringClass();
+            if (handle != Subscription.class) {
+                Class<?> observed = Class.forName("io.keplerfs.micrometer.observed.Observed" + handle.getSimpleName());
+                assertThat(observed.getMethod(method.getName(), method.getParameterTypes())
+                                .isDefault())
+                        .as(method.toString())
+                        .isEqualTo(List.of(Iterable.class, Stream.class).contains(method.getReturnType()));
+            }
+        }
     }
 
     @ParameterizedTest
@@ -329,11 +328,12 @@ class KeplerObservationsTest {
     }
 
     @Test
-    void castsAndComparisonsWorkAsWithoutObservations() {
+    void theAdministrationAndComparisonsWorkAsWithoutObservations() {
         KeplerCluster embedded = KeplerObservations.of(registry).observe(node.cluster());
 
-        assertThat(embedded).isInstanceOf(ClusterAdmin.class).isNotInstanceOf(NodeMaintenance.class);
-        assertThat(KeplerObservations.of(registry).observe(remote)).isInstanceOf(NodeMaintenance.class);
+        assertThat(ClusterAdmin.of(embedded)).isNotInstanceOf(NodeMaintenance.class);
+        assertThat(NodeMaintenance.of(KeplerObservations.of(registry).observe(remote)))
+                .isNotSameAs(remote);
         assertThat(embedded).isEqualTo(embedded.admin()).hasSameHashCodeAs(embedded.admin());
     }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.keplerfs.KeplerCluster;
 import io.keplerfs.KeplerNode;
-import io.keplerfs.micrometer.KeplerObservations;
+import io.keplerfs.micrometer.observed.ObservedKeplerCluster;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import java.util.List;
@@ -56,11 +56,8 @@ class ObservationConfigurationTest {
         Applications.plain()
                 .withUserConfiguration(Tracing.class)
                 .withPropertyValues("kepler.mode=client", "kepler.urls=http://127.0.0.1:1")
-                .run(application -> assertThat(application
-                                .getBean(KeplerCluster.class)
-                                .getClass()
-                                .getPackage())
-                        .isEqualTo(KeplerObservations.class.getPackage()));
+                .run(application ->
+                        assertThat(application.getBean(KeplerCluster.class)).isInstanceOf(ObservedKeplerCluster.class));
     }
 
     @Test

@@ -1,5 +1,6 @@
-package io.keplerfs.micrometer;
+package io.keplerfs.micrometer.observed;
 
+import io.keplerfs.FileStream;
 import io.micrometer.observation.Observation;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -23,11 +24,15 @@ final class ObservedStream extends FilterInputStream {
         long run() throws IOException;
     }
 
-    ObservedStream(InputStream content, Spans spans, Subject subject) {
+    ObservedStream(InputStream content, Observer observer) {
         super(content);
-        this.spans = spans;
-        this.subject = subject;
+        this.spans = observer.spans();
+        this.subject = observer.subject();
         this.parent = spans.current();
+    }
+
+    static FileStream ofFile(FileStream file, Observer observer) {
+        return new FileStream(file.info(), new ObservedStream(file, observer));
     }
 
     @Override

@@ -1,4 +1,4 @@
-package io.keplerfs.micrometer;
+package io.keplerfs.micrometer.observed;
 
 import io.keplerfs.Waiting;
 import io.micrometer.observation.Observation;
@@ -18,15 +18,12 @@ final class ObservedFuture {
      * @param wrap is applied to the result
      */
     @SuppressWarnings("try")
-    static CompletableFuture<@Nullable Object> of(
-            CompletableFuture<@Nullable Object> call,
-            Spans.Span span,
-            @Nullable Observation caller,
-            UnaryOperator<@Nullable Object> wrap) {
-        CompletableFuture<@Nullable Object> observed =
-                call instanceof Waiting.Write<@Nullable Object> write ? write.forWrapper() : new CompletableFuture<>();
+    static <R> CompletableFuture<R> of(
+            CompletableFuture<R> call, Spans.Span span, @Nullable Observation caller, UnaryOperator<R> wrap) {
+        CompletableFuture<R> observed =
+                call instanceof Waiting.Write<R> write ? write.forWrapper() : new CompletableFuture<>();
         call.whenComplete((result, failure) -> {
-            Runnable deliver = () -> complete(observed, wrap.apply(result), failure);
+            Runnable deliver = () -> complete(observed, failure == null ? wrap.apply(result) : result, failure);
             try {
                 span.end(failure);
                 try (Observation.Scope ignored = caller == null ? null : caller.openScope()) {
@@ -49,8 +46,7 @@ final class ObservedFuture {
         return observed;
     }
 
-    private static void complete(
-            CompletableFuture<@Nullable Object> future, @Nullable Object result, @Nullable Throwable failure) {
+    private static <R> void complete(CompletableFuture<R> future, R result, @Nullable Throwable failure) {
         if (failure == null) {
             future.complete(result);
         } else {

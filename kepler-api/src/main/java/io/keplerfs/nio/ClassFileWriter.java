@@ -1,4 +1,4 @@
-package io.keplerfs.work;
+package io.keplerfs.nio;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
  * Writes a class without fields, in the format of chapter 4 of the JVM specification. Its methods have no branch, so they need no stack
  * map. Not thread-safe.
  */
-public final class ClassFileWriter {
+final class ClassFileWriter {
     private static final int MAGIC = 0xcafebabe;
     private static final int JAVA_17 = 61;
 
@@ -27,20 +27,12 @@ public final class ClassFileWriter {
     private static final int NAME_AND_TYPE = 12;
 
     // The instructions.
-    private static final int SIPUSH = 0x11;
     private static final int ILOAD = 0x15;
-    private static final int AASTORE = 0x53;
-    private static final int DUP = 0x59;
     private static final int IRETURN = 0xac;
     private static final int RETURN = 0xb1;
     private static final int INVOKEVIRTUAL = 0xb6;
     private static final int INVOKESPECIAL = 0xb7;
-    private static final int INVOKESTATIC = 0xb8;
-    private static final int ANEWARRAY = 0xbd;
     private static final int CHECKCAST = 0xc0;
-
-    /** Besides the receiver and its arguments, the stack may hold a number, an array twice, and an index. */
-    private static final int EXTRA_STACK = 4;
 
     private final Class<?> parent;
     private final Output constants = new Output();
@@ -50,20 +42,19 @@ public final class ClassFileWriter {
     private int methodCount;
 
     /** Begins a subclass whose constructor passes arguments of the given types to that of its parent. */
-    public ClassFileWriter(String name, Class<?> parent, List<Class<?>> interfaces, List<Class<?>> constructor) {
+    ClassFileWriter(String name, Class<?> parent, List<Class<?>> constructor) {
         this.parent = parent;
-        declaration.shorts(Modifier.PUBLIC, type(name), type(parent.getName()), interfaces.size());
-        interfaces.forEach(one -> declaration.shorts(type(one.getName())));
+        declaration.shorts(Modifier.PUBLIC, type(name), type(parent.getName()), /* interfaces */ 0);
         MethodType signature = MethodType.methodType(void.class, constructor);
         new Code("<init>", signature).pushArguments().end(INVOKESPECIAL, "<init>", signature);
     }
 
     /** Begins a method that returns the result of one call to a method of the parent. */
-    public Code override(Method method) {
+    Code override(Method method) {
         return new Code(method.getName(), MethodType.methodType(method.getReturnType(), method.getParameterTypes()));
     }
 
-    public byte[] toBytes() {
+    byte[] toBytes() {
         Output file = new Output();
         file.integer(MAGIC).integer(JAVA_17).shorts(1 + constantNumbers.size()).all(constants);
         file.all(declaration).shorts(/* fields */ 0, methodCount).all(methods).shorts(/* attributes */ 0);
@@ -71,7 +62,7 @@ public final class ClassFileWriter {
     }
 
     /** Collects the arguments of the call that a method makes. {@link #call} adds the method to the class. */
-    public final class Code {
+    final class Code {
         private final String name;
         private final MethodType signature;
         private final Output code = new Output();
@@ -82,35 +73,13 @@ public final class ClassFileWriter {
             code.octet(ILOAD + variantOf(parent)).octet(0);
         }
 
-        public Code push(int number) {
-            code.octet(SIPUSH).shorts(number);
-            return this;
-        }
-
-        public Code pushArguments() {
+        Code pushArguments() {
             IntStream.range(0, signature.parameterCount()).forEach(this::load);
             return this;
         }
 
-        /** Pushes one {@code Object[]} with all arguments. */
-        public Code pushArgumentArray() {
-            push(signature.parameterCount());
-            code.octet(ANEWARRAY).shorts(type(Object.class.getName()));
-            for (int at = 0; at < signature.parameterCount(); at++) {
-                Class<?> parameter = signature.parameterType(at);
-                Class<?> box = signature.wrap().parameterType(at);
-                code.octet(DUP);
-                push(at).load(at);
-                if (parameter.isPrimitive()) {
-                    invoke(INVOKESTATIC, box, "valueOf", MethodType.methodType(box, parameter));
-                }
-                code.octet(AASTORE);
-            }
-            return this;
-        }
-
-        /** Calls a method of the parent that returns {@code Object}, and casts or unboxes its result. */
-        public void call(String target, Class<?>... parameters) {
+        /** Calls a method of the parent that returns {@code Object}, and casts its result. */
+        void call(String target, Class<?>... parameters) {
             end(INVOKEVIRTUAL, target, MethodType.methodType(Object.class, parameters));
         }
 
@@ -118,7 +87,7 @@ public final class ClassFileWriter {
             invoke(instruction, parent, target, ofTarget);
             returnResult();
             int locals = slotOf(signature.parameterCount());
-            Output attribute = new Output().shorts(locals + EXTRA_STACK, locals);
+            Output attribute = new Output().shorts(/* stack */ locals, locals);
             attribute.integer(code.size()).all(code).shorts(/* exception handlers */ 0, /* attributes */ 0);
             methods.shorts(Modifier.PUBLIC, text(name), text(signature.descriptorString()), /* attributes */ 1);
             methods.shorts(text("Code")).integer(attribute.size()).all(attribute);
@@ -131,11 +100,7 @@ public final class ClassFileWriter {
                 code.octet(RETURN);
                 return;
             }
-            Class<?> box = signature.wrap().returnType();
-            code.octet(CHECKCAST).shorts(type(box.getName()));
-            if (result.isPrimitive()) {
-                invoke(INVOKEVIRTUAL, box, result.getName() + "Value", MethodType.methodType(result));
-            }
+            code.octet(CHECKCAST).shorts(type(result.getName()));
             code.octet(IRETURN + variantOf(result));
         }
 

@@ -1,4 +1,4 @@
-package io.keplerfs.micrometer;
+package io.keplerfs.micrometer.observed;
 
 import com.google.common.base.CaseFormat;
 import io.keplerfs.KeplerException;
