@@ -9,7 +9,6 @@ import static io.keplerfs.settings.Kind.TEXT;
 import static io.keplerfs.settings.Kind.number;
 import static io.keplerfs.settings.Kind.time;
 
-import io.keplerfs.KeplerOptions;
 import io.keplerfs.spi.Keyring;
 import io.keplerfs.text.AddressRange;
 import io.keplerfs.text.BucketAndKey;
@@ -41,6 +40,9 @@ import org.jspecify.annotations.Nullable;
  * give {@code KeplerOptions} a getter and a method of the builder, and let {@code ConfigurationReferenceTest} rewrite the text files.
  */
 public final class Settings {
+    /** The value of {@link #BACKUP} for files that have no backup. */
+    public static final String NO_BACKUP = "none";
+
     /** The default of {@link #INLINE_LIMIT} for fast writes and for later versions of a key. */
     public static final int SMALL_INLINE_BYTES = 16 * 1024;
 
@@ -407,9 +409,7 @@ public final class Settings {
     }
 
     private static String checkBackup(String option, String given) {
-        return Words.keyword(given).equals(KeplerOptions.NO_BACKUP)
-                ? KeplerOptions.NO_BACKUP
-                : Words.named(option, () -> Target.checkName(given));
+        return Words.keyword(given).equals(NO_BACKUP) ? NO_BACKUP : Words.named(option, () -> Target.checkName(given));
     }
 
     private static String checkZone(String option, String given) {
