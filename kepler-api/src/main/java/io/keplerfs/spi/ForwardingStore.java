@@ -14,7 +14,7 @@ import java.util.function.Function;
  * io.keplerfs.KeplerOptions.Builder#wrapStore}. An override keeps the rules of {@link Store} on threads and blocking.
  *
  * <p>Default methods are passed on too, also those that later releases add. So an override of {@link #writeChunk} does not see
- * {@link #writeHashedChunk}, which gets the uploads of its own node. One of {@link #read} sees neither {@link #readRegister} nor {@link
+ * {@link #writeHashedChunk}, which gets most new chunks. One of {@link #read} sees neither {@link #readRegister} nor {@link
  * #readSummary}.
  *
  * <p>Chunks are read by {@code readChunk}, and metadata and small files change in {@code write}. Do not change the bytes of a chunk,

@@ -26,7 +26,7 @@ import java.util.regex.Pattern;
  * | text user id | text display name | text e-mail address, or empty
  * </pre>
  *
- * <p>Format 1 ends before the user. It is still written for a key that is its own user, so that earlier releases can read it.
+ * <p>Format 1 ends before the user. Such a key is its own user.
  */
 public record StoredKey(AccessKey key, String secret) {
     private static final int WITHOUT_USER = 1;
@@ -78,9 +78,8 @@ public record StoredKey(AccessKey key, String secret) {
 
     public byte[] toBytes() {
         User user = key.user();
-        boolean isOwnUser = user.equals(User.of(key.id()));
-        WireWriter bytes = new WireWriter()
-                .u8(isOwnUser ? WITHOUT_USER : WITH_USER)
+        return new WireWriter()
+                .u8(WITH_USER)
                 .text(key.name())
                 .text(secret)
                 .list(
@@ -88,13 +87,11 @@ public record StoredKey(AccessKey key, String secret) {
                         (out, grant) -> out.text(grant.pattern()).u8(1 << BITS.indexOf(grant.right())))
                 .int64(key.createdAt().toEpochMilli())
                 .int64(key.expiresAt().map(Instant::toEpochMilli).orElse(0L))
-                .bool(key.disabled());
-        return isOwnUser
-                ? bytes.toBytes()
-                : bytes.text(user.id())
-                        .text(user.displayName())
-                        .text(user.email().orElse(""))
-                        .toBytes();
+                .bool(key.disabled())
+                .text(user.id())
+                .text(user.displayName())
+                .text(user.email().orElse(""))
+                .toBytes();
     }
 
     /** @throws MalformedMessageException if the bytes are damaged, or from a later version */

@@ -118,8 +118,7 @@ final class StopConfirmation {
                 "the " + (ruleIn(source).isPresent() ? "pause" : "removal") + " is stored, but node "
                         + lease.file.metadata().getOrDefault("lease-owner", "") + " may still send changes of " + bucket
                         + " to target '" + target + "': it has not confirmed the stop within " + TIMEOUT.toSeconds()
-                        + " s. Either it waits for the target, or it runs an older release, which confirms no pause and"
-                        + " first ends its batch. Repeat the call to wait again, or stop that node",
+                        + " s. It may be waiting for the target. Repeat the call to wait again, or stop that node",
                 VersionId.NONE));
     }
 }

@@ -39,7 +39,7 @@ final class TargetFollower implements Runnable {
 
     private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
 
-    /** Below format level 2, each attempt asks all members. */
+    /** Follows a failure that will probably repeat, such as a user's bucket with the name of the system bucket. */
     private static final Duration REFUSED_PAUSE = Duration.ofSeconds(5);
 
     private static final Duration END_TIMEOUT = Duration.ofMillis(500);

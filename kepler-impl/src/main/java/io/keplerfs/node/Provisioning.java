@@ -87,7 +87,7 @@ public final class Provisioning implements AutoCloseable {
         return ended;
     }
 
-    /** A format level that is too low must not keep the application from being ready, because its rollout would stop. */
+    /** Rules that the cluster refuses must not keep the application from being ready, because its rollout would stop. */
     private static void setExpiry(KeplerCluster cluster, String bucket, List<ExpiryRule> rules) throws KeplerException {
         createBucket(cluster, bucket);
         try {

@@ -53,12 +53,12 @@ class UsersTest {
     }
 
     @Test
-    void aRecordOfAnEarlierReleaseIsItsOwnUserAndKeepsItsBytes() {
+    void aRecordOfAnEarlierReleaseIsItsOwnUser() {
         byte[] earlier = HexFormat.of().parseHex("01" + "016e" + "0173" + "00" + "00".repeat(16) + "00");
         StoredKey key = StoredKey.fromBytes("key", earlier);
 
         assertThat(key.key().user()).isEqualTo(User.of("key"));
-        assertThat(key.toBytes()).isEqualTo(earlier);
+        assertThat(StoredKey.fromBytes("key", key.toBytes())).isEqualTo(key);
     }
 
     private static KeyTable tableOf(List<StoredKey> all) {

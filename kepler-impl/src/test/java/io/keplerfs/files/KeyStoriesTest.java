@@ -19,6 +19,7 @@ import io.keplerfs.Piece;
 import io.keplerfs.PutOptions;
 import io.keplerfs.UnavailableException;
 import io.keplerfs.admin.DataKeys;
+import io.keplerfs.base.encryption.KeyFingerprints;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.cluster.rpc.MessageKind;
 import io.keplerfs.sim.SimNetwork.Courier;
@@ -494,18 +495,14 @@ class KeyStoriesTest {
     }
 
     @Test
-    void theReleasedRequestGetsTheFirstKeysAfterAReload() {
-        edit(2, NEW, OLD);
-        Map<String, String> first = cluster.await(cluster.node(1)
-                .rpc
-                .ask(
-                        cluster.node(2).id(),
-                        MessageKind.FIRST_KEYS.request(),
-                        Duration.ofSeconds(20),
-                        in -> in.map(WireReader::text, WireReader::text)));
+    void theResponseBeginsWithTheFirstKeysAsTheLastReleaseExpects() {
+        var keys = new KeyFingerprints(Map.of("default", List.of("new", "old")));
+        byte[] response =
+                new KeyMessages.Response(keys, List.of(), List.of(), "").write().toBytes();
 
-        assertThat(first).isEqualTo(Map.of("default", fingerprint(2, 1)));
-        assertThat(fingerprint(2, 2)).isEqualTo(fingerprint(1, 1));
+        assertThat(new WireReader(response).map(WireReader::text, WireReader::text))
+                .isEqualTo(Map.of("default", "new"));
+        assertThat(KeyMessages.Response.read(new WireReader(response)).keys()).isEqualTo(keys);
     }
 
     @Test

@@ -43,7 +43,7 @@ import java.util.regex.Pattern;
  * it. The card of a node without a cluster can end with {@code uuid founder}.
  *
  * <p>A label has 1 to 63 of {@code A-Za-z0-9._-}, a zone up to 63 characters, and a host up to 253 bytes. The gossip
- * port is at least 1. A weight is 1 to 100, or from format level 3 on 0 for a member without data. An incarnation is at
+ * port is at least 1. A weight is 1 to 100, or 0 for a member without data. An incarnation is at
  * most 2^62, waitMillis at most 60,000, and ageMinutes at most 527,040.
  */
 final class GossipCodec {

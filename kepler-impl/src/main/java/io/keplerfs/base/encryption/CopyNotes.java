@@ -18,7 +18,7 @@ import java.util.TreeMap;
  *   <li>A KeplerFS target that encrypts the copy of a plain file drops {@code s3.checksum} and {@code s3.multipart}. So
  *       that copy also has them with {@code kepler.origin.} before their names. The fingerprint tells such a copy from
  *       that of an encrypted file.
- *   <li>From level 6 on, a noncurrent copy at KeplerFS has its ACL in the note
+ *   <li>A noncurrent copy at KeplerFS has its ACL in the note
  *       {@code s3.inactiveAcl.<CRC-32 of kepler.origin, as little-endian hex>}.
  * </ul>
  */

@@ -9,10 +9,9 @@ import java.util.Optional;
  * The keys of one node, without their secrets.
  *
  * @param byName the fingerprints of each name, in the order of its keys. No list is empty
- * @param hasOnlyFirst true for a node of release 9536aa84, which tells only the first key of each name
  */
-public record KeyFingerprints(Map<String, List<String>> byName, boolean hasOnlyFirst) {
-    public static final KeyFingerprints NONE = new KeyFingerprints(Map.of(), false);
+public record KeyFingerprints(Map<String, List<String>> byName) {
+    public static final KeyFingerprints NONE = new KeyFingerprints(Map.of());
 
     public KeyFingerprints {
         byName = ImmutableSortedMap.copyOf(byName);

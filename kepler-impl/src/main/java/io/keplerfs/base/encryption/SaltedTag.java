@@ -10,7 +10,7 @@ import java.util.List;
  * name " " salt " " checksum        salt and checksum may be empty. The tag of any other part is only its name
  * </pre>
  *
- * <p>The salt has hexadecimal digits. For a part from S3, the name is its ETag. From format level 3 on, the Java and
+ * <p>The salt has hexadecimal digits. For a part from S3, the name is its ETag. The Java and
  * HTTP APIs encrypt too. The name is then the tag that the part would have unencrypted, or the letter {@code a} if an
  * append wrote it.
  *

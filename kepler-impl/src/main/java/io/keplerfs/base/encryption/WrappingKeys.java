@@ -96,12 +96,9 @@ public final class WrappingKeys {
                 secrets.containsKey(EncryptionRule.DEFAULT_KEY),
                 "the encryption keys need one with the name '%s'",
                 EncryptionRule.DEFAULT_KEY);
-        KeyFingerprints now = new KeyFingerprints(
-                Maps.transformValues(
-                        secrets,
-                        ofName ->
-                                ofName.stream().map(WrappingKeys::fingerprintOf).toList()),
-                false);
+        KeyFingerprints now = new KeyFingerprints(Maps.transformValues(
+                secrets,
+                ofName -> ofName.stream().map(WrappingKeys::fingerprintOf).toList()));
         if (!now.equals(fingerprints())) {
             log.info(
                     "loaded encryption keys, by name: {}",
@@ -260,7 +257,7 @@ public final class WrappingKeys {
         return inUse.stream().sorted().toList();
     }
 
-    /** Stands for the first keys of all names, and tells nothing about them. Release 9536aa84 computes the same. */
+    /** Stands for the first keys of all names, and tells nothing about them. */
     public String fingerprint() {
         Map<String, String> first =
                 new TreeMap<>(Maps.transformValues(fingerprints().byName(), keys -> keys.get(0)));

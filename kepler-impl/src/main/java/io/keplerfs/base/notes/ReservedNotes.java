@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The notes of a bucket that the cluster acts on. They need format level 2, and at a gateway the right {@code operate}.
+ * The notes of a bucket that the cluster acts on. At a gateway they need the right {@code operate}.
  *
- * <p>Users of eb7be69e could choose any name. So a note is reserved only if its value begins as ours do, and the bucket {@value
+ * <p>Users of the first release could choose any name. So a note is reserved only if its value begins as ours do, and the bucket {@value
  * #SYSTEM_BUCKET} belongs to the cluster only if it has the mark.
  */
 public final class ReservedNotes {

@@ -13,8 +13,8 @@ import java.util.Optional;
  * id      32 hexadecimal digits: 16 of the time at which the upload began, and 16 of a hash
  * </pre>
  *
- * <p>U+0000 and U+0001 in a key would sort it among the uploads of a shorter key. So from format level 2 on, the place has U+0001 x and
- * U+0001 y for them, and the id ends with eight zeros to tell so. Other uploads of such keys are listed once, but out of order.
+ * <p>U+0000 and U+0001 in a key would sort it among the uploads of a shorter key. So the place has U+0001 x and
+ * U+0001 y for them, and the id ends with eight zeros to tell so. Uploads of such keys from format level 1 are listed once, but out of order.
  */
 public final class UploadPositions {
     public static final int ID_LENGTH = 32;
@@ -25,7 +25,7 @@ public final class UploadPositions {
 
     private UploadPositions() {}
 
-    /** The id for an upload of this key at format level 2. */
+    /** The id for an upload of this key. */
     public static String orderedId(String key, String id) {
         return LOW.matchesAnyOf(key) ? id.substring(0, ID_LENGTH - ESCAPED.length()) + ESCAPED : id;
     }

@@ -54,7 +54,7 @@ final class StoppingOwners {
                 .thenApply(asked -> silent);
     }
 
-    /** Never fails. An owner that is silent or has an older release counts as one that stays. */
+    /** Never fails. An owner that is silent counts as one that stays. */
     CompletableFuture<List<NodeId>> among(List<NodeId> owners) {
         Set<NodeId> stopping = ConcurrentHashMap.newKeySet();
         return Futures.all(

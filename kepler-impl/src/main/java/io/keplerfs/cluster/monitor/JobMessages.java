@@ -50,7 +50,7 @@ public final class JobMessages {
         return Optional.of(in.int64()).filter(millis -> millis >= 0).map(Instant::ofEpochMilli);
     }
 
-    /** Writes at the end of a message, where older releases do not look. */
+    /** Writes at the end of a message. The report of a node that does not compress ends before it. */
     public static void writeCompression(WireWriter out, CompressionStatus status) {
         writeJob(out.bool(status.enabled()).text(status.obstacle()), status.progress());
         out.int64(status.compressedChunks()).int64(status.originalBytes()).int64(status.savedBytes());

@@ -110,9 +110,7 @@ public final class Acceptor {
     static boolean mayLackPrepare(RegisterRow row, Ballot ballot, boolean onOwnPromise, RegisterValue value) {
         long age =
                 ballot.time() - HybridClock.stamp(value.id().notBeforeMillis().orElse(0));
-        // At level 1, only the lack of ancestors tells an unconditional write.
-        boolean isBuiltOnNothing = value.ancestors().isEmpty() && value.time() == ballot.time();
-        return (onOwnPromise || isBuiltOnNothing || value.overwrittenAt() == ballot.time())
+        return (onOwnPromise || value.overwrittenAt() == ballot.time())
                 && Math.abs(age) <= HybridClock.stamp(Registers.NEW.toMillis())
                 && ballot.compareTo(highestBallot(row)) > 0;
     }

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The part of a {@link FeedQuery} that the owners apply. Needs format level 5.
+ * The part of a {@link FeedQuery} that the owners apply.
  *
  * @param waits whether the asking node wants a {@linkplain FeedWakeups wake-up} when one of these keys changes
  */

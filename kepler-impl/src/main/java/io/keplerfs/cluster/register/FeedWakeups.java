@@ -21,14 +21,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * keep the request open instead, because a connection serves a limited number of requests at once, and writes would wait behind these.
  *
  * <pre>
- * FEED_WAKEUP  u8 kind | register that has changed; the answer is empty. From format level 5 on
+ * FEED_WAKEUP  u8 kind | register that has changed; the answer is empty
  * </pre>
  */
 public final class FeedWakeups {
     /** How long a call waits for a wake-up, from before its scan. */
     public static final Duration LONGEST_WAIT = Duration.ofSeconds(10);
 
-    /** An owner remembers no further prefixes. Their subscribers poll, as they do below level 5. */
+    /** An owner remembers no further prefixes. Their subscribers poll. */
     static final int MAX_REMEMBERED = 16_384;
 
     private final Loop loop;

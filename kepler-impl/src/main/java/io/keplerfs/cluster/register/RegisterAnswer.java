@@ -24,13 +24,13 @@ import java.util.Optional;
  * 7 found      ballot accepted, bool voted, bool with value, bytes value or none
  * 8 rows       bool more, list of (uint shard, text key, ballot accepted, bytes value)
  * 9 stamped    list of (register, ballot accepted, long stamp)
- * 10 marked    as 9, then mark, bool restored. From level 2 on
- * 11 lacks the base of a delta, from level 3 on
- * 12 filtered  as 9, then optional mark, bool restored, long scanned up to, bool more, bool wakes. From level 5 on
- * 13 held      list of (ballot accepted, bool voted, uint size, bytes value or none). From level 5 on
- * 14 each      list of the answers 2, 3 and 6. From level 5 on
+ * 10 marked    as 9, then mark, bool restored
+ * 11 lacks the base of a delta
+ * 12 filtered  as 9, then optional mark, bool restored, long scanned up to, bool more, bool wakes
+ * 13 held      list of (ballot accepted, bool voted, uint size, bytes value or none)
+ * 14 each      list of the answers 2, 3 and 6
  * 15 recalled  bool may have accepted the write, bool remembers it
- * 16 repeated  the owner has accepted this write before. An older release takes it for no answer
+ * 16 repeated  the owner has accepted this write before
  * </pre>
  *
  * <p>"Voted" is false for an inherited value. In 8, a key that stands for a folder has a zero ballot and an empty

@@ -22,16 +22,15 @@ import java.util.Optional;
  * kind        u8, {@link MessageKind}
  * stage       long, ownership stage of the proposer, ignored for registers that decide views
  * PREPARE     register key, ballot, uuid write
- * ACCEPT      register key, ballot, bytes value, ballot next, [ ballot base, from level 2 on,
- *             [ bool only on that base, from level 3 on: the value is a delta against the base ] ]
- * QUERY       register key, bool with value, [ bool only its summary, from level 2 on ]
+ * ACCEPT      register key, ballot, bytes value, ballot next, [ ballot base,
+ *             [ bool only on that base: the value is a delta against the base ] ]
+ * QUERY       register key, bool with value, [ bool only its summary ]
  * LIST        text bucket, list of uint shard, text prefix, text delimiter, text after, uint limit, bool with payload,
- *             list of text key, [ bool only visible, from level 2 on ]
- * STAMPED     text bucket, long stamp, [ list of mark, [ long skip below, [ list of text prefix, bool waits, from level 5 on ] ],
- *             from level 2 on ]
+ *             list of text key, [ bool only visible ]
+ * STAMPED     text bucket, long stamp, [ list of mark, [ long skip below, [ list of text prefix, bool waits ] ] ]
  * RECALL      register key, uuid write
- * BULK_QUERY  list of register key, bool with values. From level 5 on
- * BULK_ACCEPT list of (register key, ballot, bytes value). From level 5 on
+ * BULK_QUERY  list of register key, bool with values
+ * BULK_ACCEPT list of (register key, ballot, bytes value)
  * </pre>
  *
  * <p>A bulk request has at most 512 registers. STAMPED has at most 64 prefixes, with 2 KiB together.

@@ -35,8 +35,6 @@ import java.util.function.Function;
  * answer   uuid cluster | long stage | bool sound | the row if it is sound, or else the row that may replace it
  * row      register | ballot promised | ballot accepted | bytes value | bytes memory
  * </pre>
- *
- * <p>Release c786ab62 does not know the request. So nothing is given up while a member runs it.
  */
 public final class RegisterSurvey {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);

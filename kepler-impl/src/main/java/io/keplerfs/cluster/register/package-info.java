@@ -47,8 +47,7 @@
  *       no unconditional write in the second before the time in the id.
  *   <li>An append takes a new condition in each attempt, so it looks for its id in each value that it reads
  *       ({@code RepetitionCheck}). If the ancestors do not go back far enough, it asks the owners
- *       ({@code WriteRecall}). From format level 6 on, a silent owner counts as one that has forgotten. Below that
- *       level, its release may not know the question, so it does not count.
+ *       ({@code WriteRecall}). A silent owner counts as one that has forgotten.
  * </ul>
  *
  * <h2>The change feed</h2>

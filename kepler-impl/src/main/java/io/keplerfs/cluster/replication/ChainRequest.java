@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Asks an owner to store a chunk and to pass it on. Both messages of a chain need format level 4.
+ * Asks an owner to store a chunk and to pass it on.
  *
  * <pre>
  * chain    u8 kind | chunk | pin | node coordinator | long number | list of node behind | crc  body: the bytes  -> nothing

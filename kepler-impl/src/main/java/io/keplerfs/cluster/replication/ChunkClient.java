@@ -70,7 +70,7 @@ record ChunkClient(Rpc rpc, long stage) {
                 .thenCompose(answer -> hasBytes(to, chunk, answer));
     }
 
-    /** The codes of a receipt that counts. A node of an earlier release tells no stage. */
+    /** The codes of a receipt that counts. One without a stage always counts. */
     private CompletableFuture<byte[]> codesOf(NodeId from, Message receipt, int count) {
         WireReader in = new WireReader(receipt.head());
         byte[] codes = in.raw(count);

@@ -225,7 +225,7 @@ public record ChunkFetcher(
         private void failIfExhausted() {
             if (asked == 0 && !result.isDone()) {
                 String what = "chunk " + chunk.id() + " of " + BucketNames.bucketOf(pin.bucket()) + "/" + pin.key();
-                if (failures.isEmpty() && (copiedTo == null || handoff.isNewlyLost(chunk.id()))) {
+                if (failures.isEmpty()) {
                     handoff.reportLostChunk();
                 }
                 String lacking = missingOn.stream().map(rpc::nameOf).collect(Collectors.joining(", "));

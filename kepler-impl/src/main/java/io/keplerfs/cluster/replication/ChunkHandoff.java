@@ -3,7 +3,6 @@ package io.keplerfs.cluster.replication;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import com.google.common.cache.CacheBuilder;
 import io.keplerfs.CorruptFileException;
 import io.keplerfs.base.async.Futures;
 import io.keplerfs.base.async.Loop;
@@ -46,7 +45,6 @@ public final class ChunkHandoff {
     public static final int UNLIMITED_VALUE_BYTES = 512;
 
     private static final String UNPIN = "unpin";
-    private static final Duration LOST_AGAIN_AFTER = Duration.ofHours(1);
 
     /** Longest time for the fetch or the put of a chunk. A chunk of the default size then moves at 35 kB per second. */
     static final Duration LONGEST_STEP = Duration.ofMinutes(2);
@@ -61,8 +59,7 @@ public final class ChunkHandoff {
     private final ChunkFetcher fetcher;
     private final CopyRates sent = new CopyRates();
     private final CopyRates fetched = new CopyRates();
-    private final Map<ChunkId, Long> lostNanos =
-            CacheBuilder.newBuilder().maximumSize(10_000).<ChunkId, Long>build().asMap();
+
     private Runnable lostChunkListener = () -> {};
 
     /** @param bandwidth shared by everything that copies chunks of this node in the background */
@@ -98,16 +95,6 @@ public final class ChunkHandoff {
     /** Tells the listener that every member has answered that it lacks some chunk. A file may or may not need that chunk. */
     public void reportLostChunk() {
         loop.execute(() -> lostChunkListener.run());
-    }
-
-    /**
-     * Whether no copy has found this chunk lost within the last hour. Below level 5, a former owner with a damaged replica has the copy queued again and
-     * again while any reference is left, and each report makes all members search all their files.
-     */
-    boolean isNewlyLost(ChunkId chunk) {
-        long now = loop.nanoTime();
-        lostNanos.computeIfPresent(chunk, (same, before) -> now - before < LOST_AGAIN_AFTER.toNanos() ? before : null);
-        return lostNanos.putIfAbsent(chunk, now) == null;
     }
 
     /** Records durably that these owners lack the chunk. */

@@ -21,11 +21,11 @@ import io.keplerfs.spi.Message;
  *
  * <p>New bytes belong to an upload that is still running. Others are copies of acknowledged chunks, for which more room is
  * kept. The put of new bytes repeats their pin, so an owner that answers "send it" need not have recorded that pin.
- * From level 2 on, a small chunk comes without a pin before it. So a put checks all that a pin checks.
+ * A small chunk comes without a pin before it. So a put checks all that a pin checks.
  * {@link HashedChunk} has the format of {@code crc}.
  *
  * <p>The answers to pin, pin stored and put are <em>receipts</em>. They end with {@code long stage}, which the node had entered when
- * all was durable. Releases up to 9536aa84 neither send nor read it.
+ * all was durable.
  *
  * <p>The request "pin stored" names up to 1,000 chunks.
  */

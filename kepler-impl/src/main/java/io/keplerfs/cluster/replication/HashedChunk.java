@@ -17,7 +17,7 @@ import java.util.zip.CRC32C;
  * crc   bool present | long, if present: CRC-32C of the chunk's bytes followed by the 32 bytes of its id
  * </pre>
  *
- * <p>The field ends the head of a request. Releases up to 35c07748 neither send nor read it.
+ * <p>The field ends the head of a request.
  *
  * @param crc empty if the sender has not hashed these bytes itself. Each owner then hashes them
  */

@@ -23,7 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -91,7 +90,7 @@ public final class ReplicationQueue {
 
     private Function<QueueRow, Consumer<@Nullable Throwable>> watcher = task -> failure -> {};
     private volatile Consumer<NodeId> afterLoss = target -> {};
-    private IntSupplier batchForOthers = () -> SMALL_BATCH;
+    private int batchForOthers = SMALL_BATCH;
     private long idleLooks;
     private boolean reading;
     private volatile boolean copiesPaused;
@@ -177,7 +176,7 @@ public final class ReplicationQueue {
      * Sets how many small tasks are under way to another node at the same time. Their handlers get them in one task of the loop.
      * Called before {@link #start}.
      */
-    public void batchForOthers(IntSupplier tasks) {
+    public void batchForOthers(int tasks) {
         batchForOthers = tasks;
     }
 
@@ -332,7 +331,7 @@ public final class ReplicationQueue {
             return;
         }
         long now = rows.nowMillis();
-        int most = loop.thresholds().pageRows(target.equals(rpc.self()) ? SMALL_BATCH : batchForOthers.getAsInt());
+        int most = loop.thresholds().pageRows(target.equals(rpc.self()) ? SMALL_BATCH : batchForOthers);
         loop.when(store.read(tables -> tables.due(target, Priority.SMALL, now, most)), (tasks, failure) -> {
             if (tasks == null || tasks.isEmpty()) {
                 busyWithSmall.remove(target);

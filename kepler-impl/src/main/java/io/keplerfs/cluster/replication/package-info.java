@@ -30,8 +30,8 @@
  *   <li><b>A fast write</b> has its references on its own node, whose drain waits for them and for the delivery. A node
  *       that drains or has left turns a fast write into an ordinary one.
  *   <li><b>A reader</b> that finds no replica compares views, and begins again if the stage has changed.
- *   <li><b>Old releases</b> send no stage. Their receipts always count, so readers also ask drained nodes that still
- *       run.
+ *   <li><b>Early releases</b> had no stage in their receipts, and may have left a chunk on a drained node. So readers also ask
+ *       drained nodes that still run.
  * </ul>
  */
 @NullMarked

@@ -7,10 +7,6 @@ import io.keplerfs.base.wire.WireWriter;
  *
  * <p>CHUNK_PUT, CHUNK_GET, CHUNK_CHAIN, SYNC_VALUES and the question {@code verify} of COMPARE use the bulk lane. All
  * others use the control lane.
- *
- * <p>SYNC_VALUES, SYNC_HURRY and FIRST_KEYS need format level 3. CHUNK_CHAIN and CHUNK_RECEIPT need level 4.
- * FEED_WAKEUP, BULK_QUERY and BULK_ACCEPT need level 5. RECALL, PENDING_DELETE, GIVE_WAY, ID_SPENT, SOLE_HOLDERS, FORCE_VIEW, LAST_WRITES and STOPPING are
- * sent at any level. An older release refuses them, which does no harm.
  */
 public enum MessageKind {
     /** Register: promise a ballot, tell the accepted value. */

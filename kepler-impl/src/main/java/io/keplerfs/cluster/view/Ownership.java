@@ -26,8 +26,8 @@ import java.util.stream.Stream;
  * view current | bool moving | [ view next ] | list of uuid synced, ascending
  * </pre>
  *
- * <p>The mark of a member that has withdrawn is its id with all bits inverted, which older releases keep without
- * effect. While a view is settled, {@code synced} has the members that have entered it. If the next view is one of
+ * <p>The mark of a member that has withdrawn is its id with all bits inverted.
+ * While a view is settled, {@code synced} has the members that have entered it. If the next view is one of
  * another cluster, this cluster has ended.
  *
  * @param synced while ownership moves, the members that have merged the registers they will own, and a mark for each that has
@@ -86,7 +86,7 @@ public record Ownership(View current, Optional<View> next, Set<NodeId> synced) {
         return synced.contains(markOfWithdrawal(node)) && !synced.contains(node);
     }
 
-    /** An id that no node has. Releases that do not know its meaning store it and pass it on, and it makes nobody ready there. */
+    /** An id that no node has. So it makes nobody ready. */
     private static NodeId markOfWithdrawal(NodeId node) {
         UUID id = node.uuid();
         return new NodeId(new UUID(~id.getMostSignificantBits(), ~id.getLeastSignificantBits()));

@@ -23,7 +23,7 @@
  * for 50 s while it has a damaged register. It stops copying while its disk still has space for the small files that
  * are put meanwhile.
  *
- * <p>After a cancelled move, nodes that were joining stay as draining members, because an older release may have stored
+ * <p>After a cancelled move, nodes that were joining stay as draining members, because an early release may have stored
  * chunks on them alone. Until a node hears of the cancellation, it can still report an order as agreed that the move
  * would have fulfilled.
  *

@@ -46,7 +46,7 @@ import java.util.function.LongFunction;
  *   5 in doubt
  * </pre>
  *
- * <p>Forwarding needs format level 2. The value in the answer has its payload only for a file with chunks.
+ * <p>The value in the answer has its payload only for a file with chunks.
  */
 final class ForwardMessages {
     private static final byte[] NO_PAYLOAD = new byte[0];

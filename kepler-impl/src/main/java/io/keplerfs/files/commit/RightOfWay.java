@@ -199,7 +199,6 @@ public final class RightOfWay {
         }
     }
 
-    /** An older release refuses the message, and its writers go on. */
     private void pauseEverywhere(Name file, Duration time) {
         pauseHere(file, time);
         WireWriter message =

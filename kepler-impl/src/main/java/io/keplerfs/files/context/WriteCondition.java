@@ -85,24 +85,16 @@ public record WriteCondition(
                 version.excluded);
     }
 
-    /**
-     * The condition under which an append commits, after this one has held for its base.
-     *
-     * @param knowsStates whether the owners understand {@link #stateOf}, which covers all other traits
-     */
-    public WriteCondition ifStill(Optional<StoredVersion> base, boolean knowsStates) {
+    /** The condition under which an append commits, after this one has held for its base. {@link #stateOf} covers all other traits. */
+    public WriteCondition ifStill(Optional<StoredVersion> base) {
         Optional<String> etag = base.map(version -> version.id().toString());
-        if (base.isEmpty() || knowsStates) {
-            Optional<Trait> state = base.map(version -> stateOf(version.manifest()));
-            return new WriteCondition(etag, base.isEmpty(), token, base.isPresent(), state, Optional.empty());
-        }
-        Optional<Trait> other = excludesMoves() ? etag.map(same -> new Trait.Claim(same, true)) : excluded;
-        return new WriteCondition(etag, false, token, required.isPresent(), required, other);
+        Optional<Trait> state = base.map(version -> stateOf(version.manifest()));
+        return new WriteCondition(etag, base.isEmpty(), token, base.isPresent(), state, Optional.empty());
     }
 
     /**
      * The condition of a write that reads its own file. An unconditional write counts as new content, so a fast delete that it has missed
-     * would leave no conflict. It therefore excludes its own id, which always holds, and which owners of every release understand.
+     * would leave no conflict. It therefore excludes its own id, which always holds.
      */
     public WriteCondition readingOwnFile(VersionId write) {
         Optional<Trait> ownId = Optional.of(new Trait.Tag(write.toString()));
@@ -117,14 +109,6 @@ public record WriteCondition(
     /** Whether the write depends on the current version. A fencing token alone does not. */
     public boolean isAboutVersion() {
         return ifMatch.isPresent() || onlyIfAbsent || onlyIfPresent || excluded.isPresent();
-    }
-
-    public boolean namesState() {
-        return required.orElse(null) instanceof Trait.State;
-    }
-
-    public boolean excludesMoves() {
-        return excluded.orElse(null) instanceof Trait.InMove;
     }
 
     /** Whether the version that it names must be claimed, or must be unclaimed. */
@@ -178,8 +162,8 @@ public record WriteCondition(
         }
         return ifMatch.filter(etag -> !etag.equals("*") && !etag.equals(file.etag()))
                 .map(etag -> "its etag is " + file.etag() + ", not " + etag)
-                .or(() -> required.filter(
-                                trait -> !has(file, trait) && !(namesState() && trait.equals(stateOf(manifest))))
+                .or(() -> required.filter(trait ->
+                                !has(file, trait) && !(trait instanceof Trait.State && trait.equals(stateOf(manifest))))
                         .map(trait -> "its tag is not " + trait.tag()))
                 .or(() -> excluded.filter(trait -> has(file, trait)).map(trait -> "its tag is " + trait.tag()));
     }

@@ -20,8 +20,7 @@ import java.util.Optional;
  * u8 format = 1 | uuid winner | long detected, ms since 1970 | rest: register value of the loser, without ancestors
  * </pre>
  *
- * <p>A value without ancestors has no use for {@code forgottenUpTo}. That field is 1 if the version has lost in a merge. Releases up to
- * 8795f032 ignore it.
+ * <p>A value without ancestors has no use for {@code forgottenUpTo}. That field is 1 if the version has lost in a merge.
  *
  * <p>The value has the id of its version, also after a change of notes. A fast delete is stored as an empty version
  * with the content type {@code application/x-keplerfs-delete}.

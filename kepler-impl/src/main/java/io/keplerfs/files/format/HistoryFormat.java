@@ -22,12 +22,12 @@ import java.util.stream.IntStream;
  *
  * <pre>
  * payload   {@link Summary} of (u8 format = 3 | head | bool has older | long intact since) | content | list of item
- *           format 4, from level 3 on, has after intact since: long newest since, 0 for the write that made this value
+ *           format 4 has after intact since: long newest since, 0 for the write that made this value
  * head      uuid version, zeros for the write that made this value | bool versioned | bool marker | summary | notes
  * notes     text tag | pairs | u8 hold: 0 none, 1 governance, 2 compliance | long until, ms since 1970 | bool legal
  * item      u8 0 | head | content
  *           u8 1 | uuid upload | chunk | uint its size | range of versions | range of uploads | bool has unversioned
- *           u8 2 | {@link PrefixVersion} of the item before it (from level 6 on)
+ *           u8 2 | {@link PrefixVersion} of the item before it
  * range     uuid lowest | uuid highest
  * page      u8 format = 1 | list of (head | content)
  *           u8 format = 2 | head | content | list of item, none of them a page (only if one is a prefix version)
@@ -67,7 +67,7 @@ public final class HistoryFormat {
         return toBytes(history, write, intactSince, OptionalLong.empty());
     }
 
-    /** As {@link #toBytes}, and keeps {@link #newestSince} if the write adds no version. Needs format level 3. */
+    /** As {@link #toBytes}, and keeps {@link #newestSince} if the write adds no version. */
     public static byte[] toBytesAfter(RegisterValue current, History history, VersionId write, long intactSince) {
         VersionId newest = history.newest().orElseThrow().id();
         if (newest.equals(write)) {

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The last bytes of an appended file, which its manifest holds until they are worth a chunk. Needs format level 6.
+ * The last bytes of an appended file, which its manifest holds until they are worth a chunk.
  *
  * <pre>
  * 32 bytes SHA-256 | bytes | list of (uint part, uint size, text tag)

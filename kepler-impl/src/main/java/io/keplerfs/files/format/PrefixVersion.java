@@ -7,7 +7,7 @@ import io.keplerfs.values.VersionId;
 
 /**
  * Stores a version of a log by reference to the next newer one, which has the same chunks and more bytes in its {@link InlineTail}. Without
- * that, each version would repeat the list of chunks and the tail. Only format level 6 has tails, so no lower level gets this format.
+ * that, each version would repeat the list of chunks and the tail.
  *
  * <pre>
  * uuid version | bool versioned | 32 bytes SHA-256 of its tail | uint bytes of its tail | uint parts of its tail

@@ -20,13 +20,12 @@ final class AppendOptions {
      * The options and the condition of one attempt.
      *
      * @param asked with the id of the write, and with its last notes
-     * @param knowsStates whether the commit may use {@link WriteCondition#stateOf}
      */
-    static PutTarget after(Optional<StoredVersion> base, PutTarget target, PutOptions asked, boolean knowsStates) {
+    static PutTarget after(Optional<StoredVersion> base, PutTarget target, PutOptions asked) {
         VersionId id = asked.version().orElseThrow();
         PutOptions options = Parts.plain(asked);
         options = asked.isRetry() ? options.retryOf(id) : options.withVersion(id);
-        WriteCondition ifStill = target.condition().ifStill(base, knowsStates);
+        WriteCondition ifStill = target.condition().ifStill(base);
         return target.with(ifStill).with(describe(ifStill.addTokenTo(options), base, target.register(), asked));
     }
 

@@ -255,17 +255,7 @@ final class PathCall {
         }
         WriteCondition unclaimed =
                 WriteCondition.of(DeleteOptions.ifMatch(file.etag()).withIfClaimed(false));
-        return race(file, paths.files().delete(register, unclaimed, id, terms))
-                .thenCompose(won -> won.isPresent() ? completedFuture(true) : requireChanged(current));
-    }
-
-    /** An owner below format level 5 may refuse a forwarded delete because it does not know the condition. */
-    private CompletableFuture<Boolean> requireChanged(RegisterValue before) {
-        return paths.files()
-                .versions()
-                .newest(register, call.left())
-                .thenCompose(now ->
-                        now.id().equals(before.id()) ? decline("an owner has refused it") : completedFuture(false));
+        return race(file, paths.files().delete(register, unclaimed, id, terms)).thenApply(Optional::isPresent);
     }
 
     private <T> CompletableFuture<Optional<T>> race(FileInfo file, CompletableFuture<T> commit) {

@@ -76,7 +76,7 @@ public final class SpentIds {
         return !(outcome instanceof IndeterminateException || outcome instanceof UnavailableException);
     }
 
-    /** Never fails. It waits for a silent node until the id is no longer new. An older release refuses both the message and the copy. */
+    /** Never fails. It waits for a silent node until the id is no longer new. */
     CompletableFuture<?> spend(VersionId id) {
         remember(id);
         WireWriter message = MessageKind.ID_SPENT.request().version(id);

@@ -24,7 +24,7 @@
  * ({@code InnerBucket.changePath}). The node waits in the file's queue, makes the lookups, and changes the current
  * version ({@code PathCall}). It declines if the name is no file, if the call would fail, if it meets a claim, or if a
  * directory needs a marker. The file system then takes the steps itself, as it does if the application has wrapped the
- * {@code Bucket}, and with an older node.
+ * {@code Bucket}.
  *
  * <p>A repeated request finds its first attempt in the file, by its id. But a declined request leaves no trace there,
  * so the node tells its id to the other nodes, which decline its repetitions ({@code SpentIds}). A node may miss that

@@ -12,7 +12,7 @@ import java.util.Set;
 /**
  * Tells which parts of a configuration a cluster has had, so that an apply does not undo a removal, such as that of a leaked key.
  * The cluster of the export has had all of them. Any other cluster gets an empty file in its system bucket for each part.
- * A node also writes that file when it removes an access key. Nodes of 0.1.0-M6 do not, so an apply still marks the keys that it has seen.
+ * A node also writes that file when it removes an access key. Earlier releases did not, so an apply still marks the keys that it has seen.
  *
  * <p>The files are {@code applied/buckets/NAME}, {@code applied/keys/ID} and {@code applied/followers/TARGET/BUCKET}.
  * For a promoted bucket, the third name ends with a slash and the time of the promotion.

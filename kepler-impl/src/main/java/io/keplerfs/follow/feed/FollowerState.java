@@ -17,7 +17,7 @@ import java.util.Optional;
  * How far a follower has come, as one line of JSON with these fields and {@code "format":1}. Times are those of the cluster, in
  * milliseconds. An empty field is left out. Its one {@link BucketFollower} changes it.
  *
- * <p>From format level 3 on, the {@code note} of a mirror has the {@code id} and {@code serial} of its index, and says
+ * <p>The {@code note} of a mirror has the {@code id} and {@code serial} of its index, and says
  * whether a {@code PASS} or a {@code COMPARISON} is filling it, or it is {@code DONE}. The {@code FailedChanges} count
  * only while {@code failedKeys} is above 0. {@code src/test/resources/follow} has samples.
  */
@@ -35,7 +35,7 @@ public final class FollowerState {
     /** Lies behind all changes that were delivered or recorded as failed. */
     Optional<String> cursor = Optional.empty();
 
-    /** See {@link Delivery#select}. Release ded580ac drops it. */
+    /** See {@link Delivery#select}. */
     String memo = "";
 
     /** Up to when the cursor has passed everything. Empty until a pass over all files has ended. */
@@ -57,7 +57,7 @@ public final class FollowerState {
 
     int resumes;
 
-    /** The {@link FollowRule#resumes} after which the target has got the whole feed. Earlier releases drop it. */
+    /** The {@link FollowRule#resumes} after which the target has got the whole feed. */
     int caughtUp;
 
     long changes;
@@ -68,10 +68,10 @@ public final class FollowerState {
     /** Whether the problem needs an operator. */
     boolean stopped;
 
-    /** Confirms a pause: no request is on its way, and none follows until this is taken back. Release 9536aa84 drops it. */
+    /** Confirms a pause: no request is on its way, and none follows until this is taken back. */
     boolean paused;
 
-    /** The fencing token of the lease under which it was stored. Release 9536aa84 drops it, which leaves 0. */
+    /** The fencing token of the lease under which it was stored. 0 in a state of an early release. */
     long token;
 
     private FollowerState(FollowerStatus.Kind kind, long created, long start) {

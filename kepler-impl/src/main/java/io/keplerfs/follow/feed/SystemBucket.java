@@ -33,7 +33,7 @@ public final class SystemBucket {
 
     private SystemBucket() {}
 
-    /** @throws PreconditionFailedException below format level 2, or if a user has the name */
+    /** @throws PreconditionFailedException if a user has the name */
     public static Bucket create(KeplerCluster cluster) throws KeplerException {
         BucketInfo found;
         try {

@@ -65,7 +65,7 @@ final class BackupProof implements AutoCloseable {
     /** Returns what is wrong with the index. The claim was read before, so an index that it promises has been written. */
     Optional<String> loadIndex(Optional<MirrorClaim.Coverage> claimed) throws IOException {
         if (claimed.filter(coverage -> coverage.indexSinceMillis() == 0).isPresent()) {
-            // A cluster of format level 2 that adopts a backup lets its index go out of date.
+            // A cluster that adopted the backup at format level 2 has let its index go out of date.
             return Optional.empty();
         }
         try {

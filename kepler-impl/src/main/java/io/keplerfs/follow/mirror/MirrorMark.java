@@ -5,6 +5,6 @@ package io.keplerfs.follow.mirror;
  * shows that the source was put back to an earlier state.
  *
  * @param run 16 random hexadecimal digits, for the time from a start of a node to its end
- * @param step rises with each page of changes. A mirror of format level 2 may begin each run at 1
+ * @param step rises with each page of changes. A mirror at format level 2 may have begun each run at 1
  */
 public record MirrorMark(String run, long step) {}

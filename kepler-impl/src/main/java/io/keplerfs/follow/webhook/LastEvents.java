@@ -14,7 +14,7 @@ import java.util.random.RandomGenerator;
 
 /**
  * Remembers, in memory, the version that a receiver last heard of for each key. It covers what {@link ToldVersions} cannot: bursts,
- * and edits below format level 3, whose changes lack a time. Thread-safe.
+ * and edits that were stored below format level 3, whose changes lack a time. Thread-safe.
  */
 final class LastEvents {
     /** About 5 MB. */

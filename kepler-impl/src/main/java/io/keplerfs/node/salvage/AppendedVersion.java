@@ -6,7 +6,6 @@ import io.keplerfs.CorruptFileException;
 import io.keplerfs.FileInfo;
 import io.keplerfs.ForbiddenException;
 import io.keplerfs.IndeterminateException;
-import io.keplerfs.InvalidRequestException;
 import io.keplerfs.PartInfo;
 import io.keplerfs.PutOptions;
 import io.keplerfs.base.rules.AppendInheritance;
@@ -43,8 +42,8 @@ record AppendedVersion(SalvagedVersion before, SalvagedVersion version) {
             return fitting.isPresent() && !losesParts && version.beginsWith(before)
                     ? Optional.of(bucket.append(present.key(), added, fitting.get()))
                     : Optional.empty();
-        } catch (InvalidRequestException | ForbiddenException | IndeterminateException notByAppend) {
-            // Nodes that lack format level 6 refuse stored bytes and doubt old ids, and a put needs fewer rights.
+        } catch (ForbiddenException | IndeterminateException notByAppend) {
+            // A put needs fewer rights, and its id and condition settle an append in doubt.
             return Optional.empty();
         }
     }

@@ -10,8 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Each letter is a key, and a word is a member. Before it, {@code ?} marks an unreachable one, {@code 0} one without data, and {@code 9}
- * one of release 9536aa84, which tells only its first key.
+ * Each letter is a key, and a word is a member. Before it, {@code ?} marks an unreachable one, and {@code 0} one without data.
  */
 class KeyAgreementTest {
     private static KeyFingerprints keys(String word) {
@@ -19,7 +18,7 @@ class KeyAgreementTest {
                 .filter(Character::isLetter)
                 .mapToObj(Character::toString)
                 .toList();
-        return new KeyFingerprints(keys.isEmpty() ? Map.of() : Map.of("default", keys), word.contains("9"));
+        return new KeyFingerprints(keys.isEmpty() ? Map.of() : Map.of("default", keys));
     }
 
     private static KeyAgreement agreement(String own, String members, String inUse) {
@@ -49,11 +48,9 @@ class KeyAgreementTest {
         "A, 0- 0- 0B, A, A",
         "A, 0B, -, -",
         "0B, A 0B 0B, B, -",
-        "BA, 9A 9A, A, A",
-        "BA, 9A 9B, A, B",
-        "BA, 9A 9A, B, B",
-        "B, 9A 9A, -, -",
-        "A, 9-, A, -"
+        "BA, A A, A, A",
+        "B, A A, -, -",
+        "A, -, A, -"
     })
     void aNodeWrapsWithAKeyThatTheOthersHave(String own, String members, String inUse, String chosen) {
         assertThat(agreement(own, members, inUse).choose("default").orElse("-")).isEqualTo(chosen);
@@ -61,8 +58,8 @@ class KeyAgreementTest {
 
     @ParameterizedTest
     @CsvSource({
-        "- 9-, -, true",
-        "9A, -, false",
+        "- -, -, true",
+        "A, -, false",
         "?A, unprotected, false",
         "- A, -, false",
         "- A, unprotected, true",

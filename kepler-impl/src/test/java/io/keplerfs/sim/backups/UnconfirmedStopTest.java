@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** The test takes the place of a node that holds the lease and confirms nothing, as one of 9536aa84 in a batch. */
+/** The test takes the place of a node that holds the lease and confirms nothing. */
 class UnconfirmedStopTest {
     private static final String BUCKET = World.BUCKET;
     private static final String STATE = SystemBucket.state("offsite", BUCKET);

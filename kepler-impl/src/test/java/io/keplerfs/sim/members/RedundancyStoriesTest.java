@@ -8,10 +8,8 @@ import io.keplerfs.Durability;
 import io.keplerfs.GetOptions;
 import io.keplerfs.PutOptions;
 import io.keplerfs.admin.ClusterAdmin;
-import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.cluster.monitor.ClusterMonitor;
 import io.keplerfs.cluster.rpc.MessageKind;
-import io.keplerfs.cluster.rpc.Rpc;
 import io.keplerfs.node.NodeInternals;
 import io.keplerfs.node.NodeParts;
 import io.keplerfs.sim.SimNetwork.Courier;
@@ -62,8 +60,7 @@ class RedundancyStoriesTest {
     /** The reports that tell an operator that all is well. */
     enum AllClear {
         STATUS,
-        CONSOLE,
-        OLDER_RELEASE
+        CONSOLE
     }
 
     private final ClustersApart apart = new ClustersApart(1, List.of());
@@ -73,11 +70,8 @@ class RedundancyStoriesTest {
     private final Node c = new Node();
 
     private final class Node extends WholeNode {
-        /** Whether it reads no question of a redundancy request, and ends its answer after the text. */
-        boolean answersAsOlderRelease;
 
         private ClusterMonitor monitor;
-        private Rpc rpc;
 
         Node() {
             super(apart.world, apart.nodes.size(), apart.nodes.isEmpty());
@@ -86,15 +80,7 @@ class RedundancyStoriesTest {
 
         @Override
         protected void built(NodeParts built) {
-            NodeInternals internals = new NodeInternals(built);
-            monitor = internals.buildMonitor(name());
-            rpc = internals.context().rpc();
-            internals.wrapServers((kind, server) -> kind == MessageKind.REDUNDANCY.code() ? older(server) : server);
-        }
-
-        private Rpc.Server older(Rpc.Server server) {
-            return (from, head, body, responder) ->
-                    server.handle(from, answersAsOlderRelease ? new WireReader(new byte[0]) : head, body, responder);
+            monitor = new NodeInternals(built).buildMonitor(name());
         }
     }
 
@@ -133,16 +119,6 @@ class RedundancyStoriesTest {
         return switch (report) {
             case STATUS -> obstacle().isEmpty();
             case CONSOLE -> await(a.monitor.snapshot(false)).repair().isComplete();
-            case OLDER_RELEASE ->
-                apart.nodes.stream()
-                        .filter(node -> node.ownsData || node.isUp())
-                        .allMatch(node -> await(a.rpc.ask(node.id(), MessageKind.REDUNDANCY.request(), SOON, in -> {
-                                    in.int64();
-                                    String work = in.text();
-                                    in.end();
-                                    return work;
-                                }))
-                                .isEmpty());
         };
     }
 
@@ -312,19 +288,6 @@ class RedundancyStoriesTest {
     @Test
     void aPauseOfTheComparisonsDoesNotHoldTheProofUp() {
         await(ClusterAdmin.of(a.cluster()).repair().pauseAsync(RepairJob.ANTI_ENTROPY, List.of()));
-        aMemberWithoutDataTakesItsHintsAway(Lost.BOTH);
-    }
-
-    @Test
-    void aRollingUpdateProceedsAndProvesWhatTheOlderNodesCouldNot() {
-        List.of(a, b, c).forEach(node -> node.answersAsOlderRelease = true);
-        for (Node node : List.of(a, b, c)) {
-            node.crash();
-            node.answersAsOlderRelease = false;
-            node.start();
-            apart.until(node::isServing);
-            awaitSoon(() -> isGiven(AllClear.STATUS) && isGiven(AllClear.OLDER_RELEASE));
-        }
         aMemberWithoutDataTakesItsHintsAway(Lost.BOTH);
     }
 

@@ -23,8 +23,8 @@ public record CompressionTable(SqlConnection sql) {
             "UPDATE compression_totals SET (examined, examined_bytes, compressed, compressed_bytes, saved_bytes) = ";
 
     /**
-     * This is no step of the {@link Schema}, because earlier releases refuse a higher version. They work with it: they name their
-     * columns, and below format level 3 no chunk is examined.
+     * This is no step of the {@link Schema}, because it was added without a new version of it. So a database of any version may
+     * lack the table.
      */
     private static final List<String> CREATE = List.of(
             "ALTER TABLE chunks ADD COLUMN saved INTEGER NOT NULL DEFAULT -1",

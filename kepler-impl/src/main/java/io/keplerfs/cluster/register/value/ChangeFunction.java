@@ -37,7 +37,7 @@ public interface ChangeFunction {
         return false;
     }
 
-    /** Whether the new payload repeats much of the current one. From format level 3 on, owners then get only a {@link Delta}. */
+    /** Whether the new payload repeats much of the current one. Owners then get only a {@link Delta}. */
     default boolean keepsMostBytes() {
         return false;
     }

@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * Describes a value by the ranges that it shares with an earlier one, its <i>base</i>. Needs format level 3.
+ * Describes a value by the ranges that it shares with an earlier one, its <i>base</i>.
  *
  * <pre>
  * delta   uint size of the value | long CRC-32C of the value | steps, until the value is complete

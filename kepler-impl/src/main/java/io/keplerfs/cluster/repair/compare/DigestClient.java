@@ -123,7 +123,7 @@ public final class DigestClient {
         return verify(chunks, hash, chunk -> true);
     }
 
-    /** @param offers accepts the chunks that the owner may fetch from this node. The others get the size 0, which needs level 5 */
+    /** @param offers accepts the chunks that the owner may fetch from this node. The others get the size 0 */
     public CompletableFuture<Lacking> verify(List<ChunkRow> chunks, boolean hash, Predicate<ChunkRow> offers) {
         WireWriter out = question(Question.VERIFY, DigestKind.CHUNKS).bool(hash);
         out.list(chunks, (writer, chunk) -> writer.chunk(chunk.id()).uint(offers.test(chunk) ? chunk.sizeBytes() : 0));

@@ -48,7 +48,7 @@ import java.util.Map;
  * digest      16 bytes
  * </pre>
  *
- * <p>From format level 5 on, the size 0 in {@code verify} says that the sender has no good replica.
+ * <p>The size 0 in {@code verify} says that the sender has no good replica.
  */
 public final class DigestMessages {
     enum Question {

@@ -53,13 +53,12 @@ public record ForcedViewRelay(Rpc rpc) {
         }
         WireWriter request = MessageKind.FORCE_VIEW.request().list(survivors, WireWriter::node);
         return rpc.ask(first, request, TIMEOUT, in -> in.optional(WireReader::text))
-                .exceptionallyCompose(
-                        Futures.translate(
-                                Exception.class,
-                                failure -> new UnavailableException(
-                                        "the survivor " + name + " has not confirmed the forced view ("
-                                                + failure.getMessage()
-                                                + "). A repetition is safe. If that node has an older release, give the order there")))
+                .exceptionallyCompose(Futures.translate(
+                        Exception.class,
+                        failure ->
+                                new UnavailableException("the survivor " + name + " has not confirmed the forced view ("
+                                        + failure.getMessage()
+                                        + "). A repetition is safe")))
                 .thenCompose(refusal -> refusal.isEmpty()
                         ? CompletableFuture.completedFuture(null)
                         : CompletableFuture.failedFuture(new PreconditionFailedException(

@@ -85,7 +85,7 @@ public final class RepairControlServer {
      * Must be called before any message can arrive.
      *
      * @param jobs jobs that operators can watch and control
-     * @param compression is reported apart from them, because older releases cannot read a list that names it
+     * @param compression is reported apart from them, with its own figures
      * @param missing answers questions about missing files
      * @param listeners receive an event when a job begins, makes progress or ends
      */

@@ -30,8 +30,7 @@ import java.util.stream.Stream;
 /**
  * Asks the members what their {@link MissingFileSearch} has found, and adds up the answers. Thread-safe.
  *
- * <p>The question follows a request for the repair status (see {@link RepairControlMessages}). A member of an older release ignores
- * it and answers with its status. So such a member differs from a silent one, and does not hold up a rolling update.
+ * <p>The question follows a request for the repair status (see {@link RepairControlMessages}).
  *
  * <pre>
  * question  bool search again | optional register after | uint most files
@@ -89,9 +88,7 @@ public record MissingFilesRpc(RepairContext node) {
         }
 
         private static Answer read(WireReader in) {
-            if (!RepairControlMessages.isAboutMissingFiles(in)) {
-                return new Answer(0, true, new TreeMap<>(), Optional.empty());
-            }
+            RepairControlMessages.expectMissingFiles(in);
             return new Answer(
                     in.int64(),
                     in.bool(),

@@ -207,15 +207,13 @@ public final class ComparisonDemands {
         return new TreeMap<>(sent);
     }
 
-    private CompletableFuture<Optional<Confirmation>> ask(NodeId owner, Map<NodeId, Long> demands) {
+    private CompletableFuture<Confirmation> ask(NodeId owner, Map<NodeId, Long> demands) {
         long id = Objects.requireNonNull(demands.get(owner));
         return node.rpc().ask(owner, RedundancyMessages.demand(id), TIMEOUT, Confirmation::read);
     }
 
-    /** An owner of an older release cannot confirm, and must not hold up a rolling update. Its own update makes it doubt all owners. */
-    private synchronized void learn(NodeId owner, Optional<Confirmation> answer, View view) {
-        if (answer.map(known -> known.confirmed() && known.epoch() == view.epoch())
-                .orElse(true)) {
+    private synchronized void learn(NodeId owner, Confirmation answer, View view) {
+        if (answer.confirmed() && answer.epoch() == view.epoch()) {
             sent.remove(owner);
         }
     }

@@ -309,7 +309,6 @@ public final class SoleHolders implements EvictionCheck {
                         .allMatch(answer -> answer != null && answer.awaitsNoCopy());
     }
 
-    /** A member of an older release answers with an error, which leaves everything as it is. */
     private CompletableFuture<Map<NodeId, Answer>> ask(Collection<NodeId> members) {
         return node.loop()
                 .onLoop(node.askEach(

@@ -15,9 +15,6 @@
  * <p>Doubts are kept only in memory, because a node that restarts doubts all owners. If a node outside the view has
  * sent writes to an owner, the check needs its answer too. When it is dead, that owner doubts all owners. So a cluster
  * in which such a node stops every few seconds is seldom redundant.
- *
- * <p>An older release ignores a demand, which then counts as confirmed. Updating that node restarts it, and so causes
- * new comparisons.
  */
 @NullMarked
 package io.keplerfs.cluster.repair.redundancy;

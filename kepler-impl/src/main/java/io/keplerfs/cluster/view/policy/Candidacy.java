@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Decides when this node lets the members make it an owner: once it is stable, and never while it closes. Until then it refuses their
- * {@code LevelPromise}, so that members of every release keep it out and ask again. Thread-safe.
+ * {@code LevelPromise}, so that members keep it out and ask again. Thread-safe.
  *
  * <p>A node that waits is a <em>candidate</em>. It follows the views ({@code CandidateEntry}), and serves calls as a member without data
  * does. A node with neither an {@link Autopilot} nor a host to wait for is stable from its start, and is never a candidate.

@@ -31,7 +31,7 @@ import java.util.zip.GZIPOutputStream;
  *  "runs":[{"name":"7-0","parts":1,"lines":230}]}
  * </pre>
  *
- * <p>The index needs format level 3, and lies below {@code .kepler/index/}. As in an LSM tree, it consists of a head
+ * <p>The index lies below {@code .kepler/index/}. As in an LSM tree, it consists of a head
  * and of runs, whose lines are in the byte order of the keys. {@code src/test/resources/follow/backup-level-3.tsv} is a
  * sample.
  *

@@ -1,10 +1,11 @@
 package io.keplerfs.cluster.repair.context;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.keplerfs.admin.RepairStatus;
+import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireReader;
-import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.values.NodeId;
 import io.keplerfs.values.RecurringJob;
 import java.nio.ByteBuffer;
@@ -29,27 +30,19 @@ class RepairControlMessagesTest {
                     new RecurringJob("b", Optional.of(Instant.ofEpochMilli(7)), 2, 1)),
             Optional.empty());
 
-    /** The whole answer of a release without recurring jobs, and all that it reads of one. */
-    private static ByteBuffer olderAnswer() {
-        WireWriter out = new WireWriter()
-                .u8(0)
-                .list(List.<String>of(), WireWriter::text)
-                .list(List.<String>of(), WireWriter::text);
-        return out.int64(1).int64(2).int64(3).int64(4).toBuffer();
-    }
-
     @Test
-    void theAnswerOfAnOlderNodeHasNoJobs() {
-        assertThat(RepairControlMessages.readAnswer(new WireReader(olderAnswer()), NODE, "a"))
-                .isEqualTo(new RepairStatus(NODE, "a", List.of(), List.of(), 1, 2, 3, 4, List.of(), Optional.empty()));
-    }
-
-    @Test
-    void theJobsFollowWhatAnOlderNodeReads() {
+    void aStatusComesBackAsItWasSent() {
         ByteBuffer answer = RepairControlMessages.write(STATUS).head();
 
-        assertThat(answer.slice(answer.position(), olderAnswer().remaining())).isEqualTo(olderAnswer());
         assertThat(RepairControlMessages.readAnswer(new WireReader(answer), NODE, "a"))
                 .isEqualTo(STATUS);
+    }
+
+    @Test
+    void aStatusDoesNotTellThatNoFileIsMissing() {
+        WireReader answer = new WireReader(RepairControlMessages.write(STATUS).head());
+
+        assertThatThrownBy(() -> RepairControlMessages.expectMissingFiles(answer))
+                .isInstanceOf(MalformedMessageException.class);
     }
 }

@@ -1,7 +1,9 @@
 package io.keplerfs.cluster.repair.redundancy;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.keplerfs.base.wire.MalformedMessageException;
 import io.keplerfs.base.wire.WireReader;
 import io.keplerfs.base.wire.WireWriter;
 import io.keplerfs.cluster.repair.redundancy.RedundancyMessages.Answer;
@@ -42,21 +44,8 @@ class RedundancyMessagesTest {
     }
 
     @Test
-    void oldNodesMeanTheSameByEachText() {
-        for (Work work : List.of(
-                Work.NONE,
-                Work.FULL,
-                Work.BEHIND,
-                Work.DAMAGE,
-                Work.OUTAGE,
-                Work.AWAITS_HOLDER,
-                Work.holding(UniqueData.Kind.HINTS),
-                Work.holding(UniqueData.Kind.SET_ASIDE_ROWS),
-                new Work(
-                        NodeWork.FILES_SET_ASIDE,
-                        "has set aside files that the cluster may lack. If this lasts, restore them"))) {
-            assertThat(workIn(textAlone(work.text()))).isEqualTo(work);
-            assertThat(workIn(withoutKind(work.text()))).isEqualTo(work);
-        }
+    void anAnswerThatEndsEarlyIsNoAllClear() {
+        assertThatThrownBy(() -> workIn(textAlone(""))).isInstanceOf(MalformedMessageException.class);
+        assertThatThrownBy(() -> workIn(withoutKind(""))).isInstanceOf(MalformedMessageException.class);
     }
 }
