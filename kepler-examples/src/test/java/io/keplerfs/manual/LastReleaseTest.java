@@ -160,8 +160,8 @@ class LastReleaseTest {
         List<String> unexcused = steps.unexcused(breaks);
         assertThat(unexcused)
                 .withFailMessage(
-                        "The manual of %s shows the following. Keep it working. If users gain from the break, name it below"
-                                + " '### Upgrade steps' in CHANGELOG.md.%n%s",
+                        "The manual of %s shows the following. Keep it working. If users gain from the break, name it in the bold"
+                                + " title of a bullet below '### Upgrade steps' in CHANGELOG.md.%n%s",
                         release.name(), String.join("\n", unexcused))
                 .isEmpty();
     }

@@ -6,9 +6,13 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The names that stand as code below "### Upgrade steps", in the part of the changelog that is newer than the last release. */
+/**
+ * The names that stand as code in the bold titles of the bullets below "### Upgrade steps", in the part of the changelog that is newer
+ * than the last release. The rest of a step does not count, because it names what to use instead.
+ */
 record UpgradeSteps(Set<String> names) {
     private static final Pattern SECTION = Pattern.compile("(?ms)^### Upgrade steps$(.*?)(?=^##+ |\\z)");
+    private static final Pattern TITLE = Pattern.compile("(?m)^- \\*\\*(.*?)\\*\\*");
     private static final Pattern CODE = Pattern.compile("`([^`\n]+)`");
 
     static UpgradeSteps since(String release, String changelog) {
@@ -18,7 +22,8 @@ record UpgradeSteps(Set<String> names) {
         }
         return new UpgradeSteps(SECTION.matcher(parts[0])
                 .results()
-                .flatMap(section -> CODE.matcher(section.group(1)).results())
+                .flatMap(section -> TITLE.matcher(section.group(1)).results())
+                .flatMap(title -> CODE.matcher(title.group(1)).results())
                 .map(code -> code.group(1))
                 .collect(Collectors.toSet()));
     }

@@ -11,16 +11,16 @@ class UpgradeStepsTest {
             ## 2.0
             `ABOVE` is no step.
             ### Upgrade steps
-            - Replace `ZONE`, and `kepler put --fast`.
+            - **`ZONE` and `kepler put --fast` are gone.** Use `kepler put` **without `ABOVE`.**
             ### Fixed
-            - `WEIGHT` works.
+            - **`WEIGHT` works.**
             ## 1.0
             ### Upgrade steps
-            - Replace `SEEDS`.
+            - **`SEEDS` is gone.**
             """;
 
     @Test
-    void onlyTheWholeNameInAStepSinceTheLastReleaseExcusesABreak() {
+    void onlyTheWholeNameInTheTitleOfAStepSinceTheLastReleaseExcusesABreak() {
         Map<String, String> breaks = Map.of(
                 "ZONE",
                 "gone",
